@@ -12,7 +12,7 @@ struct ContainerBundle: Sendable {
     let paths: ContainerPaths
     let cgroupPath: String
     let surroundings: ContainerSurroundings
-    let hasRecursiveReadOnly: Bool
+    let runtime: OCIRuntime
 
     /// Makes the folders and mounts the root of a new container; with its files, unless its network is known only when it starts.
     /// On a thread of its own: see `OverlayMount.mount`.
@@ -48,7 +48,8 @@ struct ContainerBundle: Sendable {
         let users = try UserResolver(in: root)
         let builder = RuntimeConfigurationBuilder(
             specification: specification, image: image, paths: paths, cgroupPath: cgroupPath,
-            surroundings: surroundings, hasRecursiveReadOnly: hasRecursiveReadOnly, users: users)
+            surroundings: surroundings, hasRecursiveReadOnly: runtime.hasRecursiveReadOnly,
+            needsHooksToRead: runtime.needsHooksToRead, users: users)
         try root.makeDirectory(builder.workingDirectory)
         if builder.sharesMemory {
             try SharedMemory(path: paths.sharedMemory).mount(bytes: builder.sharedMemoryBytes)

@@ -269,8 +269,7 @@ public actor ContainerEngine {
             specification: specification, image: image.configuration,
             layers: try await images.mountableLayers(of: image),
             paths: paths(specification.id), cgroupPath: cgroupPath(specification.id, specification.options),
-            surroundings: surroundings,
-            hasRecursiveReadOnly: runtimes.wanted(by: specification).hasRecursiveReadOnly)
+            surroundings: surroundings, runtime: runtimes.wanted(by: specification))
     }
 
     func update(_ id: String, _ change: (inout ContainerRecord) -> Void) throws {

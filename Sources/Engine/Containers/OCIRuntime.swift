@@ -49,6 +49,15 @@ struct OCIRuntime: Sendable {
     /// Whether a container's first process is an ordinary process of this kernel, which takes signals directly.
     var sharesKernel: Bool { !path.hasSuffix("runsc") }
 
+    /// Whether it fails if a hook ends without reading its input.
+    var needsHooksToRead: Bool { Self.crunRelease(version).map { $0 < (1, 17) } ?? false }
+
+    /// Major and minor number in the first line of `--version`; nil for another runtime.
+    static func crunRelease(_ version: String) -> (Int, Int)? {
+        let parts = version.split(byte: " ").last?.split(byte: ".").compactMap { Int($0) } ?? []
+        return version.hasPrefix("crun ") && parts.count > 1 ? (parts[0], parts[1]) : nil
+    }
+
     /// Whether it keeps a state of this container.
     func hasMade(_ id: String) -> Bool {
         switch kind {

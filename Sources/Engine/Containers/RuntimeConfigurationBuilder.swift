@@ -11,6 +11,8 @@ struct RuntimeConfigurationBuilder {
     var surroundings: ContainerSurroundings
     /// Whether kernel and runtime can make a whole tree of mounts read-only.
     var hasRecursiveReadOnly = false
+    /// Whether the runtime fails if a hook ends without reading its input.
+    var needsHooksToRead = false
     var users: UserResolver
 
     /// Entrypoint and command by Docker's rules: an entrypoint that users give drops the image's command.
@@ -83,6 +85,7 @@ struct RuntimeConfigurationBuilder {
                     try configuration.apply(edits, from: file)
                 }
             }
+            if needsHooksToRead { configuration.bufferInputOfHooks() }
             return configuration
         } catch let refusal as OptionRefusal {
             throw EngineError(refusal)

@@ -17,7 +17,6 @@ enum RecursiveReadOnly {
             return features.mountOptions?.contains("rro") == true
         }
         // crun has the option since 1.4, and says so since 1.8.6.
-        let parts = version.split(byte: " ").last?.split(byte: ".").compactMap { Int($0) } ?? []
-        return version.hasPrefix("crun ") && parts.count > 1 && (parts[0], parts[1]) >= (1, 4)
+        return OCIRuntime.crunRelease(version).map { $0 >= (1, 4) } ?? false
     }
 }
