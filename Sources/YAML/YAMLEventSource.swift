@@ -69,6 +69,12 @@ struct YAMLEventSource: ~Copyable {
 
     private func failure() -> YAMLError {
         let problem = parser.pointee.problem.map { String(cString: $0) } ?? "cannot be read"
+        // libyaml does not name the character. It has stopped there.
+        if problem.hasSuffix("cannot start any token"), parser.pointee.buffer.pointer?.pointee == UInt8(ascii: "\t") {
+            return YAMLError(
+                .syntax, "YAML does not allow a tab here. Indent with spaces", at: YAMLMark(parser.pointee.problem_mark)
+            )
+        }
         let context = parser.pointee.context.map { "\(String(cString: $0)): " } ?? ""
         return YAMLError(.syntax, context + problem, at: YAMLMark(parser.pointee.problem_mark))
     }

@@ -76,6 +76,13 @@ struct YAMLDocumentTests {
         #expect(error.mark == YAMLMark(line: line, column: column), "\(error)")
     }
 
+    @Test(arguments: ["a:\n\tb: 1", "a:\n  b: {}\n  \tc: 1", "a:\n  b: 1\n\tc: 1"])
+    func indentationWithATabIsNamed(text: String) throws {
+        let error = try #require(Self.failure(text))
+        #expect(error.message.contains("a tab"), "\(error)")
+        #expect(Self.failure("a: @b")?.message.contains("tab") == false)
+    }
+
     @Test func depthIsLimited() {
         let limit = YAMLDocument.Limits().depth
         #expect(Self.failure(String(repeating: "[", count: limit) + String(repeating: "]", count: limit)) == nil)

@@ -3,7 +3,7 @@ import Platform
 /// The variables of a file such as `.env`: `NAME=value` or `NAME: value`, one a line.
 ///
 /// Values in single quotes are taken as they are. Others may hold variables; in double quotes, `\n` and the like too. Both kinds of
-/// quotes may span lines. A `#` after white space begins a comment. Sources: compose-spec, 05-services.md, env_file; compose-go, dotenv.
+/// quotes may span lines, which end with LF, CR LF or CR. A `#` after white space begins a comment. Sources: compose-spec, 05-services.md, env_file; compose-go, dotenv.
 struct EnvironmentFile {
     struct Entry {
         var name: String
@@ -19,6 +19,9 @@ struct EnvironmentFile {
     private(set) var notices: [Notice] = []
 
     private let file: String
+    /// As they were saved, for values in quotes.
+    private let saved: [UInt8]
+    /// The same with LF for each CR that ends a line alone.
     private let bytes: [UInt8]
     private let isRaw: Bool
     private var position = 0
@@ -32,7 +35,13 @@ struct EnvironmentFile {
     ) throws(ComposeError) {
         self.file = file
         self.isRaw = isRaw
-        self.bytes = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? Array(bytes.dropFirst(3)) : bytes
+        saved = Array(SavedText.withoutMark(bytes))
+        self.bytes = Self.withLineFeeds(saved)
+        var isUTF8 = true
+        do { _ = try SavedText(bytes) } catch {
+            guard error != .utf16 else { throw ComposeError("\(error)", at: Place(file: file, line: 1)) }
+            isUTF8 = false
+        }
         var known: [String: String] = [:]
         while let name = try nextName() {
             let place = place
@@ -50,6 +59,18 @@ struct EnvironmentFile {
             }
             known[name] = value
             entries.append(Entry(name: name, value: value, place: place))
+        }
+        // Comments may have any encoding.
+        let isDamaged = { (entry: Entry) in (entry.name + (entry.value ?? "")).unicodeScalars.contains("\u{FFFD}") }
+        if !isUTF8, let entry = entries.first(where: isDamaged) {
+            throw ComposeError("the variable \(entry.name) is not UTF-8. Save the file as UTF-8", at: entry.place)
+        }
+    }
+
+    private static func withLineFeeds(_ bytes: [UInt8]) -> [UInt8] {
+        let (carriageReturn, lineFeed) = (UInt8(ascii: "\r"), UInt8(ascii: "\n"))
+        return bytes.indices.map { index in
+            bytes[index] == carriageReturn && bytes[(index + 1)...].first != lineFeed ? lineFeed : bytes[index]
         }
     }
 
@@ -139,7 +160,7 @@ struct EnvironmentFile {
             if byte == quote { return text(value[...]) }
             if byte == UInt8(ascii: "\n") { line += 1 }
             guard byte == UInt8(ascii: "\\"), let next = current else {
-                value.append(byte)
+                value.append(saved[position - 1])
                 continue
             }
             if next == quote {

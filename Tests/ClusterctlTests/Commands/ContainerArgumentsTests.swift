@@ -20,6 +20,8 @@ import Testing
         #expect(
             variables.map { Array($0.utf8) }
                 == ["A=1", "B=\u{301}", "C=a\u{2028}b", "D==\u{E33}"].map { Array($0.utf8) })
+        try Data("# note\rA=1\rB=2\r".utf8).write(to: URL(filePath: path))
+        #expect(try ContainerArguments.environment(files: [path], []) == ["A=1", "B=2"])
         try Data([0xFF, 0xFE, 65, 0]).write(to: URL(filePath: path))
         #expect(throws: Failure.self) { try ContainerArguments.environment(files: [path], []) }
         #expect(throws: Failure.self) { try ContainerArguments.environment(files: [], ["=1"]) }

@@ -33,6 +33,29 @@ struct EnvironmentFileTests {
         #expect(try values(text)["A"] == value)
     }
 
+    @Test func linesMayEndWithACarriageReturnAlone() throws {
+        let text = "# note\rA=1\rB='x\ry'\rC=3\r"
+        #expect(try values(text) == ["A": "1", "B": "x\ry", "C": "3"])
+        #expect(try values("A=1\rB=2\n", isRaw: true) == ["A": "1", "B": "2"])
+        #expect(
+            try EnvironmentFile(Array(text.utf8), file: ".env") { _ in nil }.entries.map(\.place.line) == [2, 3, 5])
+    }
+
+    @Test func otherEncodingsThanUTF8AreRefused() {
+        let problem = { (bytes: [UInt8]) -> String in
+            do {
+                _ = try EnvironmentFile(bytes, file: ".env") { _ in nil }
+                return ""
+            } catch { return "\(error)" }
+        }
+        for bytes: [UInt8] in [[0xFF, 0xFE, 65, 0, 61, 0, 49, 0], [0xFE, 0xFF, 0, 65, 0, 61, 0, 49]] {
+            #expect(problem(bytes) == ".env:1: the file is UTF-16. Save it as UTF-8")
+        }
+        #expect(
+            problem(Array("A=1\nB=".utf8) + [0xE9]) == ".env:2: the variable B is not UTF-8. Save the file as UTF-8")
+        #expect(problem(Array("A=1\n# ".utf8) + [0xE9]) == "")
+    }
+
     @Test func aNameAloneHasNoValue() throws {
         #expect(try values("A\nB=1")["A"] == .some(nil))
     }

@@ -80,12 +80,12 @@ struct ContainerArguments {
         }
     }
 
-    /// The lines of a file but for comments and empty ones.
+    /// The lines of a file but for comments and empty ones. They end with LF, CR LF or CR.
     private static func lines(_ path: String) throws -> [String] {
         let bytes: [UInt8]
         do { bytes = try Files.read(path, limit: Limits.fileBytes) } catch { throw Failure("\(path): \(error)") }
         do {
-            return try SavedText(bytes).lines
+            return try SavedText(bytes).lines.flatMap { $0.split(byte: "\r") }
                 .map { String(Substring($0.utf8.drop { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") })) }
                 .filter { !$0.isEmpty && !$0.hasPrefix(bytes: "#") }
         } catch { throw Failure("\(path): \(error)") }
