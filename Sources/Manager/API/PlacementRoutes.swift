@@ -10,7 +10,7 @@ struct PlacementRoutes: Sendable {
     func register(in router: inout Router) {
         router.get("/cluster/explain/{name}") { request in
             let explanation = try PlacementExplanation(try api.view(for: request), try request.capture("name"))
-            return try .json(try explanation.report())
+            return try .json(try explanation.report(scalingNotes: api.operations.usage.notes))
         }
         router.get("/cluster/rebalance") { _ in
             try .json(api.snapshot.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: api.now()))

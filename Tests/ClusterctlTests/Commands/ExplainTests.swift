@@ -12,7 +12,7 @@ struct ExplainTests {
                 .init(id: "b", name: "web.2", state: .pending, node: nil, reason: "no suitable node"),
             ],
             nodes: [
-                .init(nodeID: "n1", node: "host1", rank: 1, reasons: ["1 tasks of the service, 9 in all"]),
+                .init(nodeID: "n1", node: "host1", rank: 1, reasons: ["1 task of the service, 9 in all"]),
                 .init(
                     nodeID: "n3", node: "host3", rank: nil, reasons: ["drained", "node.labels.zone is 'b', not 'a'"]),
             ], sections: [.init("Waiting", ["1 task: no suitable node"])])
@@ -25,7 +25,7 @@ struct ExplainTests {
                 web.2   pending           no suitable node
 
                 NODE    CHOICE   REASON
-                host1   1        1 tasks of the service, 9 in all
+                host1   1        1 task of the service, 9 in all
                 host3   -        drained; node.labels.zone is 'b', not 'a'
 
                 Waiting:

@@ -40,6 +40,19 @@ import Testing
         }
     }
 
+    @Test func anExplanationSaysWhyTheNumberOfReplicasStays() async throws {
+        try await TestAPI.run { api in
+            try await api.cluster.addNode("n1")
+            try await api.cluster.addService("web")
+            try await api.cluster.change(Service.self, "web") { $0.spec.labels = [ScaleLabel.max: "3"] }
+            try await api.cluster.addTask("t1", node: "n1")
+            let explanation = try PlacementExplanation(try AccessView(api.cluster.snapshot, tokenID: nil), "web")
+            let report = try explanation.report(scalingNotes: ["web": "no figures of q", "db": "as scheduled"])
+            #expect(report.sections == [.init("Automatic scaling", ["no figures of q"])])
+            #expect(report.nodes.first { $0.node == "n1" }?.reasons == ["1 task of the service, 1 in all"])
+        }
+    }
+
     @Test func movesAreBegunOnceAndStopped() async throws {
         try await TestAPI.run { api in
             for node in ["n1", "n2"] { try await api.cluster.addNode(node) }

@@ -50,7 +50,8 @@ struct PlacementExplanation {
         }
     }
 
-    func report() throws -> PlacementReport {
+    /// - Parameter scalingNotes: the autoscaler's present reason for each number of replicas, by service ID.
+    func report(scalingNotes: [String: String] = [:]) throws -> PlacementReport {
         let context = PlacementContext(snapshot)
         let all = snapshot.tasks(ofService: service.id).sorted { ($0.slot ?? 0, $0.id) < ($1.slot ?? 0, $1.id) }
         let wanted = task.map { [$0] } ?? all.filter { $0.desiredState <= .running }
@@ -58,7 +59,7 @@ struct PlacementExplanation {
             serviceID: service.id, serviceName: service.spec.name ?? service.id,
             priority: context.priority(of: service.id), taskName: task?.placeName(in: snapshot),
             tasks: wanted.prefix(Limits.tasks).map(place), nodes: try verdicts(context),
-            sections: sections(wanted, all).filter { !$0.lines.isEmpty })
+            sections: sections(wanted, all, scalingNotes[service.id]).filter { !$0.lines.isEmpty })
     }
 
     private func place(_ task: ClusterTask) -> PlacementReport.Place {
@@ -122,13 +123,16 @@ struct PlacementExplanation {
         if verdict.hasRejected { merits.append("a task with this image could not start there") }
         if verdict.unmetWishes > 0 { merits.append("does not have the preferred company") }
         let others = task == nil ? "" : "other "
-        merits.append("\(verdict.serviceTasks) \(others)tasks of the service, \(verdict.tasks) in all")
+        let noun = verdict.serviceTasks == 1 ? "task" : "tasks"
+        merits.append("\(verdict.serviceTasks) \(others)\(noun) of the service, \(verdict.tasks) in all")
         return merits
     }
 
     // MARK: Further reasons
 
-    private func sections(_ wanted: [ClusterTask], _ all: [ClusterTask]) -> [PlacementReport.Section] {
+    private func sections(_ wanted: [ClusterTask], _ all: [ClusterTask], _ scalingNote: String?) -> [PlacementReport
+        .Section]
+    {
         var causes: [String: Int] = [:]
         for task in wanted where task.status.state < .assigned {
             causes[task.status.error ?? "just made", default: 0] += 1
@@ -152,6 +156,7 @@ struct PlacementExplanation {
                 (moves ?? []).map { "\($0.taskName) from \(name($0.from)) to \(name($0.to))" }),
             .init("Displaced by tasks of higher priority", displaced),
             .init("Last update", [status].compactMap(\.self)),
+            .init("Automatic scaling", service.spec.isScaled ? [scalingNote ?? ""].filter { !$0.isEmpty } : []),
             .init("Changes of the number of replicas", scaled),
         ]
     }
