@@ -65,7 +65,7 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
         return id
     }
 
-    private static func checkName(_ name: String) throws {
+    static func checkName(_ name: String) throws {
         guard !name.isEmpty else { throw ServiceValidation.invalid("name must be provided") }
         let bytes = Array(name.utf8)
         guard bytes.count <= FileLimits.nameBytes, bytes.first?.isAlphanumeric == true,

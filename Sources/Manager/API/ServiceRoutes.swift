@@ -202,9 +202,21 @@ struct ServiceRoutes: Sendable {
         }
     }
 
-    /// Another leader of an earlier version would leave a job alone, and forget its runs; and update all tasks without waiting.
     private func checkLevel(of spec: ServiceSpec) async throws {
-        let needs = [
+        guard Self.needs(of: spec).contains(where: \.0) else { return }
+        try Self.checkLevel(of: spec, await api.operations.commandLevel())
+    }
+
+    /// Refuses settings that not all managers know. An older leader would ignore them, for example the runs of a job.
+    static func checkLevel(of spec: ServiceSpec, _ level: Int) throws {
+        guard let lacking = needs(of: spec).first(where: { $0.0 && level < $0.1 }) else { return }
+        throw HTTPError(
+            .serviceUnavailable, "not all managers support \(lacking.2) yet. Upgrade clusterd on all managers first")
+    }
+
+    /// For each feature: whether the spec uses it, the level that managers need, and its name.
+    private static func needs(of spec: ServiceSpec) -> [(Bool, Int, String)] {
+        [
             (spec.placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (spec.isJob, CommandLevel.jobs, "jobs"),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
@@ -218,11 +230,6 @@ struct ServiceRoutes: Sendable {
             (spec.taskTemplate.containerSpec?.hasHooks == true, CommandLevel.workloads, "PostStart and PreStop"),
             (spec.taskTemplate.mountsVolumeParts, CommandLevel.workloads, "parts of volumes"),
         ]
-        guard needs.contains(where: \.0) else { return }
-        let level = await api.operations.commandLevel()
-        guard let lacking = needs.first(where: { $0.0 && level < $0.1 }) else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers support \(lacking.2) yet. Upgrade clusterd on all managers first")
     }
 
     /// The present meaning of a service's image: from the manager that was asked, or else from any node.

@@ -3,7 +3,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// Routes that the Engine API does not have: versions of a service, its canaries, and plans of changes.
+/// Routes that the Engine API does not have: versions of a service, its canaries, and plans and checks of changes.
 struct ServiceVersionRoutes: Sendable {
     let api: ClusterAPI
 
@@ -21,6 +21,7 @@ struct ServiceVersionRoutes: Sendable {
             return HTTPResponse(.ok)
         }
         router.post("/cluster/services/plan") { try .json(try await plan($0)) }
+        router.post("/cluster/services/check") { try .json(try await ServiceCheck.run($0, api)) }
     }
 
     private func change(

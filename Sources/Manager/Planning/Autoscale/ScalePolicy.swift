@@ -135,7 +135,8 @@ extension ServiceSpec {
                 .first { $0 > 0 }
             guard let nanoCPUs else {
                 throw Self.wrong(
-                    ScaleLabel.processor, "needs CPUs that are reserved or limited, such as --reserve-cpu 0.5")
+                    ScaleLabel.processor,
+                    "needs CPUs that are reserved or limited, such as --reserve-cpu 0.5 or deploy.resources")
             }
             targets.append(
                 .init(measure: .processor, perTask: Double(nanoCPUs) / 1e6 * share, name: "CPU", share: share))
@@ -145,7 +146,8 @@ extension ServiceSpec {
                 .first { $0 > 0 }
             guard let bytes else {
                 throw Self.wrong(
-                    ScaleLabel.memory, "needs memory that is reserved or limited, such as --reserve-memory 256M")
+                    ScaleLabel.memory,
+                    "needs memory that is reserved or limited, such as --reserve-memory 256M or deploy.resources")
             }
             targets.append(.init(measure: .memory, perTask: Double(bytes) * share, name: "memory", share: share))
         }
