@@ -9,6 +9,9 @@ extension ServiceConversion {
         // An entrypoint drops the image's command anyway.
         let command = entrypoint == nil ? words("command") : settings.list("command")
         var container = ContainerSpec(image: image, command: entrypoint, args: command, env: environment())
+        for (label, value) in settings.rest["labels"]?.fields?.entries ?? [] where label.hasPrefix(bytes: "martlet.") {
+            note("\(label) has no effect on containers. Move it to deploy.labels", "labels", at: value.place)
+        }
         container.labels = try names.labels(settings.pairs("labels"))
         container.hostname = settings.text("hostname")
         container.dir = settings.text("working_dir")

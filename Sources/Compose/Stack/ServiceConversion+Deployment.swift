@@ -8,8 +8,9 @@ extension ServiceConversion {
         var deploy = settings.below("deploy")
         var labels = try names.labels(deploy.pairs("labels"))
         labels[Stack.imageLabel] = image
-        let scale = try settings.integer("scale", in: 0...1_000_000)
-        let replicas = try deploy.integer("replicas", in: 0...1_000_000) ?? scale
+        labels[Stack.platformLabel] = settings.rest["platform"].flatMap { $0.isNull ? nil : $0.text }
+        let scale = try settings.integer("scale", in: 0...Int64(Stack.mostReplicas))
+        let replicas = try deploy.integer("replicas", in: 0...Int64(Stack.mostReplicas)) ?? scale
         let mode = try deploy.choice("mode", of: ["replicated", "global", "replicated-job", "global-job"])
         spec.mode = try self.mode(mode ?? "replicated", replicas.map { UInt64($0) })
         if spec.mode?.replicated != nil { labels[Stack.replicasLabel] = "\(replicas ?? 1)" }

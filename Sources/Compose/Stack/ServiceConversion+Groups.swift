@@ -104,7 +104,7 @@ extension ServiceConversion {
         var task = TaskSpec(containerSpec: container)
         task.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none, maxAttempts: 0)
         var result = StackService(
-            key: key,
+            key: key, place: taker.place,
             spec: ServiceSpec(
                 name: try self.names.checked(key, at: taker.place), labels: labels, taskTemplate: task,
                 mode: .replicated(1), endpointSpec: EndpointSpec(mode: .vip)))

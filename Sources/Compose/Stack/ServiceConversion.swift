@@ -59,7 +59,7 @@ struct ServiceConversion {
         let dependencies = try dependencies()
         let steps = settings.take("pre_start")
         reportRest()
-        var service = StackService(key: key, spec: spec)
+        var service = StackService(key: key, place: settings.place, spec: spec)
         service.dependencies = dependencies
         service.build = build
         service.portRanges = portRanges

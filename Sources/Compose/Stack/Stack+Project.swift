@@ -27,6 +27,7 @@ extension Stack {
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
         services = try Self.ordered(found, settings)
+        places = files.places
         for key in usedNetworks.sorted() {
             networks.append(try network(key, settings["networks"]?.fields?[key], names))
         }
@@ -106,6 +107,7 @@ extension Stack {
     ) throws(ComposeError) -> StackNetwork {
         let place = setting?.place ?? Place(file: "", line: 0)
         var result = StackNetwork(name: try names.name(key, setting, at: place))
+        places["network \(result.name)"] = setting?.place
         result.isExternal = StackNames.external(setting, key) != nil
         guard !result.isExternal else { return result }
         var taker = SettingTaker(setting, "networks.\(key)", at: place)

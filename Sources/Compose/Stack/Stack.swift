@@ -8,10 +8,15 @@ public struct Stack: Sendable {
     public static let imageLabel = "com.docker.stack.image"
     /// The number of replicas that the file named when a service was deployed, so that scaling by hand is told from it.
     public static let replicasLabel = "martlet.stack.replicas"
+    /// The `platform` that the file names. Platforms without this label come from `docker stack deploy`.
+    public static let platformLabel = "martlet.stack.platform"
     /// On secrets and configs: the name in the file. They are removed when no service needs their content any more.
     public static let fileLabel = "martlet.stack.file"
     /// On secrets and configs with a name of their own: tells whether the content is still the same.
     public static let digestLabel = "martlet.stack.digest"
+
+    /// The most replicas that managers accept for a service.
+    public static let mostReplicas = 100_000
 
     public let name: String
     /// Networks that services use.
@@ -22,6 +27,11 @@ public struct Stack: Sendable {
     public internal(set) var services: [StackService] = []
     /// Notices for users, such as settings that a cluster does not support.
     public internal(set) var notices: [Notice] = []
+    /// By kind and name: `network shop_back`.
+    var places: [String: Place] = [:]
+
+    /// Where the files define a `network`, `secret` or `config`, by its name in the cluster. Nil if they do not.
+    public func place(of kind: String, _ name: String) -> Place? { places["\(kind) \(name)"] }
 }
 
 /// A network of a stack.
@@ -65,6 +75,8 @@ public struct StackService: Sendable {
 
     /// In the file.
     public var key: String
+    /// Where the files define it.
+    public var place: Place
     /// Networks, secrets and configs are named by their names.
     public var spec: ServiceSpec
     /// By the names of services in the file.

@@ -9,6 +9,8 @@ struct StackFiles {
     /// The whole project.
     let settings: Setting
     private(set) var notices: [Notice] = []
+    /// By kind and name in the cluster.
+    private(set) var places: [String: Place] = [:]
     private var found: [String: StackFile] = [:]
 
     init(names: StackNames, sources: ProjectSources, settings: Setting) {
@@ -51,6 +53,7 @@ struct StackFiles {
             file = try made(kind, key, setting)
         }
         found["\(kind) \(key)"] = file
+        places["\(kind) \(file.spec.name)"] = setting.place
         return file
     }
 

@@ -121,4 +121,18 @@ struct UnsupportedSettingsTests {
         #expect(options.blockWriteOperations == [.init(path: "/dev/sdb", rate: 30)])
         #expect(options.blockWriteBytes == nil && options.blockReadOperations == nil && stack.notices.isEmpty)
     }
+
+    @Test func labelsForManagersOnContainersAreReported() throws {
+        #expect(
+            try stack("labels: {martlet.priority: 90, team: red}").notices.map(\.description) == [
+                "compose.yaml:4: service web, labels: martlet.priority has no effect on containers. Move it to deploy.labels"
+            ])
+        #expect(try stack("deploy: {labels: {martlet.priority: 90}}").notices.isEmpty)
+    }
+
+    @Test func moreReplicasThanManagersAcceptAreRefused() throws {
+        #expect(try stack("scale: 100000")["web"]?.spec.mode == .replicated(100_000))
+        let error = #expect(throws: ComposeError.self) { try stack("deploy: {replicas: 100001}") }
+        #expect(error?.message == "services.web.deploy.replicas must be a whole number from 0 to 100000, not '100001'")
+    }
 }
