@@ -60,6 +60,7 @@ import Testing
         #expect(scaled.lines.map(\.taskID) == ["a"] && scaled.verdict == .converged)
     }
 
+    /// scenarios-services.md, Updates and rollbacks, 5: a one-shot service has failed.
     @Test func givesUpWhenNothingIsRestarted() {
         let once = service(.replicated(1), RestartPolicy.Condition.none)
         let failed = judge(once, [task("a", 1, .failed, on: "n1", desired: .shutdown, error: "no such image")])
@@ -98,7 +99,7 @@ import Testing
         #expect(judge(service, tasks + [next, running]).verdict == .converged)
     }
 
-    /// A command that ends with 0 is restarted by default, and would be for ever.
+    /// scenarios-services.md, Updates and rollbacks, 5: a command that ends with 0 is restarted by default, and the wait must end.
     @Test func stopsWaitingWhenACommandKeepsExiting() {
         let service = service(.replicated(1))
         let exits = (1...3).map { task("t\($0)", 1, .complete, on: "n1", desired: .shutdown, age: Int64($0)) }
@@ -109,6 +110,10 @@ import Testing
             often.verdict == .stuck("web.1 exited 3 times with status 0, its command does not keep running"))
         let failure = ConvergenceWait.failure(service, often, "failed to start")
         #expect(failure.hint?.contains("--restart-condition none") == true)
+        var stacked = service
+        stacked.spec.labels = ["com.docker.stack.namespace": "shop"]
+        let hint = ConvergenceWait.failure(stacked, often, "failed to start").hint ?? ""
+        #expect(hint.contains("set 'restart: \"no\"' in the Compose file") && !hint.contains("--restart-condition"))
         // What ended before anybody waited does not count, nor does work that is meant to end.
         let later = Convergence(
             service: service, tasks: exits + [next], nodes: nodes, former: Convergence.ended(Array(exits.prefix(1))))
@@ -133,6 +138,7 @@ import Testing
         #expect(ConvergenceWait.pause(after: .seconds(30), .milliseconds(250)) == .seconds(5))
     }
 
+    /// scenarios-services.md, Updates and rollbacks, 4: a deployment that waits says why its update failed.
     @Test func aFailedUpdateAdvisesTheWayBack() {
         var service = service(.replicated(3))
         service.updateStatus = UpdateStatus(state: "paused", message: "update paused")

@@ -22,6 +22,7 @@ import Testing
         }
     }
 
+    /// scenarios-services.md, Jobs, 12: the listing says that the tag has moved.
     @Test func runsAreListed() async throws {
         let daemon = try StandInDaemon()
         _ = await daemon.run("job", "run", "import", "DATE=monday")
@@ -62,6 +63,26 @@ import Testing
         #expect(await daemon.run("service", "scale", "web=50", "-d").output.contains("10 replicas at most"))
         for word in ["10-2", "5", "a-b", "1-2-3"] {
             #expect(await daemon.run("service", "deploy", "x", "--image", "y", "--scale", word).status == 64)
+        }
+    }
+
+    @Test func boundsWithAScheduleNeedNoCPUs() async throws {
+        let daemon = try StandInDaemon()
+        let words = ["service", "deploy", "web", "--image", "demo:1", "--scale", "1-3", "-d"]
+        let refused = await daemon.run(words)
+        #expect(refused.status == 64 && refused.error.contains("--scale follows the use of CPUs"), "\(refused)")
+        #expect(await daemon.run(words + ["--label", "martlet.scale.schedule=0 8 * * * = 3"]).status == 0)
+        #expect(
+            try daemon.service("web").spec.labels == [
+                "martlet.scale.min": "1", "martlet.scale.max": "3", "martlet.scale.schedule": "0 8 * * * = 3",
+            ])
+    }
+
+    @Test func moreReplicasThanManagersAcceptAreRefused() async throws {
+        let daemon = try StandInDaemon()
+        for words in [["deploy", "web", "--image", "a", "--replicas", "100001"], ["scale", "web=100001"]] {
+            let result = await daemon.run(["service"] + words)
+            #expect(result.status == 64 && result.error.contains(/from 0 to 100000\b/), "\(result)")
         }
     }
 

@@ -1,3 +1,4 @@
+import Compose
 import HTTP
 import Model
 import Platform
@@ -215,6 +216,10 @@ enum ConvergenceWait {
 
     private static func nextStep(_ service: Service, _ convergence: Convergence, isRollback: Bool) -> String {
         let name = service.name ?? service.id
+        if convergence.keepsExiting, service.spec.labels?[Stack.nameLabel] != nil {
+            return "If the command is meant to end, set 'restart: \"no\"' in the Compose file, "
+                + "or 'condition: none' if it has a restart_policy."
+        }
         if convergence.keepsExiting {
             return "If the command is meant to end, run it with '--restart-condition none'."
         }

@@ -3,12 +3,12 @@ import Platform
 
 /// Messages about services whose number of replicas the managers choose.
 enum ScalingText {
-    private static let prefix = "martlet.scale."
+    fileprivate static let prefix = "martlet.scale."
 
     /// A warning if the managers will change the number that a user sets; nil if it stays.
     static func afterScaling(_ service: Service, to replicas: UInt64) -> String? {
         let labels = service.spec.labels ?? [:]
-        guard labels.keys.contains(where: { $0.hasPrefix(bytes: prefix) }) else { return nil }
+        guard service.spec.isScaled else { return nil }
         let name = service.name ?? service.id
         let bound = { (end: String) in labels[prefix + end].flatMap { UInt64($0) } }
         let hasTarget = ["cpu", "memory", "metric"].contains { labels[prefix + $0] != nil }
@@ -28,6 +28,19 @@ enum ScalingText {
         guard let scaling = service.scaling else { return [] }
         return (scaling.now.map { [["Scaling", $0]] } ?? [])
             + scaling.decisions.map { ["Scaled", "\($0.at): \($0.from) to \($0.to), \($0.reason)"] }
+    }
+}
+
+extension ServiceSpec {
+    /// Whether the managers choose the number of replicas.
+    var isScaled: Bool { labels?.keys.contains { $0.hasPrefix(bytes: ScalingText.prefix) } ?? false }
+
+    /// The spec as managers keep it after a deployment: a number of replicas that they have chosen stays.
+    func keepingScale(of former: ServiceSpec) -> ServiceSpec {
+        guard isScaled, former.isScaled, mode?.replicated != nil, former.mode?.replicated != nil else { return self }
+        var spec = self
+        spec.mode = former.mode
+        return spec
     }
 }
 

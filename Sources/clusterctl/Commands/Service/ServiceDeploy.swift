@@ -50,7 +50,7 @@ enum ServiceDeploy: Command {
             var spec = try ServiceSpec.spec(name: name, from: arguments, previous: existing.spec)
             try await spec.findFiles(session)
             if isPlan {
-                try await PlannedChange.show(spec, of: existing, in: session)
+                try await PlannedChange.show(spec.keepingScale(of: existing.spec), of: existing, in: session)
                 return nil
             }
             if !isConfirmed { try await LostConnections.confirm(existing, spec, session) }

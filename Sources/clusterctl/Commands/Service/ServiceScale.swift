@@ -1,3 +1,4 @@
+import Compose
 import HTTP
 import Model
 import Platform
@@ -14,8 +15,9 @@ enum ServiceScale: Command {
         var wanted: [(name: String, replicas: UInt64)] = []
         for word in arguments.positionals {
             let parts = word.split(byte: "=", omittingEmptySubsequences: false)
-            guard parts.count == 2, let replicas = UInt64(parts[1]), replicas <= 1_000_000 else {
-                throw arguments.usage("'\(word)' must be SERVICE=N, such as web=3, with N from 0 to 1000000")
+            guard parts.count == 2, let replicas = UInt64(parts[1]), replicas <= Stack.mostReplicas else {
+                throw arguments.usage(
+                    "'\(word)' must be SERVICE=N, such as web=3, with N from 0 to \(Stack.mostReplicas)")
             }
             wanted.append((String(parts[0]), replicas))
         }

@@ -1,3 +1,4 @@
+import Compose
 import Model
 import Platform
 
@@ -98,7 +99,7 @@ extension ServiceSpec {
         if let schedule = arguments.value("schedule") { labels["martlet.schedule"] = schedule }
         if let zone = arguments.value("timezone") { labels["martlet.schedule.timezone"] = zone }
         if let priority = try arguments.integer("priority", in: 0...100) { labels["martlet.priority"] = "\(priority)" }
-        try addScaling(arguments, to: &labels)
+        try addScaling(arguments, task.resources, to: &labels)
         let staged = try UpdateArguments.labels(labels, arguments)
         var spec = ServiceSpec(name: name, labels: staged, taskTemplate: task)
         spec.mode = try mode(arguments, previous: previous?.mode)
@@ -108,7 +109,11 @@ extension ServiceSpec {
         return spec
     }
 
-    private static func addScaling(_ arguments: Arguments, to labels: inout [String: String]) throws(UsageError) {
+    private static func addScaling(
+        _ arguments: Arguments, _ resources: ResourceRequirements?, to labels: inout [String: String]
+    ) throws(UsageError) {
+        let hasCPUs = [resources?.reservations, resources?.limits].contains { ($0?.nanoCPUs ?? 0) > 0 }
+        let advice = "Use --reserve-cpu or --limit-cpu"
         let measures = ["cpu", "memory", "metric"].map { "martlet.scale.\($0)" }
         if let text = arguments.value("scale") {
             let bounds = text.split(byte: "-", omittingEmptySubsequences: false).map { UInt64($0) }
@@ -116,9 +121,19 @@ extension ServiceSpec {
                 throw arguments.invalid("scale", text, "the fewest and the most tasks, such as 2-10")
             }
             (labels["martlet.scale.min"], labels["martlet.scale.max"]) = ("\(least)", "\(most)")
-            if !measures.contains(where: { labels[$0] != nil }) { labels["martlet.scale.cpu"] = "70%" }
+            if !measures.contains(where: { labels[$0] != nil }) {
+                guard hasCPUs || labels["martlet.scale.schedule"] != nil else {
+                    throw arguments.usage("--scale follows the use of CPUs that are reserved or limited. \(advice)")
+                }
+                if hasCPUs { labels["martlet.scale.cpu"] = "70%" }
+            }
         }
-        if let share = arguments.value("scale-cpu") { labels["martlet.scale.cpu"] = share }
+        if let share = arguments.value("scale-cpu") {
+            guard hasCPUs else {
+                throw arguments.usage("--scale-cpu needs CPUs that are reserved or limited. \(advice)")
+            }
+            labels["martlet.scale.cpu"] = share
+        }
     }
 
     private static func container(_ arguments: Arguments) throws(UsageError) -> ContainerSpec {
@@ -160,8 +175,8 @@ extension ServiceSpec {
     }
 
     private static func mode(_ arguments: Arguments, previous: ServiceMode?) throws(UsageError) -> ServiceMode {
-        let replicas = try arguments.integer("replicas", in: 0...1_000_000)
-        let most = try arguments.integer("max-concurrent", in: 1...1_000_000)
+        let replicas = try arguments.integer("replicas", in: 0...Stack.mostReplicas)
+        let most = try arguments.integer("max-concurrent", in: 1...Stack.mostReplicas)
         let word = try arguments.choice("mode", of: ["replicated", "global", "replicated-job", "global-job"])
         if arguments.flag("global"), let word, word != "global" {
             throw arguments.usage("--global and --mode \(word) cannot be used together")

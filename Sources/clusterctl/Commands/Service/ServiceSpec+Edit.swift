@@ -1,3 +1,4 @@
+import Compose
 import Model
 import Platform
 
@@ -32,7 +33,9 @@ extension ServiceSpec {
     /// - Parameter networks: names by ID. A service knows its networks by ID, and its user by name.
     /// - Throws: `UsageError` that names the option.
     mutating func edit(with arguments: Arguments, networks: [String: String] = [:]) throws(UsageError) {
-        if let replicas = try arguments.integer("replicas", in: 0...1_000_000) { try scale(to: UInt64(replicas)) }
+        if let replicas = try arguments.integer("replicas", in: 0...Stack.mostReplicas) {
+            try scale(to: UInt64(replicas))
+        }
         if arguments.flag("force") { taskTemplate.forceUpdate = (taskTemplate.forceUpdate ?? 0) &+ 1 }
         try editContainer(arguments)
         try editPolicies(arguments)
