@@ -151,6 +151,13 @@ extension StandInDaemon {
                     #"[{"Id":"sha256:0123456789abcdef","RepoTags":["demo:1","host:5000/demo:2"],"Created":1,"Size":4200000}]"#
                 ))
         }
+        router.get("/images/{name...}/json") { [unowned self] request in
+            let name = try request.capture("name")
+            guard let image = state.withLock({ $0.images[name] }) else {
+                throw HTTPError(.notFound, "No such image: \(name)")
+            }
+            return try .json(image)
+        }
         router.get("/images/{name...}/history") { _ in
             HTTPResponse(
                 .ok,

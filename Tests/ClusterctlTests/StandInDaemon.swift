@@ -41,6 +41,14 @@ final class StandInDaemon: Sendable {
         var versions: [ServiceVersion] = []
         /// What every change would do; nil: this manager cannot say.
         var plan: ServicePlan?
+        /// The specs that were sent for plans.
+        var planned: [ServiceSpec] = []
+        /// The answer to every check of a deployment; nil: this manager has no such route.
+        var objections: [StackCheck.Objection]?
+        /// The body of the last check.
+        var checked: JSONValue?
+        /// What `images/NAME/json` answers, by the name.
+        var images: [String: JSONValue] = [:]
         /// Calls about versions, as `rollback to=3`.
         var versionCalls: [String] = []
         /// Of the only job; each is over at once.

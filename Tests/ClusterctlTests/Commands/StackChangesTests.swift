@@ -116,6 +116,7 @@ struct StackChangesTests {
         #expect(throws: Failure.self) { try lines(text.replacing("8080-8084:5432", with: "8081-8082:5432"), taken) }
     }
 
+    /// scenarios-services.md, Updates and rollbacks, 8: the same file is deployed twice.
     @Test func anUnchangedStackHasNoChanges() throws {
         let changes = try StackChanges(try stack(Self.text), from: try state(after: try stack(Self.text)))
         #expect(changes.isEmpty)
@@ -191,6 +192,7 @@ struct StackChangesTests {
         #expect(try StackChanges(try stack(text), from: state).isEmpty)
     }
 
+    /// scenarios-services.md, Scheduling, 13: the service was scaled to 9, and the file is deployed again.
     @Test func aServiceThatWasScaledKeepsItsReplicas() throws {
         var state = try state(after: try stack(Self.text))
         for index in state.services.indices where state.services[index].name == "shop_web" {
@@ -205,6 +207,67 @@ struct StackChangesTests {
                 "~ service shop_web  its tasks stay", "    Labels.martlet.stack.replicas: 2 -> 3",
                 "    Mode.Replicated.Replicas: 9 -> 3",
             ])
+    }
+
+    @Test func aServiceThatIsScaledAutomaticallyKeepsItsReplicas() throws {
+        let text =
+            "services: {web: {image: a, deploy: {replicas: 1, labels: {martlet.scale.schedule: \"0 8 * * * = 3\"}}}}"
+        var state = try state(after: try stack(text))
+        state.services[0].spec.mode = .replicated(3)
+        #expect(try StackChanges(try stack(text), from: state).warnings.isEmpty)
+        #expect(
+            try lines(text.replacing("replicas: 1", with: "replicas: 2"), state) == [
+                "~ service shop_web  its tasks stay", "    Labels.martlet.stack.replicas: 1 -> 2",
+            ])
+    }
+
+    @Test func platformsThatDockerHasSetStayWithTheImage() throws {
+        let text = "services: {web: {image: \"web:1\"}}"
+        let paths = { (text: String, state: StackState) in
+            try StackChanges(try self.stack(text), from: state).services.flatMap(\.differences).map(\.path)
+        }
+        var state = try state(after: try stack(text))
+        var placement = Placement()
+        placement.platforms = [.init(architecture: "amd64", os: "linux")]
+        state.services[0].spec.taskTemplate.placement = placement
+        #expect(try paths(text, state) == [])
+        #expect(try paths(text.replacing("web:1", with: "web:2"), state).contains("Placement.Platforms"))
+        let named = try self.state(after: try stack(text.replacing("image", with: "platform: linux/amd64, image")))
+        #expect(try paths(text, named) == ["Labels.martlet.stack.platform", "Placement.Platforms"])
+    }
+
+    @Test func tasksThatStayKeepTheFormOfTheirSettings() throws {
+        let stack = try self.stack("services: {web: {image: a, environment: [A=1, B=2]}}")
+        var state = try self.state(after: stack)
+        state.services[0].spec.labels?[Stack.replicasLabel] = nil
+        state.services[0].spec.taskTemplate.containerSpec?.env = ["B=2", "A=1"]
+        let change = try #require(try StackChanges(stack, from: state).services.first)
+        #expect(change.differences.map(\.path) == ["Labels.martlet.stack.replicas"])
+        #expect(change.spec.taskTemplate.containerSpec == state.services[0].spec.taskTemplate.containerSpec)
+    }
+
+    @Test func aServiceThatGivesUpAPortIsUpdatedFirst() throws {
+        let text = "services:\n  a: {image: a}\n  b: {image: b, ports: [\"80:80\"]}"
+        let moved = "services:\n  a: {image: a, ports: [\"80:80\"]}\n  b: {image: b}"
+        let state = try state(after: try stack(text))
+        #expect(try StackChanges(try stack(moved), from: state).services.map(\.service.key) == ["b", "a"])
+        let dependent = moved.replacing("image: b", with: "image: b, depends_on: [a]")
+        #expect(try StackChanges(try stack(dependent), from: state).services.map(\.service.key) == ["a", "b"])
+    }
+
+    @Test func aTmpfsIsShownAsOne() throws {
+        let state = try state(after: try stack("services: {web: {image: a}}"))
+        #expect(
+            try lines("services: {web: {image: a, tmpfs: [/t], volumes: [/v]}}", state).last
+                == "    ContainerSpec.Mounts: + new volume on /v, + tmpfs on /t")
+    }
+
+    @Test func aModeThatCannotChangeIsReportedWithItsLine() throws {
+        let state = try state(after: try stack("services: {web: {image: a}}"))
+        let failure = #expect(throws: Failure.self) {
+            try lines("services:\n  web: {image: a, deploy: {mode: global}}", state)
+        }
+        #expect(failure?.message == "compose.yaml:2: shop_web is replicated, which cannot be changed")
     }
 
     @Test func immutableSettingsAreReported() throws {

@@ -141,7 +141,7 @@ import Testing
         let file = try write(
             """
             services:
-              db: {image: "broken:1"}
+              db: {image: "broken:1", healthcheck: {test: "true"}}
               api: {image: "api:1", depends_on: {db: {condition: service_healthy}}}
               web: {image: "web:1", depends_on: [api]}
             """, folder)
@@ -159,7 +159,7 @@ import Testing
         let folder = try TemporaryDirectory("stack")
         let text = """
             services:
-              db: {image: "db:1"}
+              db: {image: "db:1", healthcheck: {test: "true"}}
               api: {image: "api:1", depends_on: {db: {condition: service_healthy}}}
             """
         let file = try write(text, folder)
@@ -180,6 +180,22 @@ import Testing
             result.error.hasPrefix(
                 "clusterctl: shop_api does not start, because it depends on shop_db: it was rolled back"), "\(result)")
         #expect(try daemon.service("shop_api").spec.taskTemplate.containerSpec?.image == "api:2")
+    }
+
+    /// scenarios-services.md, Updates and rollbacks, 4: a deployment waits, and its update is rolled back.
+    @Test func aDeploymentThatIsRolledBackFails() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try write("services: {web: {image: \"web:1\"}}", folder)
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
+        daemon.state.withLock { state in
+            for id in state.services.keys {
+                state.services[id]?.updateStatus = UpdateStatus(state: "rollback_completed")
+            }
+        }
+        _ = try write("services: {web: {image: \"web:2\"}}", folder)
+        let result = await daemon.run("stack", "deploy", "-c", file, "shop")
+        #expect(result.status == 1 && result.error.hasPrefix("clusterctl: shop_web was rolled back"), "\(result)")
     }
 
     /// The first deployment may have failed, or was interrupted.

@@ -98,7 +98,9 @@ struct SpecDifference: Equatable {
         case "Env": text = String((value.text ?? "").cut(byte: "=").before)
         case "Networks": text = value["Target"]?.text ?? ""
         case "Secrets", "Configs": text = value["SecretName"]?.text ?? value["ConfigName"]?.text ?? ""
-        case "Mounts": text = "\(value["Source"]?.text ?? "new volume") on \(value["Target"]?.text ?? "")"
+        case "Mounts":
+            let unnamed = value["Type"]?.text == "tmpfs" ? "tmpfs" : "new volume"
+            text = "\(value["Source"]?.text ?? unnamed) on \(value["Target"]?.text ?? "")"
         case "Ports":
             let published = value["PublishedPort"].map { "\($0.plain)->" } ?? ""
             text = "\(published)\(value["TargetPort"]?.plain ?? "")/\(value["Protocol"]?.text ?? "tcp")"

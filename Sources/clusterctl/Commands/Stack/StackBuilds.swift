@@ -30,6 +30,27 @@ enum StackBuilds {
         return changed
     }
 
+    /// The builds whose images the node has, and those that a deployment would run. Each image is listed once.
+    static func survey(_ stack: Stack, _ session: Session) async throws -> (
+        present: [StackBuild], missing: [StackBuild]
+    ) {
+        var (present, missing) = ([StackBuild](), [StackBuild]())
+        var seen: Set<String> = []
+        for build in stack.services.compactMap(\.build) where seen.insert(build.image).inserted {
+            do {
+                if try await identity(of: build.image, session) == nil {
+                    missing.append(build)
+                } else {
+                    present.append(build)
+                }
+            } catch let error as EngineError where error.status == 403 {
+                // A token may plan services without the right to read images.
+                continue
+            }
+        }
+        return (present, missing)
+    }
+
     /// Nil if the node has no such image.
     private static func identity(of image: String, _ session: Session) async throws -> String? {
         do {

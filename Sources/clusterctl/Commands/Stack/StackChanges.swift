@@ -13,12 +13,16 @@ struct StackChanges {
         /// Networks, secrets and configs by name.
         var spec: ServiceSpec
         var differences: [SpecDifference]
+
+        /// Whether the service has a port now that is in the way of this one, and gives it up.
+        func frees(_ port: PortConfig) -> Bool { existing?.blocks(port) == true && !spec.blocks(port) }
     }
 
     /// To create.
     var networks: [StackNetwork] = []
     /// To create.
     var files: [StackFile] = []
+    /// In the order in which they are written.
     var services: [ServiceChange] = []
     var unchanged: [Service] = []
     /// Services of the stack that its files no longer have.
@@ -44,14 +48,19 @@ struct StackChanges {
     /// - Parameter resolvesImages: the services for whose images the cluster is to look again, by their names in the file.
     /// - Throws: `Failure` where something is missing or cannot be changed.
     init(_ stack: Stack, from state: StackState, resolvesImages: (StackService) -> Bool = { _ in false }) throws {
-        for network in stack.networks { try add(network, state) }
-        for file in stack.files { try add(file, state) }
+        for network in stack.networks {
+            try Self.at(stack.place(of: "network", network.name)) { try add(network, state) }
+        }
+        for file in stack.files {
+            try Self.at(stack.place(of: file.kind.rawValue, file.spec.name)) { try add(file, state) }
+        }
         let present = state.services(of: stack.name)
         var ports = StackPorts(stack, state)
-        for service in stack.services {
+        for service in StackPorts.ordered(stack, state) {
             let name = service.spec.name
             let existing = state.services.first { $0.name == name }
-            try add(service, existing, state, &ports, resolvesImage: resolvesImages(service))
+            let resolvesImage = resolvesImages(service)
+            try Self.at(service.place) { try add(service, existing, state, &ports, resolvesImage: resolvesImage) }
         }
         let names = Set(stack.services.compactMap(\.spec.name))
         leftOver = present.filter { !names.contains($0.name ?? "") }
@@ -63,6 +72,14 @@ struct StackChanges {
             }
         }
         outdatedFiles = later.outdatedFiles(of: stack)
+    }
+
+    /// Puts the file and the line before the message of a failure.
+    private static func at(_ place: Place?, _ body: () throws -> Void) throws {
+        do { try body() } catch var failure as Failure {
+            if let place { failure.message = "\(place): \(failure.message)" }
+            throw failure
+        }
     }
 
     private mutating func add(_ network: StackNetwork, _ state: StackState) throws {
@@ -130,6 +147,7 @@ struct StackChanges {
                 "\(name) is \(existing.modeText), which cannot be changed",
                 hint: "Run 'clusterctl service rm \(name)' and deploy again.")
         }
+        spec = spec.keepingScale(of: existing.spec)
         let label = Stack.replicasLabel
         if let written = existing.spec.labels?[label], written == spec.labels?[label],
             let replicas = existing.spec.mode?.replicated, replicas != spec.mode?.replicated
@@ -146,10 +164,16 @@ struct StackChanges {
             let pinned = existing.spec.taskTemplate.containerSpec?.image, PinnedImage(pinned).isSame(as: written)
         {
             spec.taskTemplate.containerSpec?.image = pinned
+            spec.keepPlatforms(of: existing.spec)
         }
         spec.taskTemplate.forceUpdate = existing.spec.taskTemplate.forceUpdate
-        let differences = try SpecDifference.list(state.naming(existing.spec), spec)
+        let former = state.naming(existing.spec)
+        let differences = try SpecDifference.list(former, spec)
         if differences.isEmpty { return unchanged.append(existing) }
+        // Other clients write the same settings in another form or order, which managers may take for a change.
+        if !differences.contains(where: \.replacesTasks) {
+            (spec.taskTemplate, spec.endpointSpec) = (former.taskTemplate, former.endpointSpec)
+        }
         services.append(ServiceChange(service: service, existing: existing, spec: spec, differences: differences))
     }
 }
@@ -171,6 +195,18 @@ extension StackState {
             spec.taskTemplate.containerSpec = container
         }
         return spec
+    }
+}
+
+extension ServiceSpec {
+    /// Keeps the platforms that `docker stack deploy` has read from the image. Removing them would replace all tasks.
+    fileprivate mutating func keepPlatforms(of former: ServiceSpec) {
+        guard taskTemplate.placement?.platforms == nil, former.labels?[Stack.platformLabel] == nil,
+            let platforms = former.taskTemplate.placement?.platforms
+        else { return }
+        var placement = taskTemplate.placement ?? Placement()
+        placement.platforms = platforms
+        taskTemplate.placement = placement
     }
 }
 

@@ -33,17 +33,24 @@ enum StackDeploy: Command {
         let stack = try StackFileArguments.stack(arguments)
         // Problems with the cluster are told before anything is built.
         var state = try await StackState.load(session)
-        StackChangesView.warn(stack, try StackChanges(stack, from: state), session)
-        let built = try await StackBuilds.run(stack, arguments, session)
-        // Builds take a while, in which services may have been scaled.
-        if stack.services.contains(where: { $0.build != nil }) { state = try await StackState.load(session) }
-        let changes = try StackChanges(stack, from: state) { isAlways || built.contains($0.key) }
+        var changes = try StackChanges(stack, from: state) { _ in isAlways }
+        StackChangesView.warn(stack, changes, session)
+        let prunes = arguments.flag("prune")
+        try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
+        if stack.services.contains(where: { $0.build != nil }) {
+            let built = try await StackBuilds.run(stack, arguments, session)
+            // Builds take a while, in which the cluster may have changed.
+            state = try await StackState.load(session)
+            changes = try StackChanges(stack, from: state) { isAlways || built.contains($0.key) }
+            try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
+        }
+        await HealthConditions.warn(stack, session)
         StackFolders.create(for: stack, session)
         let rollout = StackRollout(stack: stack, arguments: arguments, session: session)
         // First, because a service with another name may need their ports.
         for service in changes.leftOver {
             let name = service.name ?? service.id
-            guard arguments.flag("prune") else {
+            guard prunes else {
                 session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
                 continue
             }

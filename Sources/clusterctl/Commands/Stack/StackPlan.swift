@@ -1,5 +1,6 @@
 import Compose
 import Model
+import Platform
 
 /// Shows what `stack deploy` would do.
 enum StackPlan: Command {
@@ -13,26 +14,24 @@ enum StackPlan: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let stack = try StackFileArguments.stack(arguments)
-        let changes = try StackChanges(stack, from: try await StackState.load(session))
+        let state = try await StackState.load(session)
+        let changes = try StackChanges(stack, from: state)
         StackChangesView.warn(stack, changes, session)
+        await HealthConditions.warn(stack, session)
         let prunes = arguments.flag("prune")
-        let tasks = try await tasks(changes, session)
-        for line in StackChangesView.lines(changes, prunes: prunes, tasks: tasks) { session.console.line(line) }
-        if changes.isEmpty, !prunes || changes.leftOver.isEmpty { session.console.line("\(stack.name) is up to date") }
-    }
-
-    /// The effects on the tasks of each service, one by one. Managers cannot tell them for services that need a network
-    /// or a file which does not exist yet.
-    private static func tasks(_ changes: StackChanges, _ session: Session) async throws -> [String: ServicePlan] {
-        guard changes.networks.isEmpty, changes.files.isEmpty else { return [:] }
-        var plans: [String: ServicePlan] = [:]
-        for change in changes.services {
-            var spec = change.spec
-            try await spec.findFiles(session)
-            // Managers of earlier versions plan nothing.
-            guard let plan = try? await PlannedChange.plan(spec, of: change.existing, in: session) else { return plans }
-            plans[spec.name ?? ""] = plan
+        let tasks = try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session)
+            .plans()
+        let builds = try await StackBuilds.survey(stack, session)
+        for build in builds.missing {
+            session.console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }
-        return plans
+        for line in StackChangesView.lines(changes, prunes: prunes, tasks: tasks) { session.console.line(line) }
+        for build in builds.present {
+            session.console.line(
+                Terminal.harmless("  image \(build.image) exists. 'stack deploy --build' builds it again"))
+        }
+        if changes.isEmpty, builds.missing.isEmpty, !prunes || changes.leftOver.isEmpty {
+            session.console.line("\(stack.name) is up to date")
+        }
     }
 }

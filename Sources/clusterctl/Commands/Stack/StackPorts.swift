@@ -66,4 +66,48 @@ struct StackPorts {
         }
         if !ranges.isEmpty { spec.endpointSpec?.ports = ports }
     }
+
+    /// The services of a stack in the order for a deployment. A service that takes a port from another one comes after it, unless
+    /// `depends_on` says otherwise.
+    static func ordered(_ stack: Stack, _ state: StackState) -> [StackService] {
+        let present = Dictionary(state.services(of: stack.name).map { ($0.name ?? "", $0) }) { first, _ in first }
+        var earlier: [String: Set<String>] = [:]
+        for service in stack.services {
+            let ports = service.spec.endpointSpec?.ports ?? []
+            let holders = stack.services.filter { other in
+                other.key != service.key && ports.contains { present[other.spec.name ?? ""]?.blocks($0) == true }
+            }
+            earlier[service.key] = Set(service.dependencies.keys).union(holders.map(\.key))
+        }
+        var waiting = stack.services
+        var placed: Set<String> = []
+        var result: [StackService] = []
+        while !waiting.isEmpty {
+            // In a circle the first one goes on: its dependencies are placed.
+            let next = waiting.remove(at: waiting.firstIndex { earlier[$0.key, default: []].isSubset(of: placed) } ?? 0)
+            placed.insert(next.key)
+            result.append(next)
+        }
+        return result
+    }
+}
+
+extension PortConfig {
+    /// Whether two services cannot have both ports. They can share one in host mode, on different nodes.
+    fileprivate func conflicts(with other: PortConfig) -> Bool {
+        (publishedPort ?? 0) != 0 && publishedPort == other.publishedPort
+            && (transport ?? .tcp) == (other.transport ?? .tcp) && (publishMode != .host || other.publishMode != .host)
+    }
+}
+
+extension ServiceSpec {
+    /// Whether it asks for a port that keeps other services from publishing this one.
+    func blocks(_ port: PortConfig) -> Bool { (endpointSpec?.ports ?? []).contains(where: port.conflicts) }
+}
+
+extension Service {
+    /// Whether it has, or asks for, a port that keeps other services from publishing this one.
+    func blocks(_ port: PortConfig) -> Bool {
+        spec.blocks(port) || (endpoint.ports ?? []).contains(where: port.conflicts)
+    }
 }

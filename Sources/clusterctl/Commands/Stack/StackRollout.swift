@@ -8,6 +8,12 @@ struct StackRollout {
     let arguments: Arguments
     let session: Session
 
+    private enum Limits {
+        /// How long the managers may take to free a port.
+        static let portWait: Duration = .seconds(30)
+        static let portPoll: Duration = .milliseconds(50)
+    }
+
     /// Another deployment came between, so that what was read of the cluster is old.
     private struct Overtaken: Error {
         /// What the user is told if that goes on.
@@ -59,8 +65,28 @@ struct StackRollout {
         var updated: Set<String> = []
         for change in changes.services {
             try await DependencyWait.run(for: change.service, in: stack, updated: updated, arguments, session)
-            try await applyWithFiles(change)
+            try await waitForPorts(of: change, from: changes.services.filter { updated.contains($0.spec.name ?? "") })
+            do { try await applyWithFiles(change) } catch let error as EngineError where error.isAboutSettings {
+                throw Failure(StackCheck.Objection(service: change.spec, error).text(in: stack))
+            }
             if change.existing != nil, let name = change.spec.name { updated.insert(name) }
+        }
+    }
+
+    /// Waits for the ports that a service takes from others. The managers free a port a moment after the update.
+    private func waitForPorts(of change: StackChanges.ServiceChange, from updated: [StackChanges.ServiceChange])
+        async throws
+    {
+        let deadline = ContinuousClock.now + Limits.portWait
+        for port in change.spec.endpointSpec?.ports ?? [] {
+            for holder in updated.filter({ $0.frees(port) }).compactMap(\.existing) {
+                while ContinuousClock.now < deadline,
+                    try await unlessOvertaken({ try await session.engine.fetch(Service.self, ["services", holder.id]) })
+                        .blocks(port)
+                {
+                    try await Task.sleep(for: Limits.portPoll)
+                }
+            }
         }
     }
 
@@ -81,13 +107,7 @@ struct StackRollout {
     }
 
     private func create(_ network: StackNetwork) async throws {
-        var request = NetworkCreateRequest(name: network.name)
-        request.isInternal = network.isInternal
-        request.attachable = network.isAttachable
-        request.hasIPv6 = network.hasIPv6
-        request.options = network.options
-        request.labels = network.labels
-        request.ipam = network.ipam ?? IPAMConfiguration()
+        let request = NetworkCreateRequest(network)
         _ = try await session.engine.fetch(CreatedNetwork.self, ["networks", "create"], method: .post, json: request)
         session.console.line("network \(network.name) created")
     }
@@ -129,5 +149,17 @@ struct StackRollout {
                 session.console.line("\(kind.rawValue) \(file.spec.name) removed")
             } catch is EngineError { continue }
         }
+    }
+}
+
+extension NetworkCreateRequest {
+    init(_ network: StackNetwork) {
+        self.init(name: network.name)
+        isInternal = network.isInternal
+        attachable = network.isAttachable
+        hasIPv6 = network.hasIPv6
+        options = network.options
+        labels = network.labels
+        ipam = network.ipam ?? IPAMConfiguration()
     }
 }

@@ -1,0 +1,169 @@
+import Compose
+import HTTP
+import Model
+
+/// Has the managers try the changes of a stack on a copy of their state, before anything changes.
+struct StackCheck {
+    let stack: Stack
+    let changes: StackChanges
+    let state: StackState
+    let prunes: Bool
+    let session: Session
+
+    /// A change that the managers refuse.
+    struct Objection: Codable, Sendable {
+        /// `service`, `network`, `secret` or `config`.
+        var kind: String
+        /// In the cluster.
+        var name: String
+        var message: String
+
+        enum CodingKeys: String, CodingKey {
+            case kind = "Kind"
+            case name = "Name"
+            case message = "Message"
+        }
+    }
+
+    /// The body of `POST /cluster/services/check`.
+    struct Request: Encodable, Sendable {
+        var removals: [String]
+        var networks: [NetworkCreateRequest]
+        var secrets: [FileSpec]
+        var configs: [FileSpec]
+        var services: [ServiceSpec]
+
+        enum CodingKeys: String, CodingKey {
+            case removals = "Remove"
+            case networks = "Networks"
+            case secrets = "Secrets"
+            case configs = "Configs"
+            case services = "Services"
+        }
+    }
+
+    /// A container label in plans only. It stands for the settings that were left out, which replace the tasks.
+    private static let omissionLabel = "martlet.stack.planned"
+
+    private var removed: [Service] { prunes ? changes.leftOver : [] }
+
+    /// - Throws: `Failure` that names each refused object with its file and line.
+    func run() async throws {
+        guard try await !checkTogether() else { return }
+        _ = try await planOneByOne(reportsRefusals: true)
+    }
+
+    /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
+    func plans() async throws -> [String: ServicePlan] {
+        let isChecked = try await checkTogether()
+        return try await planOneByOne(reportsRefusals: !isChecked)
+    }
+
+    /// - Returns: false if the managers cannot check these changes together.
+    private func checkTogether() async throws -> Bool {
+        guard !changes.isEmpty || !removed.isEmpty else { return true }
+        let objections: [Objection]
+        do {
+            objections = try await session.engine.fetch(
+                [Objection].self, ["cluster", "services", "check"], method: .post, json: try request())
+        } catch let error as EngineError where error.isAboutSettings || [403, 404, 405, 413].contains(error.status) {
+            // Older managers do not have the route, or do not let tokens use it. Or they cannot read one of the specs.
+            return false
+        }
+        try report(objections)
+        return true
+    }
+
+    private func request() throws -> Request {
+        // Also those that exist: another deployment may remove them meanwhile. Their content stays here.
+        let own = stack.files.filter { !$0.isExternal }
+        let specs = { (kind: StackFile.Kind) in
+            own.filter { $0.kind == kind }.map { FileSpec(name: $0.spec.name, labels: $0.spec.labels) }
+        }
+        return Request(
+            removals: removed.compactMap(\.name), networks: changes.networks.map { NetworkCreateRequest($0) },
+            secrets: specs(.secret), configs: specs(.config),
+            services: try changes.services.map { try findingFiles(of: $0.spec, except: own) })
+    }
+
+    private func report(_ objections: [Objection]) throws {
+        guard !objections.isEmpty else { return }
+        throw Failure(
+            objections.map { $0.text(in: stack) }.joined(separator: "\n"),
+            hint: "The managers refuse this deployment. Nothing was changed in the cluster.")
+    }
+
+    /// The spec with the IDs of its secrets and configs. Those in `unknown` keep only their names.
+    private func findingFiles(of spec: ServiceSpec, except unknown: [StackFile]) throws -> ServiceSpec {
+        var spec = spec
+        guard var container = spec.taskTemplate.containerSpec else { return spec }
+        for kind in [FileKind.secret, .config] {
+            let names = Set(unknown.filter { FileKind($0.kind) == kind }.map(\.spec.name))
+            let references = try kind.references(container).map { reference in
+                guard reference.id == nil, !names.contains(reference.name ?? "") else { return reference }
+                let file = try state.files(kind).find(reference.name ?? "")
+                return kind.reference(file.id, file.spec.name, reference.file)
+            }
+            kind.set(references, in: &container)
+        }
+        spec.taskTemplate.containerSpec = container
+        return spec
+    }
+
+    // MARK: One service at a time
+
+    /// Plans each service against the present state. This also checks the services where the managers cannot do it together.
+    private func planOneByOne(reportsRefusals: Bool) async throws -> [String: ServicePlan] {
+        var plans: [String: ServicePlan] = [:]
+        var objections: [Objection] = []
+        for (index, change) in changes.services.enumerated() {
+            let spec = try plannable(change, after: changes.services[..<index])
+            do {
+                plans[spec.name ?? ""] = try await PlannedChange.plan(spec, of: change.existing, in: session)
+            } catch let error as EngineError where error.isAboutSettings {
+                // A member of a group is judged by its main service, which may be still to come or to change.
+                if reportsRefusals, spec.group == nil { objections.append(Objection(service: spec, error)) }
+            } catch let error as EngineError where [403, 404, 405].contains(error.status) {
+                // The oldest managers plan nothing.
+                continue
+            }
+        }
+        try report(objections)
+        return plans
+    }
+
+    /// The spec without the networks, secrets and configs that are still to be created, and without the ports that are still to be freed.
+    private func plannable(
+        _ change: StackChanges.ServiceChange, after earlier: ArraySlice<StackChanges.ServiceChange>
+    ) throws -> ServiceSpec {
+        let whole = try findingFiles(of: change.spec, except: changes.files)
+        var spec = whole
+        let networks = Set(changes.networks.map(\.name))
+        spec.taskTemplate.networks?.removeAll { networks.contains($0.target) }
+        spec.taskTemplate.containerSpec?.secrets?.removeAll { $0.id == nil }
+        spec.taskTemplate.containerSpec?.configs?.removeAll { $0.id == nil }
+        spec.endpointSpec?.ports?.removeAll { port in
+            removed.contains { $0.blocks(port) } || earlier.contains { $0.frees(port) }
+        }
+        if spec != whole { spec.taskTemplate.containerSpec?.labels?[Self.omissionLabel] = "true" }
+        return spec
+    }
+}
+
+extension StackCheck.Objection {
+    init(service spec: ServiceSpec, _ error: EngineError) {
+        self.init(kind: "service", name: spec.name ?? "", message: error.message)
+    }
+
+    /// `compose.yaml:5: service web: ...`
+    func text(in stack: Stack) -> String {
+        let service = kind == "service" ? stack.services.first { $0.spec.name == name } : nil
+        let place = service?.place ?? stack.place(of: kind, name)
+        return Notice(Advice.plain(message), subject: "\(kind) \(service?.key ?? name)", at: place).description
+    }
+}
+
+extension EngineError {
+    /// Whether the managers refuse the settings in a request: they are wrong, or not supported.
+    var isAboutSettings: Bool { status == 400 || status == 501 }
+}
