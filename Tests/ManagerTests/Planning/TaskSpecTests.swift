@@ -43,4 +43,24 @@ import Testing
             #expect(!plain.means(changed) && !changed.means(plain), "change \(number)")
         }
     }
+
+    /// Docker's client sends `NoNewPrivileges: false` with each service.
+    @Test func defaultPrivilegesMeanTheSameAsNone() {
+        let plain = TaskSpec(containerSpec: ContainerSpec(image: "bb:1"))
+        var (written, privileges) = (plain, Privileges())
+        privileges.forbidsNewPrivileges = false
+        privileges.seccomp = .init(mode: .default)
+        privileges.appArmor = .init(mode: nil)
+        written.containerSpec?.privileges = privileges
+        #expect(plain.means(written) && written.means(plain))
+        let changes: [(inout Privileges) -> Void] = [
+            { $0.forbidsNewPrivileges = true }, { $0.seccomp?.mode = .unconfined }, { $0.appArmor?.mode = .disabled },
+        ]
+        for change in changes {
+            var changed = privileges
+            change(&changed)
+            written.containerSpec?.privileges = changed
+            #expect(!plain.means(written))
+        }
+    }
 }

@@ -47,6 +47,16 @@ extension Resources {
     }
 }
 
+extension Privileges {
+    fileprivate var plain: Privileges? {
+        var privileges = self
+        privileges.forbidsNewPrivileges = forbidsNewPrivileges.unless(false)
+        if (seccomp?.mode ?? .default) == .default { privileges.seccomp = nil }
+        if (appArmor?.mode ?? .default) == .default { privileges.appArmor = nil }
+        return Optional(privileges).unless(Privileges())
+    }
+}
+
 extension ContainerSpec {
     /// Texts that programs read. `==` takes composed and decomposed letters for equal, and programs do not.
     fileprivate var words: [String] {
@@ -93,7 +103,7 @@ extension ContainerSpec {
         spec.capabilityAdd = capabilityAdd.orAbsent
         spec.capabilityDrop = capabilityDrop.orAbsent
         spec.ulimits = ulimits.orAbsent
-        spec.privileges = privileges.unless(Privileges())
+        spec.privileges = privileges?.plain
         spec.outOfMemoryScore = outOfMemoryScore.unless(0)
         spec.hostOptions = hostOptions.unless(HostOptions())
         spec.postStart = postStart.orAbsent
