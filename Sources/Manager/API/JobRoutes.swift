@@ -69,14 +69,7 @@ struct JobRoutes: Sendable {
             timeZone: labels?[ScheduleLabel.timeZone], nextRun: due, parameters: labels?[JobParameters.label],
             image: service.spec.taskTemplate.containerSpec?.image,
             runs: (service.jobRuns ?? []).map { run in
-                guard !run.isOver else { return run }
-                // Of one that goes on, as it is now.
-                let slots = Slot.group(
-                    snapshot.tasks(ofService: service.id).filter { $0.jobIteration?.index == run.number })
-                var run = run
-                run.attempts = Service.attempts(slots)
-                run.taskID = slots.compactMap(\.newest).max { $0.createdAt < $1.createdAt }?.id
-                return run
+                run.isOver ? run : run.noting(snapshot.tasks(ofService: service.id))
             })
     }
 }

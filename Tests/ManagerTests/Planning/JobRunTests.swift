@@ -156,7 +156,7 @@ import Testing
     @Test(arguments: [
         (["X": "1"], "no parameter X. It takes DATE, SIZE?"), ([:], "DATE is missing"),
         (["DATE": "{{.x}}"], "cannot contain"), (["DATE": "a\0"], "cannot contain"), (["1": "x"], "cannot be the name"),
-        (["MARTLET_RUN_ID": "x"], "cannot be the name"),
+        (["MARTLET_RUN_ID": "x"], "MARTLET_RUN_ID is reserved"),
         (["DATE": String(repeating: "x", count: 5000)], "at most 64 names and 4096 bytes"),
     ]) func parametersThatCannotBeAreRefused(parameters: [String: String], reason: String) throws {
         var world = try world(labels: ["martlet.job.parameters": "DATE,SIZE?"])
@@ -241,5 +241,26 @@ import Testing
         try world.settle()
         #expect(run(0, world)?.state == .complete && run(0, world)?.attempts ?? 0 > 1)
         #expect(tasks(0, world).first { $0.status.state == .complete }?.nodeID == "node2")
+    }
+
+    @Test func stoppedAndReplacedRunsNameTheirTask() throws {
+        var world = try world(.replicatedJob(total: 1, atOnce: 1))
+        world.finite = []
+        try world.settle()
+        let deployed = try #require(runs(world).first).number
+        let requested = try start(in: &world)
+        try world.settle()
+        let now = world.now
+        try world.apply("job") { rules, service in try rules.stop(requested, of: service, at: now) }
+        try world.apply("job") { rules, service in
+            var spec = service.spec
+            spec.taskTemplate.containerSpec?.image = "bb:2"
+            return try rules.change(service, to: spec)
+        }
+        try world.settle()
+        for number in [deployed, requested] {
+            let (stopped, task) = (try #require(run(number, world)), try #require(tasks(number, world).first))
+            #expect(stopped.state == .stopped && stopped.attempts == 1 && stopped.taskID == task.id)
+        }
     }
 }

@@ -7,6 +7,7 @@ internal import Store
 /// before, whose results stay as history. Runs that users start go on beside it, in slots of their own.
 enum JobOrchestrator {
     static func plan(_ service: Service, _ draft: inout Draft) {
+        defer { noteStoppedRuns(of: service.id, &draft) }
         planRequestedRuns(service, &draft)
         // The present run first: between two of its tasks, the timetable would take it for ended.
         let hasBegun = service.jobStatus.map { $0.iteration.index > 0 || $0.lastExecution != nil } ?? false
@@ -59,6 +60,19 @@ enum JobOrchestrator {
         let isOver = !slots.contains(where: \.hasActive) && slots.count >= service.spec.completions?.total ?? 1
         current.conclude(number, isOver: isOver, slots, at: draft.now)
         if current.jobRuns != draft.snapshot.get(Service.self, service.id)?.jobRuns { draft.put(current) }
+    }
+
+    /// Notes the tasks of runs that a user or the next run has stopped, before they are deleted.
+    private static func noteStoppedRuns(of serviceID: String, _ draft: inout Draft) {
+        guard var service = draft.snapshot.get(Service.self, serviceID), let runs = service.jobRuns else { return }
+        let noted = runs.map { run in
+            guard run.state == .stopped, run.taskID == nil else { return run }
+            let noted = run.noting(draft.snapshot.tasks(ofService: serviceID))
+            return noted.taskID == nil ? run : noted
+        }
+        guard noted != runs else { return }
+        service.jobRuns = noted
+        draft.put(service)
     }
 
     /// One slot, seen from the present run.

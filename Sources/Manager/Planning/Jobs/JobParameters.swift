@@ -44,7 +44,11 @@ struct JobParameters: Equatable {
     /// - Parameter declared: nil if any are taken.
     static func check(_ given: [String: String], against declared: JobParameters?) throws(Refusal) {
         for (name, value) in given.sorted(by: { $0.key < $1.key }) {
-            guard isName(name), name != JobRun.variable else {
+            guard name != JobRun.variable else {
+                throw Refusal(
+                    .invalid, "the name \(name) is reserved: the managers set it for each run. Use another name")
+            }
+            guard isName(name) else {
                 throw Refusal(
                     .invalid, "'\(name.prefix(60))' cannot be the name of a parameter: use letters, digits and _")
             }

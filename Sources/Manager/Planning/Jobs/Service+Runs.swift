@@ -100,6 +100,19 @@ extension Service {
     }
 }
 
+extension JobRun {
+    /// The run with its attempts so far and its newest task.
+    ///
+    /// - Parameter tasks: those of the job.
+    func noting(_ tasks: [ClusterTask]) -> JobRun {
+        let slots = Slot.group(tasks.filter { $0.jobIteration?.index == number })
+        var run = self
+        run.attempts = Service.attempts(slots)
+        run.taskID = slots.compactMap(\.newest).max { $0.createdAt < $1.createdAt }?.id
+        return run
+    }
+}
+
 extension ContainerSpec {
     /// Gives a variable of the environment a value, in place of the one it has.
     mutating func set(_ name: String, _ value: String) {
