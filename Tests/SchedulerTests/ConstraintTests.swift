@@ -56,6 +56,9 @@ struct ConstraintTests {
         ("rack", "node.labels.rack"), ("labels.rack", "node.labels.rack"), ("node.label.rack", "node.labels.rack"),
         ("node.rack", "node.labels.rack"), ("hostname", "node.hostname"), ("node.name", "node.hostname"),
         ("node.arch", "node.platform.arch"), ("engine.label.gpu", "engine.labels.gpu"), ("ROLE", "node.role"),
+        ("node.lables.k", "node.labels.k"), ("nod.labels.a.b", "node.labels.a.b"),
+        ("engine.lables.k", "engine.labels.k"),
+        ("node.hostnme", "node.hostname"), ("node.zone", "node.labels.zone"),
     ])
     func anUnknownKeyGetsAHint(key: String, hint: String) {
         let error = #expect(throws: ConstraintError.self) { try Constraint("\(key) == large") }

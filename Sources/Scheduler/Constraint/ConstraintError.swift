@@ -1,3 +1,5 @@
+import Platform
+
 /// A constraint that cannot be read: which, why, and what would be right.
 public struct ConstraintError: Error, Sendable, Equatable, CustomStringConvertible {
     /// The kind of mistake.
@@ -35,7 +37,8 @@ public struct ConstraintError: Error, Sendable, Equatable, CustomStringConvertib
     }
 
     /// The key that was probably meant: most are labels of nodes.
-    private static func suggestion(for key: String) -> String {
+    public static func suggestion(for key: String) -> String {
+        if let corrected = withoutTypo(key) { return corrected }
         var name = key
         for prefix in ["node.labels.", "node.label.", "labels.", "label.", "node."]
         where folded(name).hasPrefix(prefix) && name.utf8.count > prefix.utf8.count {
@@ -53,6 +56,19 @@ public struct ConstraintError: Error, Sendable, Equatable, CustomStringConvertib
         case "os", "platform": "node.platform.os"
         case "arch", "architecture": "node.platform.arch"
         default: "node.labels.\(name)"
+        }
+    }
+
+    /// The key with its fixed words spelled right; nil if it is not near any.
+    private static func withoutTypo(_ key: String) -> String? {
+        let words = key.split(byte: ".").map(String.init)
+        if let index = words.dropLast().prefix(2).firstIndex(where: { Suggestion.distance(folded($0), "labels") <= 2 })
+        {
+            let owner = Suggestion.distance(folded(words[0]), "engine") <= 2 ? "engine" : "node"
+            return ([owner, "labels"] + words[(index + 1)...]).joined(separator: ".")
+        }
+        return ["node.hostname", "node.role", "node.platform.os", "node.platform.arch"].first {
+            Suggestion.distance(folded(key), $0) <= 1
         }
     }
 }
