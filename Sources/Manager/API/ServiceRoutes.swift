@@ -155,13 +155,16 @@ struct ServiceRoutes: Sendable {
     /// Warnings for the creator of a service.
     private func warnings(of serviceID: String) -> [String]? {
         let snapshot = api.store.snapshot
-        guard let spec = snapshot.get(Service.self, serviceID)?.spec, let member = spec.group,
-            member.mainNames(spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
-        else { return nil }
-        return [
-            "there is no service \(member.service) yet, which the label \(member.label) names. "
-                + "No task runs until there is"
-        ]
+        guard let service = snapshot.get(Service.self, serviceID) else { return nil }
+        var warnings = ServiceWarnings.list(for: service, after: nil)
+        if let member = service.spec.group,
+            member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
+        {
+            warnings.append(
+                "there is no service \(member.service) yet, which the label \(member.label) names. "
+                    + "No task runs until there is")
+        }
+        return warnings.isEmpty ? nil : warnings
     }
 
     /// - Returns: what the user is warned of.
@@ -194,8 +197,9 @@ struct ServiceRoutes: Sendable {
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
-            guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return [] }
-            return [
+            let warnings = ServiceWarnings.list(for: kept, after: service)
+            guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
+            return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "
                     + "service scale' to set it all the same"
             ]

@@ -82,11 +82,14 @@ import Testing
         let folder = try TemporaryDirectory("stack")
         let file = try write(Self.old, folder)
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
-        daemon.state.withLock { $0.plan = ServicePlan(steps: [.init(.wait, "shop_new.1", reason: "no memory")]) }
+        daemon.state.withLock {
+            $0.plan = ServicePlan(steps: [.init(.wait, "shop_new.1", reason: "no memory")], warnings: ["no effect"])
+        }
         _ = try write(Self.new.replacing("FOO", with: "NET_ADMIN"), folder)
         let result = await daemon.run("stack", "plan", "-c", file, "--prune", "shop")
         #expect(
             result.status == 0 && result.output.contains("  ! shop_new.1  waits for a node: no memory\n"), "\(result)")
+        #expect(result.error.contains("Warning: shop_new: no effect\n"), "\(result)")
         let spec = try #require(daemon.state.withLock { $0.planned.first })
         #expect(spec.attachedNetworks.isEmpty && spec.taskTemplate.containerSpec?.secrets == [])
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [8096])

@@ -21,6 +21,9 @@ enum StackPlan: Command {
         let prunes = arguments.flag("prune")
         let tasks = try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session)
             .plans()
+        for (name, plan) in tasks.sorted(by: { $0.key < $1.key }) {
+            session.console.warn(of: plan.warnings.map { "\(name): \($0)" })
+        }
         let builds = try await StackBuilds.survey(stack, session)
         for build in builds.missing {
             session.console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))

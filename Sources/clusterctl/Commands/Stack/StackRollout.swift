@@ -1,6 +1,7 @@
 import Compose
 import HTTP
 import Model
+import Platform
 
 /// Makes the changes of a stack.
 struct StackRollout {
@@ -122,7 +123,8 @@ struct StackRollout {
                 Created.self, ["services", "create"], method: .post, json: spec, headers: headers)
             session.console.line("service \(name) created")
             // What runs before another service is created before it.
-            if spec.group?.role != .before { session.console.warn(of: made.warnings) }
+            let isEarly = spec.group?.role == .before
+            session.console.warn(of: made.warnings?.filter { !isEarly || !$0.hasPrefix(bytes: "there is no service ") })
             return
         }
         let wanted = spec

@@ -77,7 +77,7 @@ import Testing
     @Test func redeployingKeepsTheNumber() async throws {
         try await TestAPI.run { api in
             api.cluster.members.set(level: CommandLevel.workloads)
-            let labels = #""Labels":{"martlet.scale.schedule":"@yearly=4","martlet.stage":"a"}"#
+            let labels = #""Labels":{"martlet.scale.schedule":"@yearly=4","stage":"a"}"#
             func mode(_ number: Int) -> String { #","Mode":{"Replicated":{"Replicas":\#(number)}}"# }
             let id = try await api.create("web", more: mode(4) + "," + labels)
             let body = TestAPI.service("web", more: mode(7) + "," + labels)

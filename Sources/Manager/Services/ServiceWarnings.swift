@@ -1,0 +1,72 @@
+internal import Model
+internal import Platform
+internal import Scheduler
+
+/// Finds settings that are accepted but have no effect. Most of them are typing errors.
+enum ServiceWarnings {
+    /// Warnings of one kind in one answer.
+    private static let limit = 10
+
+    /// The labels of the manual's page, sorted.
+    static let knownLabels =
+        ([
+            PlacementLabels.priority, PlacementLabels.with, PlacementLabels.apart, PlacementLabels.lostNode,
+            LocalPorts.label, JobParameters.label, ScheduleLabel.schedule, ScheduleLabel.timeZone,
+            ScheduleLabel.overlap,
+            ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
+            GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel,
+        ] + ScaleLabel.all).sorted()
+
+    /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
+    private static let stackPrefix = "martlet.stack."
+
+    /// - Parameter former: the service before the change; nil for a new one.
+    static func list(for service: Service, after former: Service?) -> [String] {
+        unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
+            + canaries(service, after: former)
+    }
+
+    private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
+        let unknown = (spec.labels ?? [:]).keys.filter {
+            $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: stackPrefix) && !knownLabels.contains($0)
+        }
+        return unknown.sorted().prefix(limit).map { label in
+            let meant =
+                Suggestion.nearest(to: label, among: knownLabels)
+                ?? knownLabels.first { Suggestion.distance(label, $0) <= 3 }
+            return "the label \(label.prefix(80)) is unknown and has no effect. "
+                + (meant.map { "Did you mean \($0)?" } ?? "The manual lists all labels")
+        }
+    }
+
+    /// Labels that need another one.
+    private static func idleLabels(_ spec: ServiceSpec) -> [String] {
+        let schedule = "a schedule. Add --schedule or the label \(ScheduleLabel.schedule)"
+        let needs = [
+            (ScheduleLabel.timeZone, spec.isScheduled, schedule), (ScheduleLabel.overlap, spec.isScheduled, schedule),
+            (ScheduleLabel.deadline, spec.isScheduled, schedule),
+            (UpdateLabel.keep, spec.isBlueGreen, "\(UpdateLabel.strategy)=blue-green"),
+            (ScaleLabel.timeZone, spec.labels?[ScaleLabel.schedule] != nil, "the label \(ScaleLabel.schedule)"),
+        ]
+        return needs.filter { label, isMet, _ in !isMet && spec.labels?[label] != nil }
+            .map { label, _, need in "the label \(label) has no effect without \(need)" }
+    }
+
+    private static func unknownSpreads(_ spec: ServiceSpec) -> [String] {
+        let keys = (spec.taskTemplate.placement?.preferences ?? []).compactMap(\.spread?.descriptor)
+        return keys.filter { Constraint.Subject($0) == nil }.prefix(limit).map { String($0.prefix(80)) }.map { key in
+            "spreading over '\(key)' has no effect, because nodes have no such property. "
+                + "Did you mean '\(ConstraintError.suggestion(for: key))'?"
+        }
+    }
+
+    private static func canaries(_ service: Service, after former: Service?) -> [String] {
+        guard let former, former.specVersion != service.specVersion, let canaries = service.openCanaries,
+            let replicas = service.spec.replicas, replicas > 0, canaries >= replicas
+        else { return [] }
+        return [
+            "the update does not wait for 'clusterctl service promote': the number of canaries (\(canaries)) is not below the "
+                + "number of replicas (\(replicas))"
+        ]
+    }
+}
