@@ -42,7 +42,9 @@ struct PlacementExplanation {
                 guard let nodeID = task.nodeID else { return false }
                 return nodeID == place || view.snapshot.get(Node.self, nodeID)?.description.hostname == place
             }
-            if let task = tasks.max(by: { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }) { return task }
+            // After a blue-green rollback, the newest task is one that was given up.
+            let age = { (task: ClusterTask) in (task.desiredState <= .running ? 1 : 0, task.createdAt, task.id) }
+            if let task = tasks.max(by: { age($0) < age($1) }) { return task }
         }
         do { return try view.find(ClusterTask.self, reference) } catch let refusal as Refusal {
             guard refusal.code == .notFound else { throw refusal }
@@ -99,13 +101,38 @@ struct PlacementExplanation {
             var homes = VolumeHome(snapshot, context)
             return homes.node(of: unplaced)
         }
-        return zip(nodes, found).map { node, verdict in
+        let mayDisplace = context.mayDisplace(service.id) && found.allSatisfy { $0.rank == nil }
+        return zip(nodes, zip(loads, found)).map { node, examined in
+            let (load, verdict) = examined
             var reasons = verdict.objections.map(\.description)
             if verdict.rank != nil { reasons = merits(of: verdict) }
+            if mayDisplace, let reason = reasonNotToDisplace(for: pending, on: load, context) { reasons.append(reason) }
             if node.id == home { reasons.insert("has the data of its volumes", at: 0) }
             return PlacementReport.Verdict(
                 nodeID: node.id, node: node.description.hostname, rank: verdict.rank, reasons: reasons)
         }.sorted { ($0.rank ?? .max, $0.node, $0.nodeID) < ($1.rank ?? .max, $1.node, $1.nodeID) }
+    }
+
+    /// Says that too many tasks of lower priority would have to stop on the node; nil if that is not the obstacle.
+    private func reasonNotToDisplace(for pending: PendingTask, on load: NodeLoad, _ context: PlacementContext)
+        -> String?
+    {
+        let highest = context.priority(of: service.id) - PlacementLabels.displacingDifference
+        let displacement = Scheduler.displacement(for: pending, on: [load], most: .max) { nodeID in
+            // The same tasks as `DisplacementPass` chooses from.
+            snapshot.tasks(onNode: nodeID).compactMap { other in
+                let priority = context.priority(of: other.serviceID)
+                guard other.status.state.isOnNode, other.desiredState <= .running, priority <= highest,
+                    other.mainTask == nil, !context.hasLocalVolume(other),
+                    let owner = snapshot.get(Service.self, other.serviceID),
+                    RestartPolicy.wantsReplacement(of: other, in: owner)
+                else { return nil }
+                return Displacement.Tenant(other, priority: priority)
+            }
+        }
+        let most = DisplacementPass.Limits.forOne
+        guard let count = displacement?.taskIDs.count, count > most else { return nil }
+        return "\(count) tasks of lower priority would have to stop, and one task displaces at most \(most)"
     }
 
     /// A task as the service would have one more.
