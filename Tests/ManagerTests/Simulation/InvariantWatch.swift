@@ -12,6 +12,8 @@ struct InvariantWatch {
     private var held: [String: String] = [:]
     /// Services that ever were updated so: two tasks in a slot are right for them, for a while.
     private var startFirst: Set<String> = []
+    /// Services that ever had two versions side by side. Each of the two tasks in a slot has members of its own.
+    private var sideBySide: Set<String> = []
     /// Tasks whose node was lost while they had a container: the managers do not wait for those.
     private var strays: Set<String> = []
     /// Since when nodes take no tasks.
@@ -122,20 +124,30 @@ struct InvariantWatch {
                 if isLost { strays.insert(task.id) } else if task.desiredState <= .running { strays.remove(task.id) }
             }
         }
+        sideBySide.formUnion(after.all(Service.self).filter { $0.serving != nil }.map(\.id))
         for service in after.all(Service.self) {
             if service.spec.updateConfig?.order == "start-first" || service.spec.isBlueGreen || service.serving != nil {
                 startFirst.insert(service.id)
             }
             let startsFirst = startFirst.contains(service.id) || after.get(Rebalance.self, Rebalance.onlyID) != nil
-            for slot in Slot.group(after.tasks(ofService: service.id)) {
-                let live = slot.active.filter { !$0.status.state.isTerminal }
-                if live.count > (startsFirst ? 2 : 1) { fail("\(live.count) live tasks in slot \(slot.key)") }
+            let tasks = after.tasks(ofService: service.id)
+            let main = service.spec.group.flatMap { _ in ServiceGroups(after.all(Service.self)).main(of: service.id) }
+            let hasTwoMains = main.map(sideBySide.contains) ?? false
+            for part in hasTwoMains ? Array(Dictionary(grouping: tasks, by: \.mainTask?.id).values) : [tasks] {
+                checkSlots(of: service, part, most: startsFirst ? 2 : 1)
             }
-            // Those that are to stop have one until they have.
-            let started = after.tasks(ofService: service.id).filter { $0.hasContainer && !strays.contains($0.id) }
-            for (key, tasks) in Dictionary(grouping: started, by: Slot.key) where tasks.count > (startsFirst ? 2 : 1) {
-                fail("\(tasks.count) containers of \(service.id) in \(key.map { "\($0)" } ?? "no slot")")
-            }
+        }
+    }
+
+    private func checkSlots(of service: Service, _ tasks: [ClusterTask], most: Int) {
+        for slot in Slot.group(tasks) {
+            let live = slot.active.filter { !$0.status.state.isTerminal }
+            if live.count > most { fail("\(live.count) live tasks in slot \(slot.key)") }
+        }
+        // Those that are to stop have one until they have.
+        let started = tasks.filter { $0.hasContainer && !strays.contains($0.id) }
+        for (key, tasks) in Dictionary(grouping: started, by: Slot.key) where tasks.count > most {
+            fail("\(tasks.count) containers of \(service.id) in \(key.map { "\($0)" } ?? "no slot")")
         }
     }
 

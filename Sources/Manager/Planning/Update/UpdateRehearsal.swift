@@ -69,7 +69,9 @@ struct UpdateRehearsal {
                 break
             }
         }
-        return ServicePlan(steps: steps(to: state, promotion: promotion), warnings: warnings)
+        return ServicePlan(
+            steps: steps(to: state, promotion: promotion),
+            warnings: ServiceWarnings.list(for: service, after: former) + warnings)
     }
 
     private func put(_ service: Service, in snapshot: Snapshot, at now: Timestamp) -> Snapshot {
@@ -86,18 +88,21 @@ struct UpdateRehearsal {
         return service
     }
 
-    /// The state after all tasks of the service and of its group did what they were told; nil if none had anything to do.
+    /// The state after the tasks of the service's group, and those that they displace, did what they were told; nil if none had anything
+    /// to do.
     private func step(_ snapshot: Snapshot, at now: Timestamp) -> Snapshot? {
         var transaction = Transaction(snapshot, at: now)
         let services = ServiceGroups(snapshot.all(Service.self)).completing([service.id])
         let ending = Set(services.filter { snapshot.get(Service.self, $0)?.spec.group?.role == .before })
-        for var task in services.flatMap({ snapshot.tasks(ofService: $0) })
+        let tasks = services.flatMap { snapshot.tasks(ofService: $0) }
+        let displaced = tasks.flatMap { $0.displaces ?? [] }.compactMap { snapshot.get(ClusterTask.self, $0) }
+        for var task in tasks + displaced
         where !task.status.state.isTerminal && task.status.state >= .assigned {
             let runs: TaskState = ending.contains(task.serviceID) ? .complete : .running
             let next: TaskState =
                 task.desiredState > .running ? .shutdown : task.desiredState == .running ? runs : .ready
             guard next != task.status.state else { continue }
-            task.status = TaskStatus(timestamp: now, state: next)
+            task.status = TaskNote.kept(from: task.status, in: TaskStatus(timestamp: now, state: next))
             try? transaction.put(task)
         }
         return transaction.isEmpty ? nil : transaction.snapshot
@@ -105,16 +110,32 @@ struct UpdateRehearsal {
 
     // MARK: The result in words
 
+    private typealias TimedStep = (order: Timestamp, step: ServicePlan.Step)
+
     private func steps(to after: Snapshot, promotion: Timestamp?) -> [ServicePlan.Step] {
-        let present = active(in: after).mapValues { tasks in tasks.last { !isOutdated($0, after) } ?? tasks.last }
-        let earlier = former == nil ? [:] : active(in: before).mapValues(\.last)
-        var steps: [(order: Timestamp, step: ServicePlan.Step)] = []
+        var steps = steps(of: service.id, to: after, promotion: promotion)
+        let groups = ServiceGroups(after.all(Service.self))
+        for id in groups.completing([service.id])
+        where groups.main(of: id) == service.id && !groups.before(service.id).contains(id) {
+            steps += self.steps(of: id, to: after, promotion: promotion).filter { $0.step.action != .stay }
+        }
+        // Those of one moment in the order of their slots.
+        return steps.enumerated().sorted { ($0.element.order, $0.offset) < ($1.element.order, $1.offset) }
+            .map(\.element.step) + stepsWithoutNode
+    }
+
+    /// The steps of the service itself, or of one that runs beside it.
+    private func steps(of serviceID: String, to after: Snapshot, promotion: Timestamp?) -> [TimedStep] {
+        let present = active(serviceID, in: after).mapValues { tasks in
+            tasks.last { !isOutdated($0, after) } ?? tasks.last
+        }
+        let earlier = active(serviceID, in: before).mapValues(\.last)
+        var steps: [TimedStep] = []
         for key in Set(present.keys).union(earlier.keys).sorted() {
             let (old, new) = (earlier[key] ?? nil, present[key] ?? nil)
             guard let task = new ?? old else { continue }
             var step = ServicePlan.Step(
-                .stay, task.slot.map { "\(task.serviceName).\($0)" } ?? task.serviceName,
-                node: name(ofNode: task.nodeID),
+                .stay, name(of: task), node: name(ofNode: task.nodeID),
                 formerNode: old == nil || new == nil ? nil : name(ofNode: old?.nodeID))
             if new == nil {
                 step.action = .stop
@@ -126,21 +147,48 @@ struct UpdateRehearsal {
                 (step.action, step.reason) = (.replace, old.flatMap { reason(toReplace: $0) })
             }
             if let promotion, task.createdAt >= promotion { step.afterPromotion = true }
+            for id in new?.displaces ?? [] {
+                guard before.get(ClusterTask.self, id).map({ $0.desiredState <= .running }) == true,
+                    let other = after.get(ClusterTask.self, id)
+                else { continue }
+                let stop = ServicePlan.Step(
+                    .stop, name(of: other), node: name(ofNode: other.nodeID), reason: other.status.error,
+                    afterPromotion: step.afterPromotion)
+                steps.append((task.createdAt, stop))
+            }
             let isNews = step.action != .stay
             steps.append((isNews ? task.createdAt : Timestamp(seconds: .max), step))
         }
-        // Those of one moment in the order of their slots.
-        return steps.enumerated().sorted { ($0.element.order, $0.offset) < ($1.element.order, $1.offset) }
-            .map(\.element.step)
+        return steps
     }
 
-    private func active(in snapshot: Snapshot) -> [SlotKey: [ClusterTask]] {
-        let slots = Slot.group(snapshot.tasks(ofService: service.id)).filter(\.hasActive)
+    /// A global service that no node takes has no task that could say why.
+    private var stepsWithoutNode: [ServicePlan.Step] {
+        guard service.spec.mode?.global != nil || service.spec.mode?.globalJob != nil, service.spec.group == nil else {
+            return []
+        }
+        let available = before.all(Node.self).filter { $0.isActive && $0.status.state != .down }
+        guard !available.contains(where: { ConstraintEnforcer.fits(service, on: $0) }) else { return [] }
+        let constraints = service.spec.taskTemplate.placement?.constraints ?? []
+        let reason =
+            available.isEmpty
+            ? "all nodes are down, paused or drained"
+            : "no available node matches its " + (constraints.isEmpty ? "platform" : "placement: ")
+                + constraints.joined(separator: ", ")
+        return [ServicePlan.Step(.wait, service.spec.name ?? service.id, reason: reason)]
+    }
+
+    private func name(of task: ClusterTask) -> String {
+        task.slot.map { "\(task.serviceName).\($0)" } ?? task.serviceName
+    }
+
+    private func active(_ serviceID: String, in snapshot: Snapshot) -> [SlotKey: [ClusterTask]] {
+        let slots = Slot.group(snapshot.tasks(ofService: serviceID)).filter(\.hasActive)
         return Dictionary(slots.map { ($0.key, $0.active) }) { first, _ in first }
     }
 
     private func isOutdated(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        guard let service = snapshot.get(Service.self, service.id) else { return false }
+        guard let service = snapshot.get(Service.self, task.serviceID) else { return false }
         return TaskFactory.isDirty(task, in: service, snapshot)
     }
 
@@ -150,6 +198,7 @@ struct UpdateRehearsal {
 
     /// Nil if the settings of the container say enough.
     private func reason(toReplace task: ClusterTask) -> String? {
+        guard task.serviceID == service.id else { return "it runs beside a task that is replaced" }
         var (have, want) = (task.spec, service.spec.effectiveTaskSpec)
         (have.placement, want.placement) = (nil, nil)
         return have.means(want) && !(former?.spec.endpointSpec != service.spec.endpointSpec)

@@ -65,6 +65,11 @@ extension UpdateSupervisor {
         }
         for task in sides.spare { draft.desire(.shutdown, of: task) }
         if isUnderWay, failed(slots, &draft) { return }
+        // The requests move only when all new tasks run, however many failures are tolerated.
+        let failing = slots.compactMap { setback(in: $0, draft) }.filter {
+            $0.isFinal && RestartPolicy.wantsReplacement(of: $0.task, in: service)
+        }
+        guard failing.isEmpty else { return pause(for: failing.map(\.task), of: slots.count, &draft) }
         for slot in slots { fill(slot, &draft) }
         guard isUnderWay else { return }
         let new = slots.map { slot in slot.tasks.last { !isDirty($0, draft) } }

@@ -13,6 +13,8 @@ struct UpdateSupervisor {
         /// The same, but the new task has no place as long as the old ones are there, as far as is known.
         case waiting(RoomForBoth.Wait)
         case done
+
+        var isDone: Bool { if case .done = self { true } else { false } }
     }
 
     let service: Service
@@ -40,8 +42,14 @@ struct UpdateSupervisor {
         var underWay = 0
         var outdated: [Slot] = []
         var waiting: [RoomForBoth.Wait] = []
+        var setbacks: [Setback] = []
         for slot in slots {
-            switch progress(of: slot, &draft) {
+            let progress = progress(of: slot, &draft)
+            if !progress.isDone, let setback = setback(in: slot, draft) {
+                setbacks.append(setback)
+                continue
+            }
+            switch progress {
             case .outdated: outdated.append(slot)
             case .underWay: underWay += 1
             case .waiting(let wait):
@@ -61,17 +69,21 @@ struct UpdateSupervisor {
                     message: "update in progress"), &draft)
         }
         let updated = slots.count - outdated.count
-        var room = plan.parallelism.map { max(0, $0 - underWay) } ?? outdated.count
-        if let canaries = plan.canaries { room = min(room, max(0, canaries - updated)) }
-        for slot in order(outdated).prefix(room) { replace(slot, &draft) }
+        let untried = order(outdated).prefix(plan.canaries.map { max(0, $0 - updated) } ?? outdated.count)
+        let delayed = untried.isEmpty ? 0 : countDelayed(setbacks, updated: updated, &draft)
+        let room = plan.parallelism.map { max(0, $0 - underWay - delayed) } ?? slots.count
+        for slot in untried.prefix(room) { replace(slot, &draft) }
+        for setback in setbacks.filter(\.needsRetry).prefix(max(0, room - untried.count)) { retry(setback, &draft) }
         // What holds up the new tasks may change without a word of this service.
         if !waiting.isEmpty { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
         // Another slot that gets on may make room yet.
         if !waiting.isEmpty, waiting.count == underWay { stopFirst(waiting, &draft) }
-        guard isUnderWay, underWay == 0 else { return }
-        if outdated.isEmpty {
+        guard isUnderWay, underWay == 0, untried.isEmpty else { return }
+        if !setbacks.isEmpty {
+            if setbacks.allSatisfy(\.isFinal) { pause(for: setbacks.map(\.task), of: slots.count, &draft) }
+        } else if outdated.isEmpty {
             complete(slots, &draft)
-        } else if let canaries = plan.canaries, updated >= canaries {
+        } else {
             awaitPromotion(slots, updated: updated, &draft)
         }
     }
@@ -82,8 +94,16 @@ struct UpdateSupervisor {
 
     /// Slots that the update is about.
     func slots(_ draft: Draft) -> [Slot] {
-        Slot.group(draft.snapshot.tasks(ofService: service.id)).filter {
-            ($0.hasActive || $0.isSettled(for: service)) && mayChange($0, draft)
+        var slots = Slot.group(draft.snapshot.tasks(ofService: service.id))
+        if service.spec.group != nil { slots = slots.flatMap(Self.splitByMainTask) }
+        return slots.filter { ($0.hasActive || $0.isSettled(for: service)) && mayChange($0, draft) }
+    }
+
+    /// A blue-green update gives the main service two tasks in a slot, and either may stay. The member's tasks beside each of them
+    /// are updated separately.
+    private static func splitByMainTask(_ slot: Slot) -> [Slot] {
+        Set(slot.tasks.compactMap(\.mainTask?.id)).sorted().map { id in
+            Slot(key: slot.key, tasks: slot.tasks.filter { $0.mainTask?.id == id })
         }
     }
 
@@ -137,7 +157,7 @@ struct UpdateSupervisor {
         return .underWay
     }
 
-    private func replace(_ slot: Slot, _ draft: inout Draft) {
+    func replace(_ slot: Slot, _ draft: inout Draft) {
         let active = slot.active
         // An update that starts first is taken back while both run: what was there before stays.
         if let kept = active.last(where: { $0.status.state == .running && !isDirty($0, draft) }) {
@@ -168,15 +188,8 @@ struct UpdateSupervisor {
 
     /// Looks for new tasks that ended during the update; true when the update stops for it.
     func failed(_ slots: [Slot], _ draft: inout Draft) -> Bool {
-        guard plan.failureAction != .carryOn, let startedAt = service.updateStatus?.startedAt else { return false }
-        var failures: [ClusterTask] = []
-        for slot in slots {
-            let ended = slot.tasks.first {
-                $0.status.state != .complete && RestartPolicy.hasEnded($0) && $0.createdAt >= startedAt
-                    && !isDirty($0, draft) && !Self.wasReplaced($0, in: slot)
-            }
-            if let ended { failures.append(ended) }
-        }
+        guard plan.failureAction != .carryOn else { return false }
+        let failures = slots.compactMap { failedTasks(in: $0, draft).first }
         let tried = min(plan.canaries ?? slots.count, slots.count)
         guard let first = failures.first, tried > 0, Double(failures.count) / Double(tried) > plan.maxFailureRatio
         else { return false }
@@ -212,6 +225,15 @@ struct UpdateSupervisor {
         return true
     }
 
+    /// The new tasks of a slot that failed during the update, oldest first.
+    func failedTasks(in slot: Slot, _ draft: Draft) -> [ClusterTask] {
+        guard let startedAt = service.updateStatus?.startedAt else { return [] }
+        return slot.tasks.filter {
+            $0.status.state != .complete && RestartPolicy.hasEnded($0) && $0.createdAt >= startedAt
+                && !isDirty($0, draft) && !Self.wasReplaced($0, in: slot)
+        }
+    }
+
     /// Whether the task had a successor before its end was reported: its node was lost, and said later what had become of it.
     private static func wasReplaced(_ task: ClusterTask, in slot: Slot) -> Bool {
         slot.tasks.contains {
@@ -245,7 +267,7 @@ struct UpdateSupervisor {
 
     /// Since when a task is what it is. Where its node's clock is ahead, the time counts at which the leader heard of it, and where that
     /// is ahead as well, nothing is waited for.
-    private static func start(of task: ClusterTask, _ now: Timestamp) -> Timestamp {
+    static func start(of task: ClusterTask, _ now: Timestamp) -> Timestamp {
         if task.status.timestamp <= now { return task.status.timestamp }
         return task.updatedAt <= now ? task.updatedAt : .zero
     }

@@ -348,7 +348,8 @@ import Testing
         changed.spec.taskTemplate.containerSpec?.image = "bb:2"
         (changed.previousSpec, changed.specVersion) = (former.spec, former.version)
         let plan = UpdateRehearsal(changed, after: former, in: world.snapshot, at: world.now).plan()
-        #expect(plan.steps.map(\.action) == [.replace, .replace])
+        #expect(plan.steps.map(\.task) == ["web.1", "proxy.1", "web.2", "proxy.2"])
+        #expect(plan.steps.allSatisfy { $0.action == .replace })
     }
 
     @Test func onceIsOnceForEachVersion() throws {
@@ -381,5 +382,29 @@ import Testing
         #expect(world.running("web").count == 4)
         #expect(Set(completed(world, "chown").map(\.nodeID)) == ["node1", "node2"])
         #expect(completed(world, "chown").count == 2)
+    }
+
+    @Test(arguments: ["stop-first", "start-first"], [true, false])
+    func aMemberIsUpdatedAfterABlueGreenUpdateOfItsMainService(order: String, isRolledBack: Bool) throws {
+        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.strategy: "blue-green"])
+        try create("proxy", labels: ["martlet.group": "web"], in: &web.world) {
+            $0.updateConfig = UpdateConfig(order: order)
+        }
+        try web.world.settle()
+        try web.deploy("bb:2")
+        try web.world.settle()
+        if isRolledBack {
+            try web.rollBack()
+            try web.world.settle()
+        }
+        try web.world.updateService("proxy") { $0.taskTemplate.containerSpec?.image = "bb:3" }
+        try web.world.settle()
+        let count = isRolledBack ? 2 : 4
+        expectPairs(web.world, count: count)
+        #expect(
+            web.world.running("proxy").map(\.spec.containerSpec?.image) == Array(repeating: "bb:3", count: count))
+        #expect(web.world.snapshot.get(Service.self, "proxy")?.updateStatus?.state == "completed")
+        let report = try PlacementExplanation(AccessView(web.world.snapshot, tokenID: nil), "web.1").report()
+        #expect(report.tasks.map(\.state) == [.running])
     }
 }

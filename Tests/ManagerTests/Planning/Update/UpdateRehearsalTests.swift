@@ -87,4 +87,45 @@ import Testing
         #expect(plan.warnings.count == 1)
         #expect(plan.warnings.first?.contains("5 s") == true && plan.warnings.first?.contains("90 s") == true)
     }
+
+    @Test func aPlanShowsTheTasksThatAreDisplaced() throws {
+        var web = try UpdatedService(.replicated(1), nodes: 1)
+        try web.world.add("batch", memory: 6)
+        try web.world.settle()
+        let plan = try plan(web) {
+            $0.labels = ["martlet.priority": "80"]
+            $0.taskTemplate.resources = ResourceRequirements(reservations: Resources(memoryBytes: 4 << 30))
+        }
+        #expect(
+            plan.steps == [
+                .init(.stop, "batch.1", node: "node1", reason: "displaced by web.1, priority 80 over 50"),
+                .init(.replace, "web.1", node: "node1", formerNode: "node1"),
+            ])
+    }
+
+    @Test func aPlanShowsSidecarsThatAreReplaced() throws {
+        var web = try UpdatedService(.replicated(2))
+        try web.world.add("proxy", labels: ["martlet.group": "web"])
+        try web.world.settle()
+        let changed = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
+        #expect(changed.steps.map(\.task) == ["web.1", "proxy.1", "web.2", "proxy.2"])
+        #expect(changed.steps.allSatisfy { $0.action == .replace })
+        #expect(try plan(web) { _ in }.steps.map(\.task) == ["web.1", "web.2"])
+    }
+
+    @Test func aGlobalServiceThatMatchesNoNodeSaysSo() throws {
+        let web = try UpdatedService(.global, nodes: 1)
+        let plan = try plan(web) { $0.taskTemplate.placement = Placement(constraints: ["node.labels.zone==x"]) }
+        #expect(
+            plan.steps.last
+                == .init(.wait, "web", reason: "no available node matches its placement: node.labels.zone==x"))
+    }
+
+    @Test(arguments: [(2, 0), (3, 1), (5, 1)]) func canariesForAllReplicasAreWarnedOf(canaries: Int, warnings: Int)
+        throws
+    {
+        let web = try UpdatedService(labels: [UpdateLabel.canary: "\(canaries)"])
+        let plan = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
+        #expect(plan.warnings.count { $0.contains("does not wait for 'clusterctl service promote'") } == warnings)
+    }
 }
