@@ -5,6 +5,20 @@ enum DurationText {
     /// Nanoseconds of `1m30s`; see `Quantity`.
     static func parse(_ text: String) -> Int64? { Quantity.nanoseconds(text) }
 
+    /// `1m30s`, `250ms`: nanoseconds as users write them, without rounding.
+    static func exact(_ nanoseconds: Int64) -> String {
+        let units: [(String, UInt64)] = [
+            ("h", 3_600_000_000_000), ("m", 60_000_000_000), ("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000),
+            ("ns", 1),
+        ]
+        var (text, rest) = (nanoseconds < 0 ? "-" : "", nanoseconds.magnitude)
+        for (unit, size) in units where rest >= size {
+            text += "\(rest / size)\(unit)"
+            rest %= size
+        }
+        return text.isEmpty ? "0s" : text
+    }
+
     /// `3 minutes`, `About an hour`: the largest unit that says something, as Docker words it.
     static func human(_ duration: Duration) -> String {
         let seconds = duration.components.seconds

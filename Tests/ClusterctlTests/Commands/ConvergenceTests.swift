@@ -228,4 +228,33 @@ import Testing
         #expect(failure.message.contains("web.1  pending: no suitable node (2 nodes: drained)"))
         #expect(failure.hint?.contains("clusterctl service ps web") == true)
     }
+
+    @Test func aRunningTaskCountsBeforeANewerOneThatWasGivenUp() {
+        let tasks = [
+            task("a", 1, .running, on: "n1", age: 1), task("b", 1, .shutdown, on: "n2", desired: .shutdown, age: 2),
+        ]
+        #expect(judge(service(.replicated(1)), tasks).verdict == .converged)
+    }
+
+    @Test func aJobThatDidNotRunAgainSaysSo() {
+        var before = service(.replicatedJob(total: 1, atOnce: 1))
+        before.jobStatus = JobStatus()
+        #expect(
+            ConvergenceWait.success(before, in: .zero, before: before)
+                == "web completed earlier and did not run again. Run 'clusterctl service update web --force' to repeat it"
+        )
+        var after = before
+        after.jobStatus?.iteration = ObjectVersion(index: 1)
+        #expect(ConvergenceWait.success(after, in: .seconds(1), before: before) == "web completed in 1.0 s")
+    }
+
+    @Test func aGlobalServiceWithoutNodesShowsTheirObjections() {
+        let report = { (rank: Int?) in
+            PlacementReport(
+                serviceID: "s", serviceName: "web", priority: 50, taskName: nil, tasks: [],
+                nodes: [.init(nodeID: "n1", node: "host1", rank: rank, reasons: ["is drained"])], sections: [])
+        }
+        #expect(ConvergenceWait.objections(report(nil)) == "\nNo node takes its tasks:\n  host1: is drained")
+        #expect(ConvergenceWait.objections(report(1)) == "")
+    }
 }

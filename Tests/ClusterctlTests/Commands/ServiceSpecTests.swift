@@ -155,4 +155,24 @@ import Testing
         var global = try deploy("--global")
         #expect(throws: UsageError.self) { try global.scale(to: 3) }
     }
+
+    @Test func anAddedPortReplacesOnlyTheSamePublishedPort() throws {
+        let old = try deploy("-p", "8080:80", "-p", "90")
+        let ports = { (word: String) in
+            try update(old, "--publish-add", word).endpointSpec?.ports?.map {
+                "\($0.publishedPort ?? 0):\($0.targetPort)"
+            }
+        }
+        #expect(try ports("8085:80") == ["8080:80", "0:90", "8085:80"])
+        #expect(try ports("8080:81") == ["0:90", "8080:81"])
+        #expect(try ports("8080:80/udp") == ["8080:80", "0:90", "8080:80"])
+        #expect(try ports("80") == ["8080:80", "0:90", "0:80"])
+        #expect(try ports("90") == ["8080:80", "0:90"])
+    }
+
+    @Test func differencesShowDurationsWithUnits() throws {
+        let old = try deploy("--stop-grace-period", "90s")
+        let new = try deploy("--stop-grace-period", "250ms", "--restart-delay", "2s")
+        #expect(try SpecDifference.list(old, new).map(\.text) == ["1m30s -> 250ms", "none -> 2s"])
+    }
 }

@@ -125,4 +125,14 @@ import Testing
         #expect(new.output == "+ service new  demo:1, 1 replica\n  + new.1  starts on host2\n", "\(new)")
         #expect(daemon.state.withLock { $0.services } == before)
     }
+
+    @Test func aRollbackOfTheNumberOfReplicasSaysSo() async throws {
+        let daemon = try await daemon()
+        _ = await daemon.run("service", "scale", "web=5", "-d")
+        let back = await daemon.run("service", "rollback", "web", "-d")
+        #expect(back.output == "web rolled back: replicas 5 -> 1; the version is unchanged\n", "\(back)")
+        #expect(back.error.contains("'clusterctl service rollback web --to 2'"), "\(back)")
+        _ = await daemon.run("service", "update", "web", "--env-add", "A=3", "-d")
+        #expect(await daemon.run("service", "rollback", "web", "-d").output == "web rolled back\n")
+    }
 }

@@ -64,7 +64,8 @@ struct Convergence: Equatable {
         for task in tasks { places[task.place, default: []].append(task) }
         lines = places.compactMap { place, tasks in
             let byAge = tasks.sorted { Self.age($0) < Self.age($1) }
-            guard let newest = byAge.last else { return nil }
+            // After a blue-green rollback, a sidecar's newest task is one that was given up.
+            guard let newest = byAge.last(where: { $0.desiredState <= .running }) ?? byAge.last else { return nil }
             let failed = byAge.filter { Self.failures.contains($0.status.state) }
             let lately = failed.filter { !former.contains($0.id) }
             let exits = byAge.count { $0.status.state == .complete && condition == .any && !former.contains($0.id) }

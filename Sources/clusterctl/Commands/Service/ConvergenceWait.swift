@@ -41,20 +41,22 @@ enum ConvergenceWait {
         if let first = failures.first { throw first }
     }
 
-    /// - Parameter isRollback: whether the former settings are what is wanted.
+    /// - Parameters:
+    ///   - isRollback: whether the former settings are what is wanted.
+    ///   - before: the service before the change, to see whether a job runs again.
     /// - Throws: `Failure` that says why tasks do not run, when it is clear that they will not or the time is over.
     static func run(
-        _ id: String, _ arguments: Arguments, in session: Session, isRollback: Bool = false
+        _ id: String, _ arguments: Arguments, in session: Session, isRollback: Bool = false, before: Service? = nil
     ) async throws {
         let progress = arguments.flag("quiet") ? nil : session.console.progress()
         try await run(
-            id, arguments, in: session, isRollback: isRollback,
+            id, arguments, in: session, isRollback: isRollback, before: before,
             progress: progress.map { progress in .init(show: progress.show, finish: progress.finish) })
     }
 
     private static func run(
         _ id: String, _ arguments: Arguments, in session: Session, isRollback: Bool = false,
-        progress: JointProgress.Part?
+        before: Service? = nil, progress: JointProgress.Part?
     ) async throws {
         guard !arguments.flag("detach") else { return }
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
@@ -81,6 +83,7 @@ enum ConvergenceWait {
                 if !arguments.flag("quiet") { session.console.line(reason) }
                 return
             }
+            let isFirstReading = former == nil
             former = former ?? Convergence.ended(tasks)
             let convergence = Convergence(service: service, tasks: tasks, nodes: nodes, former: former ?? [])
             progress?.show(show(convergence))
@@ -96,8 +99,7 @@ enum ConvergenceWait {
                 else { break }
                 progress?.finish()
                 if !arguments.flag("quiet") {
-                    let word = service.spec.isJob ? "completed" : "converged"
-                    session.console.line("\(service.name ?? id) \(word) in \(DurationText.seconds(since - start))")
+                    session.console.line(success(service, in: since - start, before: isFirstReading ? before : nil))
                 }
                 if let note = await noteOfNodesBehind(service, convergence, session) { session.console.warn(note) }
                 for warning in service.portWarnings(nodes: nodes) { session.console.warn("Warning: \(warning)") }
@@ -123,6 +125,19 @@ enum ConvergenceWait {
             try await Task.sleep(for: pause(after: reading, interval))
             interval = min(interval * 2, longestInterval)
         }
+    }
+
+    /// The last line of a wait that ends well.
+    ///
+    /// - Parameter before: the service before the change, if there was nothing to wait for.
+    static func success(_ service: Service, in time: Duration, before: Service?) -> String {
+        let name = service.name ?? service.id
+        guard service.spec.isJob else { return "\(name) converged in \(DurationText.seconds(time))" }
+        guard let before, before.jobStatus?.iteration == service.jobStatus?.iteration,
+            before.spec.mode == service.spec.mode
+        else { return "\(name) completed in \(DurationText.seconds(time))" }
+        return
+            "\(name) completed earlier and did not run again. Run 'clusterctl service update \(name) --force' to repeat it"
     }
 
     /// How long the managers are left alone after a reading. Thousands of tasks take them a while to tell of, and they have other work
@@ -166,6 +181,12 @@ enum ConvergenceWait {
             serving: await formerReplicas(of: service, besides: convergence, session)
                 .count { $0.status.state == .running },
             isRollback: isRollback)
+        // Managers of the first release explain nothing.
+        if convergence.isGlobal, convergence.lines.isEmpty,
+            let report = try? await session.engine.fetch(PlacementReport.self, ["cluster", "explain", service.id])
+        {
+            failure.message += objections(report)
+        }
         if let task = convergence.lines.first(where: { !$0.isDone && $0.failedTaskID != nil })?.failedTaskID {
             let lines = await LastWords.of(task, session)
             if !lines.isEmpty {
@@ -173,6 +194,15 @@ enum ConvergenceWait {
             }
         }
         return failure
+    }
+
+    /// Why no node takes a global service; empty if one does.
+    static func objections(_ report: PlacementReport) -> String {
+        guard !report.nodes.isEmpty, report.nodes.allSatisfy({ $0.rank == nil }) else { return "" }
+        let shown = report.nodes.prefix(10)
+        let lines = shown.map { "\n  " + Terminal.harmless("\($0.node): \($0.reasons.joined(separator: "; "))") }
+        let rest = report.nodes.count - shown.count
+        return "\nNo node takes its tasks:" + lines.joined() + (rest > 0 ? "\n  and \(rest) more" : "")
     }
 
     /// Tasks of earlier settings that are to run on.

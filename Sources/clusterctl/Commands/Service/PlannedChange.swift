@@ -69,7 +69,7 @@ enum PlannedChange {
         let reason = step.reason.map { ": \($0)" } ?? ""
         switch step.action {
         case .create: return "+ \(step.task)  starts on \(node)"
-        case .stop: return "- \(step.task)  stops on \(node)"
+        case .stop: return "- \(step.task)  stops on \(node)\(reason)"
         case .stay: return "  \(step.task)  stays on \(node)"
         case .wait: return "! \(step.task)  waits for a node\(reason)"
         case .replace where step.formerNode == step.node: return "~ \(step.task)  is replaced on \(node)\(reason)"

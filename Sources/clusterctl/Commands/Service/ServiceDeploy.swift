@@ -32,6 +32,7 @@ enum ServiceDeploy: Command {
         _ = try ServiceSpec.spec(name: name, from: arguments)
         var isConfirmed = arguments.flag("yes")
         let isPlan = arguments.flag("plan")
+        var before: Service?
         let id = try await Retry.outOfSequence { () -> String? in
             guard let existing = try await service(named: name, in: session) else {
                 var spec = try ServiceSpec.spec(name: name, from: arguments)
@@ -57,9 +58,10 @@ enum ServiceDeploy: Command {
             isConfirmed = true
             try await existing.update(to: spec, session, headers: await spec.imageLogin(session))
             session.console.line("\(name) updated (\(existing.id))")
+            before = existing
             return existing.id
         }
-        if let id { try await ConvergenceWait.run(id, arguments, in: session) }
+        if let id { try await ConvergenceWait.run(id, arguments, in: session, before: before) }
     }
 
     /// The service of this name, or nil. IDs of others may begin like it.

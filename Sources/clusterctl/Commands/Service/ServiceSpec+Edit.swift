@@ -136,13 +136,20 @@ extension ServiceSpec {
         }
         for word in arguments.values("publish-add") {
             let added = try PortArgument.parse(word)
-            ports.removeAll { port in
-                added.contains { $0.targetPort == port.targetPort && $0.transport == port.transport }
-            }
+            ports.removeAll { port in added.contains { Self.replaces($0, port) } }
             ports += added
         }
         endpoint.ports = ports
         endpointSpec = endpoint
+    }
+
+    /// A published port leads to one target, and a target may have several published ports.
+    private static func replaces(_ new: PortConfig, _ old: PortConfig) -> Bool {
+        let published = new.publishedPort ?? 0
+        guard (new.transport ?? .tcp) == (old.transport ?? .tcp), published == (old.publishedPort ?? 0) else {
+            return false
+        }
+        return published != 0 || new.targetPort == old.targetPort
     }
 
     private mutating func editNetworks(_ arguments: Arguments, names: [String: String]) throws(UsageError) {

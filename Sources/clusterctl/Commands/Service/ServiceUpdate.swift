@@ -32,7 +32,7 @@ enum ServiceUpdate: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
-        let id = try await Retry.outOfSequence {
+        let before = try await Retry.outOfSequence {
             let service = try await session.engine.fetch(
                 Service.self, ["services", name], query: [("insertDefaults", "false")])
             var spec = service.spec
@@ -42,16 +42,16 @@ enum ServiceUpdate: Command {
             try await spec.editFiles(with: arguments, session)
             if arguments.flag("plan") {
                 try await PlannedChange.show(spec, of: service, in: session)
-                return String?.none
+                return Service?.none
             }
             let isLookedUp = arguments.flag("image") || arguments.flag("force")
             try await service.update(
                 to: spec, session, query: arguments.flag("replicas") ? [("scale", "1")] : [],
                 headers: isLookedUp ? await spec.imageLogin(session) : HTTPHeaders())
-            return service.id
+            return service
         }
-        guard let id else { return }
+        guard let before else { return }
         session.console.line("\(name) updated")
-        try await ConvergenceWait.run(id, arguments, in: session)
+        try await ConvergenceWait.run(before.id, arguments, in: session, before: before)
     }
 }

@@ -18,6 +18,10 @@ struct SpecDifference: Equatable {
     private static let ignored: Set<String> = ["ConfigID", "ForceUpdate", "SecretID"]
     /// Members whose names users choose: an empty value says something there.
     private static let maps: Set<String> = ["Annotations", "Labels", "Options", "Sysctls"]
+    /// Members that are numbers of nanoseconds.
+    private static let durations: Set<String> = [
+        "Delay", "Interval", "Monitor", "StartInterval", "StartPeriod", "StopGracePeriod", "Timeout", "Window",
+    ]
     private static let longestValue = 60
 
     /// The settings in which the later specification differs; members that say nothing are as good as none.
@@ -93,6 +97,7 @@ struct SpecDifference: Equatable {
 
     private static func shown(_ value: JSONValue?, _ name: String) -> String {
         guard let value else { return "none" }
+        if durations.contains(name), case .integer(let nanoseconds) = value { return DurationText.exact(nanoseconds) }
         let text: String
         switch name {
         case "Env": text = String((value.text ?? "").cut(byte: "=").before)
