@@ -230,6 +230,13 @@ static inline int cl_take_only_messages(int descriptor, uint16_t type) {
     return setsockopt(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
 }
 
+// Bytes that belong to the calling thread, for the length of one call. Swift takes temporary buffers above 1 KB from the heap.
+#define CL_SCRATCH_SIZE 16384
+static inline unsigned char *cl_scratch(void) {
+    static __thread unsigned char scratch[CL_SCRATCH_SIZE];
+    return scratch;
+}
+
 // Sends without raising SIGPIPE.
 static inline ssize_t cl_send(int descriptor, const void *bytes, size_t count) {
     return send(descriptor, bytes, count, MSG_NOSIGNAL);

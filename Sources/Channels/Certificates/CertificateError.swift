@@ -53,8 +53,9 @@ enum OpenSSLBytes {
         guard let bio = BIO_new(BIO_s_mem()) else { preconditionFailure("no memory for a BIO") }
         defer { BIO_free(bio) }
         precondition(write(bio) == 1, "libcrypto could not write what it holds")
-        return [UInt8](unsafeUninitializedCapacity: limit) { buffer, count in
-            count = max(0, Int(BIO_read(bio, buffer.baseAddress, Int32(clamping: limit))))
+        let length = min(limit, Int(BIO_ctrl_pending(bio)))
+        return [UInt8](unsafeUninitializedCapacity: length) { buffer, count in
+            count = max(0, Int(BIO_read(bio, buffer.baseAddress, Int32(clamping: length))))
         }
     }
 }

@@ -22,7 +22,10 @@ public final class ChannelListener: Sendable {
                 channel = try await Channel.accept(
                     stream, authentication: authentication, loop: loop, timeout: handshakeTimeout,
                     payloadLimit: payloadLimit)
-                try stream.endWhenLost(within: Channel.lossLimit, mayStall: !channel.purpose.isFramed)
+                // A manager misses the heartbeats of an agent by itself. Probing thousands of them would only keep it busy.
+                try stream.endWhenLost(
+                    within: Channel.lossLimit, mayStall: !channel.purpose.isFramed,
+                    probingAfter: channel.purpose == .dispatch ? .seconds(60) : nil)
             } catch {
                 let from = stream.remoteAddress?.description ?? "unknown"
                 log.debug("handshake failed", ["from": from, "error": "\(error)"])

@@ -7,6 +7,8 @@ struct TLSSession: ~Copyable, Sendable {
     static let chunk = 256 << 10
     /// Most plain bytes of a record (RFC 8446, 5.1).
     private static let recordSize = 16 << 10
+    /// The most that Swift allocates on the stack.
+    private static let smallSize = 1 << 10
     /// Bytes that a record adds: header, content type, tag.
     private static let recordOverhead = 22
     /// Encrypted with one key at most: far below what AES-GCM bears (RFC 8446, 5.5).
@@ -86,19 +88,18 @@ struct TLSSession: ~Copyable, Sendable {
     /// Up to `limit` plain bytes of what came.
     mutating func read(upTo limit: Int) -> ReadStep {
         if let failure { return .failed(failure) }
+        if isDrained { return .needsInput }
         var error = SSL_ERROR_NONE
         let bytes: [UInt8]
-        if pipe.available > Self.recordSize {
+        if pipe.available > Self.smallSize || SSL_pending(ssl) > 0 {
             // A part of a record may be inside libssl already.
-            let capacity = min(limit, pipe.available + Int(SSL_pending(ssl)) + Self.recordSize)
-            bytes = [UInt8](unsafeUninitializedCapacity: capacity) { buffer, count in
-                (count, error) = Self.fill(buffer, from: ssl)
-            }
+            let capacity = min(limit, pipe.available + Int(SSL_pending(ssl)) + Self.smallSize)
+            bytes = [UInt8](unsafeUninitializedCapacity: capacity) { buffer, count in (count, error) = fill(buffer) }
         } else {
             // By way of the stack, so that a short message costs only so much memory as it is long.
-            bytes = withUnsafeTemporaryAllocation(of: UInt8.self, capacity: min(limit, Self.recordSize)) { buffer in
+            bytes = withUnsafeTemporaryAllocation(of: UInt8.self, capacity: min(limit, Self.smallSize)) { buffer in
                 let count: Int
-                (count, error) = Self.fill(buffer, from: ssl)
+                (count, error) = fill(buffer)
                 return [UInt8](buffer[..<count])
             }
         }
@@ -113,14 +114,19 @@ struct TLSSession: ~Copyable, Sendable {
         return error == SSL_ERROR_ZERO_RETURN ? .end : .needsInput
     }
 
+    /// Whether libssl could only ask for more. To say so, it would allocate a buffer for a whole record.
+    private var isDrained: Bool {
+        pipe.available == 0 && !pipe.isEnded && SSL_has_pending(ssl) == 0
+            && SSL_get_shutdown(ssl) & SSL_RECEIVED_SHUTDOWN == 0
+    }
+
     /// Fills the buffer as far as records have come; the error where there is no more.
-    private static func fill(
-        _ buffer: UnsafeMutableBufferPointer<UInt8>, from ssl: OpaquePointer
-    ) -> (count: Int, error: Int32) {
+    private func fill(_ buffer: UnsafeMutableBufferPointer<UInt8>) -> (count: Int, error: Int32) {
         guard let base = buffer.baseAddress else { return (0, SSL_ERROR_NONE) }
         var count = 0
         ERR_clear_error()
         while count < buffer.count {
+            if isDrained { return (count, SSL_ERROR_WANT_READ) }
             var read = 0
             let result = SSL_read_ex(ssl, base + count, buffer.count - count, &read)
             if result != 1 { return (count, SSL_get_error(ssl, result)) }

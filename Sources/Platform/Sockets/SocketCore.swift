@@ -40,8 +40,8 @@ final class SocketCore: Sendable {
         var writes: [PendingWrite] = []
     }
 
-    /// Reads go through so much of the stack until one fills it.
-    private static let scratchSize = 16 << 10
+    /// Reads go through the scratch space until one fills it.
+    private static let scratchSize = Int(CL_SCRATCH_SIZE)
     private static let readInterest: EventLoop.Interest = [.readable, .edgeTriggered]
     private let state: Mutex<State>
 
@@ -135,12 +135,11 @@ final class SocketCore: Sendable {
         return (bytes, failure)
     }
 
-    /// By way of the stack, so that a short message costs only so much memory as it is long.
+    /// By way of the thread's scratch space, so that a short message costs only so much memory as it is long.
     private static func receiveSmall(_ descriptor: Int32, _ limit: Int) -> (bytes: [UInt8], errno: Int32) {
-        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: limit) { scratch in
-            let (count, failure) = receive(descriptor, into: scratch)
-            return ([UInt8](scratch[..<count]), failure)
-        }
+        let scratch = UnsafeMutableBufferPointer(start: cl_scratch(), count: limit)
+        let (count, failure) = receive(descriptor, into: scratch)
+        return ([UInt8](scratch[..<count]), failure)
     }
 
     private static func receive(

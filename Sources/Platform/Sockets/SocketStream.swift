@@ -54,14 +54,19 @@ public final class SocketStream: ByteStream {
     /// Has the kernel end a TCP connection whose other end is gone without a word: within `limit` of silence where nothing is
     /// under way, and, unless `mayStall`, also where bytes stay unacknowledged or the peer takes no more for so long
     /// (SO_KEEPALIVE, TCP_USER_TIMEOUT in tcp(7)). Nothing to be done for a unix socket.
-    public func endWhenLost(within limit: Duration, mayStall: Bool = false) throws(SystemError) {
+    ///
+    /// - Parameter idle: the silence before the first probe, for a caller that notices silence by itself. Nil for a third of `limit`.
+    public func endWhenLost(within limit: Duration, mayStall: Bool = false, probingAfter idle: Duration? = nil)
+        throws(SystemError)
+    {
         switch remoteAddress {
         case .ipv4, .ipv6: break
         case .unix, nil: return
         }
         let (level, seconds) = (Int32(IPPROTO_TCP), Int32(clamping: max(3, limit.components.seconds)))
         try core.setOption(SOL_SOCKET, SO_KEEPALIVE, 1)
-        try core.setOption(level, TCP_KEEPIDLE, max(1, seconds / 3))
+        try core.setOption(
+            level, TCP_KEEPIDLE, idle.map { Int32(clamping: $0.components.seconds) } ?? max(1, seconds / 3))
         try core.setOption(level, TCP_KEEPINTVL, max(1, seconds / 3))
         try core.setOption(level, TCP_KEEPCNT, 2)
         if !mayStall { try core.setOption(level, TCP_USER_TIMEOUT, seconds &* 1000) }

@@ -6,7 +6,8 @@ final class JSONOutput {
     private(set) var bytes: [UInt8] = []
     private var composed: [UInt8] = []
 
-    init() { bytes.reserveCapacity(2_048) }
+    /// malloc keeps blocks of up to 1 KB ready for each thread.
+    init() { bytes.reserveCapacity(960) }
 
     /// Adds a value, and says where its text stands.
     func append<Value: Encodable>(_ value: Value) throws -> Range<Int> {
