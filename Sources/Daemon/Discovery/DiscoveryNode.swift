@@ -193,7 +193,7 @@ final class DiscoveryNode: Sendable {
     /// This node as the catalog has it, or will have it.
     var ownNode: CatalogNode {
         let id = worker.nodeID
-        if let node = id.flatMap({ catalog.current.node(id: $0) }) { return node }
+        if let node = id.flatMap({ catalog.current.node(id: $0, expecting: name) }) { return node }
         let address = HostAddresses.current.main(towards: []) ?? .loopback
         return CatalogNode(id: id ?? "", name: name, ownAddress: "\(address)")
     }

@@ -30,11 +30,21 @@ import Testing
     @Test(arguments: [1, 2, 3, 4] as [UInt64]) func saysWhatWasPutWhateverComes(seed: UInt64) {
         var random = Seeded(seed)
         var catalog = Catalog()
+        var follower = Catalog()
         var model = PlainCatalog()
         for revision in 1...600 as ClosedRange<UInt64> {
             let former = catalog
-            let changes = (0..<Int.random(in: 1...3, using: &random)).map { _ in PlainCatalog.drawn(&random) }
-            catalog.apply(changes, at: revision)
+            var changes = (0..<Int.random(in: 1...3, using: &random)).map { _ in PlainCatalog.drawn(&random) }
+            // An instance with its check behind it is taken in one step.
+            if case .put(.service(let service))? = changes.last, Bool.random(using: &random) {
+                let id = ["k0", "service:\(service.id)"][Int.random(in: 0..<2, using: &random)]
+                let status = CatalogCheck.Status.allCases[Int.random(in: 0..<2, using: &random)]
+                let check = CatalogCheck(node: service.node, id: id, name: id, status: status, serviceID: service.id)
+                changes.append(.put(.check(check)))
+            }
+            // Copies on other nodes get only the changes that had an effect.
+            follower.apply(catalog.touched(by: changes, at: revision).changes, at: revision)
+            #expect(follower.allChanges == catalog.allChanges)
             for change in changes { model.apply(change) }
             Self.check(catalog, model)
             for topic in Self.topics {
@@ -85,6 +95,9 @@ import Testing
             let spelled = address == "2001:db8:0::1" ? "2001:DB8::1" : address
             let services = model.services.filter { $0.value.address == spelled }.sorted { $0.key < $1.key }
             #expect(catalog.instances(at: address).map(\.service) == services.map(\.value))
+        }
+        for check in model.allChecks(where: { _ in true }) {
+            #expect(catalog.check(onNode: check.node, id: check.id) == check)
         }
         #expect(Set(catalog.checks(in: .critical)) == model.allChecks { $0.status == .critical })
         #expect(Set(catalog.checks(in: nil)) == model.allChecks { _ in true })

@@ -59,7 +59,8 @@ struct PlainCatalog: Equatable {
     static func drawn(_ random: inout Seeded) -> CatalogChange {
         let node = ["a", "B", "b", "c"][Int.random(in: 0..<4, using: &random)]
         let id = "i\(Int.random(in: 0..<4, using: &random))"
-        let check = "k\(Int.random(in: 0..<4, using: &random))"
+        // Checks that are named after an instance are kept in another way, and may be about another one all the same.
+        let check = ["k0", "k1", "k2", "service:\(id)", "service:i0"][Int.random(in: 0..<5, using: &random)]
         switch Int.random(in: 0..<12, using: &random) {
         case 0: return .removeNode(node)
         case 1: return .removeService(node: node, id: id)

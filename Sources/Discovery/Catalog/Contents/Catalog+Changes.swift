@@ -20,9 +20,10 @@ extension Catalog {
                 continue
             }
             if position + 1 < changes.count, case .put(.service(let service)) = change,
-                case .put(.check(let check)) = changes[position + 1], add(service, with: check, &touched)
+                case .put(.check(let check)) = changes[position + 1], let new = put(service, with: check, &touched)
             {
-                effective += changes[position...position + 1]
+                if new.service { effective.append(change) }
+                if new.check { effective.append(changes[position + 1]) }
                 isTaken = true
                 continue
             }
@@ -37,7 +38,7 @@ extension Catalog {
                 let place = CatalogPlace(first: CatalogName(node), second: CatalogName(exactly: id))
                 if let record = placed.find(place)?.record { remove(record, &touched) }
             case .removeCheck(let node, let id):
-                detach(CatalogPlace(first: CatalogName(node), second: CatalogName(exactly: id)), &touched)
+                detach(CatalogName(exactly: id), on: CatalogName(node), &touched)
             }
         }
         note(touched)
@@ -124,10 +125,7 @@ extension Catalog {
     private mutating func removeNode(_ key: CatalogName, _ touched: inout Touched) {
         guard let record = nodeTree.find(key)?.record else { return }
         for instance in placed.all(below: key) { remove(instance.record, &touched) }
-        for check in checkTree.all(below: key) {
-            checkTree.remove(check.treeKey)
-            touched.insert(.checks)
-        }
+        if !record.checks.isEmpty { touched.insert(.checks) }
         addresses.remove(Self.address(of: record))
         nodeTree.remove(key)
         indexes.goneNode = touched.revision
@@ -155,28 +153,33 @@ extension Catalog {
         replace(old, by: new, &touched)
     }
 
-    /// Adds a new instance with its check, in half of the steps that one after the other would take: there may be 100,000.
+    /// Puts an instance and its only check in half of the steps that one after the other would take: there may be 100,000.
     ///
-    /// - Returns: false where this is something else.
-    private mutating func add(
+    /// - Returns: which of the two changed; nil, with nothing done, where the instance has other checks or another one has this check.
+    private mutating func put(
         _ service: CatalogService, with check: CatalogCheck, _ touched: inout Touched
-    ) -> Bool {
-        guard check.serviceID == service.id, check.node == service.node,
+    ) -> (service: Bool, check: Bool)? {
+        let (id, checkID) = (CatalogName(exactly: service.id), CatalogName(exactly: check.id))
+        guard CatalogName(exactly: check.serviceID) == id, !service.id.isEmpty, check.node == service.node,
             let node = nodeTree.find(CatalogName(service.node))?.record
-        else { return false }
-        let place = CatalogPlace(first: node.key, second: CatalogName(exactly: check.id))
-        guard placed.find(CatalogPlace(first: node.key, second: CatalogName(exactly: service.id))) == nil,
-            checkTree.find(place) == nil
-        else { return false }
-        let twin = serviceTree.find(CatalogName(service.name))?.latest
-        checkTree.put(CatalogTrees.Check(treeKey: place, serviceID: service.id))
-        replace(
-            nil,
-            by: InstanceRecord(
-                twin.map { service.sharing(with: $0.service) } ?? service, on: node, checks: [check],
-                createIndex: touched.revision, modifyIndex: touched.revision), &touched)
-        touched.insert(.checks)
-        return true
+        else { return nil }
+        let old = placed.find(CatalogPlace(first: node.key, second: id))?.record
+        let oldChecks = old?.checks ?? []
+        if oldChecks.isEmpty {
+            guard find(check: checkID, on: node) == nil else { return nil }
+            index(check, on: node)
+        } else if oldChecks.count > 1 || CatalogName(exactly: oldChecks[0].id) != checkID {
+            return nil
+        }
+        let same = old?.service == service ? old : nil
+        let twin = old ?? serviceTree.find(CatalogName(service.name))?.latest
+        let new = InstanceRecord(
+            same?.service ?? twin.map { service.sharing(with: $0.service) } ?? service, on: node, checks: [check],
+            createIndex: old?.createIndex ?? touched.revision, modifyIndex: same?.modifyIndex ?? touched.revision)
+        let hasOtherCheck = oldChecks.isEmpty || new.checks != oldChecks
+        if same == nil || hasOtherCheck { replace(old, by: new, &touched) }
+        if hasOtherCheck { touched.insert(.checks) }
+        return (same == nil, hasOtherCheck)
     }
 
     private mutating func replace(_ old: InstanceRecord?, by new: InstanceRecord, _ touched: inout Touched) {
@@ -242,34 +245,41 @@ extension Catalog {
     // MARK: Checks
 
     private mutating func put(_ check: CatalogCheck, _ touched: inout Touched) {
-        let place = CatalogPlace(first: CatalogName(check.node), second: CatalogName(exactly: check.id))
-        let instance = CatalogPlace(first: place.first, second: CatalogName(exactly: check.serviceID))
+        let id = CatalogName(exactly: check.id)
+        let instance = CatalogPlace(first: CatalogName(check.node), second: CatalogName(exactly: check.serviceID))
         guard check.serviceID.isEmpty || placed.find(instance) != nil else { return }
-        if let known = checkTree.find(place), CatalogName(exactly: known.serviceID) != instance.second {
-            detach(place, &touched)
+        if let node = nodeTree.find(instance.first)?.record, let known = find(check: id, on: node)?.check,
+            CatalogName(exactly: known.serviceID) != instance.second
+        {
+            detach(id, on: instance.first, &touched)
         }
-        guard let node = nodeTree.find(place.first)?.record else { return }
+        guard let node = nodeTree.find(instance.first)?.record else { return }
         let record = check.serviceID.isEmpty ? nil : placed.find(instance)?.record
         let old = record?.checks ?? node.checks
         var new = old
-        let position = new.firstIndex { CatalogName(exactly: $0.id) >= place.second } ?? new.count
-        if position < new.count, CatalogName(exactly: new[position].id) == place.second {
+        let position = new.firstIndex { CatalogName(exactly: $0.id) >= id } ?? new.count
+        if position < new.count, CatalogName(exactly: new[position].id) == id {
             new[position] = check
         } else {
             new.insert(check, at: position)
+            index(check, on: node)
         }
-        checkTree.put(CatalogTrees.Check(treeKey: place, serviceID: check.serviceID))
         change(old, to: new, of: record, on: node, &touched)
     }
 
+    /// Notes which instance a new check is about, unless `find(check:on:)` can tell.
+    private mutating func index(_ check: CatalogCheck, on node: NodeRecord) {
+        guard !check.serviceID.isEmpty, !check.hasUsualID else { return }
+        let place = CatalogPlace(first: node.key, second: CatalogName(exactly: check.id))
+        checkTree.put(CatalogTrees.Check(treeKey: place, serviceID: check.serviceID))
+    }
+
     /// Takes the check away from what it is about.
-    private mutating func detach(_ place: CatalogPlace, _ touched: inout Touched) {
-        guard let known = checkTree.find(place), let node = nodeTree.find(place.first)?.record else { return }
-        checkTree.remove(place)
-        let instance = CatalogPlace(first: place.first, second: CatalogName(exactly: known.serviceID))
-        let record = known.serviceID.isEmpty ? nil : placed.find(instance)?.record
-        let old = record?.checks ?? node.checks
-        change(old, to: old.filter { CatalogName(exactly: $0.id) != place.second }, of: record, on: node, &touched)
+    private mutating func detach(_ id: CatalogName, on name: CatalogName, _ touched: inout Touched) {
+        guard let node = nodeTree.find(name)?.record, let found = find(check: id, on: node) else { return }
+        checkTree.remove(CatalogPlace(first: name, second: id))
+        let old = found.instance?.checks ?? node.checks
+        change(old, to: old.filter { CatalogName(exactly: $0.id) != id }, of: found.instance, on: node, &touched)
     }
 
     private mutating func change(
@@ -306,12 +316,8 @@ extension Catalog {
             if other.placed.find(place) == nil { changes.append(.removeService(node: service.node, id: service.id)) }
             return true
         }
-        checkTree.visit { check in
-            let place = check.treeKey
-            if other.checkTree.find(place) == nil {
-                changes.append(.removeCheck(node: place.first.text, id: place.second.text))
-            }
-            return true
+        for check in checks(in: nil) where other.check(onNode: check.node, id: check.id) == nil {
+            changes.append(.removeCheck(node: check.node, id: check.id))
         }
         return changes + other.allChanges
     }

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// All nodes, services and checks that are known at one revision: a value, cheap to copy and to change, also with 100,000 instances.
 /// Names of nodes and services are looked up without regard to ASCII case.
 public struct Catalog: Sendable {
@@ -42,8 +44,9 @@ public struct Catalog: Sendable {
     /// The node of that name.
     public func node(named name: String) -> CatalogNode? { nodeTree.find(CatalogName(name))?.record.node }
 
-    /// The node of that ID; goes through all of them.
-    public func node(id: String) -> CatalogNode? {
+    /// The node of that ID. Goes through all of them unless the node has the name that is expected.
+    public func node(id: String, expecting name: String? = nil) -> CatalogNode? {
+        if let node = name.flatMap(node(named:)), node.id == id { return node }
         var found: CatalogNode?
         nodeTree.visit {
             if $0.record.node.id == id { found = $0.record.node }
@@ -114,12 +117,19 @@ public struct Catalog: Sendable {
 
     /// The check of that ID on that node, whatever it is about.
     public func check(onNode name: String, id: String) -> CatalogCheck? {
-        let place = CatalogPlace(first: CatalogName(name), second: CatalogName(exactly: id))
-        guard let known = checkTree.find(place) else { return nil }
-        let instance = CatalogPlace(first: place.first, second: CatalogName(exactly: known.serviceID))
-        let checks =
-            known.serviceID.isEmpty ? nodeTree.find(place.first)?.record.checks : placed.find(instance)?.record.checks
-        return checks?.first { CatalogName(exactly: $0.id) == place.second }
+        guard let node = nodeTree.find(CatalogName(name))?.record else { return nil }
+        return find(check: CatalogName(exactly: id), on: node)?.check
+    }
+
+    /// The check of that ID, and its instance unless it is about the node.
+    func find(check id: CatalogName, on node: NodeRecord) -> (check: CatalogCheck, instance: InstanceRecord?)? {
+        let isWanted = { (check: CatalogCheck) in CatalogName(exactly: check.id) == id }
+        if let check = node.checks.first(where: isWanted) { return (check, nil) }
+        let indexed = checkTree.find(CatalogPlace(first: node.key, second: id))?.serviceID
+        guard let serviceID = indexed ?? id.text.after(bytes: CatalogCheck.usualPrefix).map(String.init),
+            let record = placed.find(CatalogPlace(first: node.key, second: CatalogName(exactly: serviceID)))?.record
+        else { return nil }
+        return record.checks.first(where: isWanted).map { ($0, record) }
     }
 
     /// All checks that stand so, or all; goes through everything.
@@ -171,7 +181,7 @@ public struct Catalog: Sendable {
     /// The changes that turn an empty catalog into this one, but for its queries.
     public var allChanges: [CatalogChange] {
         var changes: [CatalogChange] = []
-        changes.reserveCapacity(nodeTree.count + placed.count + checkTree.count)
+        changes.reserveCapacity((nodeTree.count + placed.count) * 2)
         nodeTree.visit { node in
             changes.append(.put(.node(node.record.node)))
             changes += node.record.checks.map { .put(.check($0)) }

@@ -62,10 +62,9 @@ enum CatalogTrees {
         func isBelow(_ first: CatalogName) -> Bool { record.name == first }
     }
 
-    /// A check by its node and ID.
+    /// A check of an instance by its node and ID, unless that is the usual one.
     struct Check: CatalogPlaced {
         let treeKey: CatalogPlace
-        /// Empty where it is about the node.
         let serviceID: String
     }
 

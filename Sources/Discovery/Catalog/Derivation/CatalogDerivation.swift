@@ -10,7 +10,7 @@ public final class CatalogDerivation: StateObserver {
     /// Each time, the catalog's readers have the former one, so that what changes is copied. After more than a moment's work the next
     /// changes come together for so many times as long, but no longer than this.
     private static let (moment, rest, longestRest): (Duration, Int, Duration) = (
-        .milliseconds(2), 5, .milliseconds(250)
+        .milliseconds(2), 5, .seconds(1)
     )
 
     private struct Inbox {

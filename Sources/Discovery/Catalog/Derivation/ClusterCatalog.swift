@@ -100,12 +100,12 @@ struct ClusterCatalog: Sendable {
         for name in concerned {
             for holder in settle(name, state, snapshot, &changes) {
                 // All that is on the node comes or goes with it.
-                if case .member(let id, _) = holder { tasks.formUnion(snapshot.tasks(onNode: id).map(\.id)) }
+                if case .member(let id, _) = holder { snapshot.taskSet(onNode: id).each { tasks.insert($0.id) } }
                 rows.formUnion(state.entries(onNode: name).map(\.treeKey))
             }
         }
-        for id in dirty.services { tasks.formUnion(snapshot.tasks(ofService: id).map(\.id)) }
-        for id in tasks { register(id, snapshot, &changes) }
+        for id in dirty.services { snapshot.taskSet(ofService: id).each { tasks.insert($0.id) } }
+        register(tasks, snapshot, &changes)
         for place in rows { register(place, state, &changes) }
         return changes.removals + changes.nodes + changes.services + changes.checks
     }
@@ -148,25 +148,43 @@ struct ClusterCatalog: Sendable {
 
     // MARK: Tasks
 
-    private mutating func register(_ id: String, _ snapshot: Snapshot, _ changes: inout Changes) {
-        var listed: [CatalogPlace] = []
-        if let task = snapshot.get(ClusterTask.self, id), let nodeID = task.nodeID,
-            let nodeName = names.name(of: nodeID),
-            case let service = snapshot.get(Service.self, task.serviceID), TaskRegistration.isListed(task, of: service)
-        {
-            let registration = TaskRegistration(
-                task: task, service: service, nodeName: nodeName,
-                node: snapshot.get(Node.self, nodeID)?.description)
-            for instance in registration.instances {
-                changes.put(instance)
-                let id = CatalogName(exactly: instance.service.id)
-                listed.append(CatalogPlace(first: CatalogName(nodeName), second: id))
+    /// Service by service: its instances are neighbours in the catalog.
+    private mutating func register(_ ids: Set<String>, _ snapshot: Snapshot, _ changes: inout Changes) {
+        var byService: [String: [ClusterTask]] = [:]
+        for id in ids {
+            if let task = snapshot.get(ClusterTask.self, id) {
+                byService[task.serviceID, default: []].append(task)
+            } else {
+                list([], of: id, &changes)
             }
         }
-        for place in instances[id] ?? [] where !listed.contains(where: { $0 == place }) {
+        for (serviceID, tasks) in byService {
+            let service = snapshot.get(Service.self, serviceID)
+            for task in tasks { list(instances(of: task, in: service, snapshot), of: task.id, &changes) }
+        }
+    }
+
+    private func instances(
+        of task: ClusterTask, in service: Service?, _ snapshot: Snapshot
+    ) -> [TaskRegistration.Instance] {
+        guard let nodeID = task.nodeID, TaskRegistration.isListed(task, of: service), let name = names.name(of: nodeID)
+        else { return [] }
+        let node = TaskRegistration.needsNode(task) ? snapshot.read(Node.self, nodeID, \.description) : nil
+        return TaskRegistration(task: task, service: service, nodeName: name, node: node).instances
+    }
+
+    /// Puts these in the place of the instances that the task had.
+    private mutating func list(_ present: [TaskRegistration.Instance], of taskID: String, _ changes: inout Changes) {
+        for instance in present { changes.put(instance) }
+        let listed = present.map {
+            CatalogPlace(first: CatalogName($0.service.node), second: CatalogName(exactly: $0.service.id))
+        }
+        let former = listed.isEmpty ? instances.removeValue(forKey: taskID) : instances[taskID]
+        guard former != listed else { return }
+        for place in former ?? [] where !listed.contains(place) {
             changes.removals.append(.removeService(node: place.first.text, id: place.second.text))
         }
-        instances[id] = listed.isEmpty ? nil : listed
+        if !listed.isEmpty { instances[taskID] = listed }
     }
 
     // MARK: Registered entries

@@ -14,7 +14,13 @@ struct TaskRegistration {
     let service: Service?
     /// Its node's name in the catalog.
     let nodeName: String
+    /// For placeholders in variables; see `needsNode`.
     let node: NodeDescription?
+
+    /// Whether the task's settings may say something of its node.
+    static func needsNode(_ task: ClusterTask) -> Bool {
+        task.spec.containerSpec?.env?.contains { $0.hasPrefix(bytes: ServiceSettings.prefix) } ?? false
+    }
 
     /// Whether it is in the catalog: from when it has a node until it is to stop, which is before it is told so. Not while it is on
     /// standby.
@@ -61,7 +67,7 @@ struct TaskRegistration {
         let isHealthy = task.status.state == .running && task.status.isUnhealthy != true
         let output = isHealthy ? "running" : task.status.state == .running ? "unhealthy" : "not running yet"
         return CatalogCheck(
-            node: nodeName, id: "service:\(service.id)", name: "State of the task",
+            node: nodeName, id: CatalogCheck.usualPrefix + service.id, name: "State of the task",
             status: isHealthy ? .passing : .critical, output: output, serviceID: service.id, serviceName: service.name,
             serviceTags: service.tags)
     }

@@ -17,6 +17,8 @@ public struct CatalogCheck: Codable, Sendable, Hashable {
 
     /// The check that says whether a member's node is up.
     public static let nodeHealth = "serfHealth"
+    /// The only check of an instance usually has the instance's ID behind this.
+    static let usualPrefix = "service:"
 
     /// The node's name.
     public var node: String
@@ -79,5 +81,10 @@ public struct CatalogCheck: Codable, Sendable, Hashable {
         serviceName = try text(.serviceName)
         serviceTags = try values.decodeIfPresent([String].self, forKey: .serviceTags) ?? []
         type = try text(.type)
+    }
+
+    /// Whether its ID names the instance that it is about, so that it is found without an index.
+    var hasUsualID: Bool {
+        !serviceID.isEmpty && CatalogName(exactly: id) == CatalogName(exactly: Self.usualPrefix + serviceID)
     }
 }

@@ -56,35 +56,30 @@ final class NodeRecord: Sendable {
 
 /// An instance as a catalog holds it. Never changed: another takes its place.
 final class InstanceRecord: Sendable {
+    private enum Checks {
+        /// One with the usual ID, without notes and type. Every task has such a check, and there may be 100,000.
+        case usual(name: String, CatalogCheck.Status, output: String)
+        case others([CatalogCheck])
+    }
+
     let node: NodeRecord
-    let id: CatalogName
     let name: CatalogName
     let service: CatalogService
-    /// Its own, in the order of their IDs, with its name and tags.
-    let checks: [CatalogCheck]
-    /// The worst of its node's and its own.
-    let status: CatalogCheck.Status
     let createIndex: UInt64
     let modifyIndex: UInt64
+    private let kept: Checks
+    /// The worst of its node's and its own.
+    let status: CatalogCheck.Status
 
     init(
         _ service: CatalogService, on node: NodeRecord, checks: [CatalogCheck], createIndex: UInt64,
         modifyIndex: UInt64
     ) {
         self.node = node
-        id = CatalogName(exactly: service.id)
         name = CatalogName(service.name)
         self.service = service
-        self.checks = checks.map { check in
-            var check = check
-            // The same texts, in memory once.
-            if check.node == service.node { check.node = service.node }
-            check.serviceID = service.id
-            check.serviceName = service.name
-            check.serviceTags = service.tags
-            return check
-        }
-        status = max(node.status, checks.map(\.status).max() ?? .passing)
+        kept = Self.keep(checks, of: service)
+        status = checks.reduce(node.status) { max($0, $1.status) }
         self.createIndex = createIndex
         self.modifyIndex = modifyIndex
     }
@@ -92,9 +87,43 @@ final class InstanceRecord: Sendable {
     /// The same on what its node is by now.
     init(_ record: InstanceRecord, movedTo node: NodeRecord) {
         self.node = node
-        (id, name, service, checks) = (record.id, record.name, record.service, record.checks)
-        status = max(node.status, checks.map(\.status).max() ?? .passing)
+        (name, service, kept) = (record.name, record.service, record.kept)
+        status = record.checks.reduce(node.status) { max($0, $1.status) }
         (createIndex, modifyIndex) = (record.createIndex, record.modifyIndex)
+    }
+
+    var id: CatalogName { CatalogName(exactly: service.id) }
+
+    /// Its own, in the order of their IDs, with its name and tags.
+    var checks: [CatalogCheck] {
+        switch kept {
+        case .others(let checks): checks
+        case .usual(let name, let status, let output):
+            [
+                CatalogCheck(
+                    node: service.node, id: CatalogCheck.usualPrefix + service.id, name: name, status: status,
+                    output: output, serviceID: service.id, serviceName: service.name, serviceTags: service.tags)
+            ]
+        }
+    }
+
+    private static func keep(_ checks: [CatalogCheck], of service: CatalogService) -> Checks {
+        if checks.count == 1, let check = checks.first, check.notes.isEmpty, check.type.isEmpty, check.hasUsualID,
+            CatalogName(exactly: check.serviceID) == CatalogName(exactly: service.id),
+            CatalogName(exactly: check.node) == CatalogName(exactly: service.node)
+        {
+            return .usual(name: check.name, check.status, output: check.output)
+        }
+        return .others(
+            checks.map { check in
+                var check = check
+                // The same texts, in memory once.
+                if check.node == service.node { check.node = service.node }
+                check.serviceID = service.id
+                check.serviceName = service.name
+                check.serviceTags = service.tags
+                return check
+            })
     }
 }
 
