@@ -280,7 +280,7 @@ struct DispatcherSessionTests {
         let manager: FakeManager
         let asked: AskedManagers
 
-        func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection {
+        func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
             asked.first.withLock { $0.append(managers.first?.nodeID ?? "") }
             return try await manager.connect(to: managers)
         }

@@ -75,7 +75,7 @@ final class FakeManager: DispatcherConnector {
         }
     }
 
-    func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection {
+    func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
         let connection = MemoryConnection { [self] message, feed in
             // Together: who has seen the message and says something is heard after the answer.
             state.withLock { state in

@@ -8,8 +8,6 @@ import Platform
 actor SimulatedAgent {
     enum Limits {
         static let connect: Duration = .seconds(3)
-        /// From the answer of the manager's host on: then real agents ask the next one, which sends them back to the leader.
-        static let patience: Duration = .seconds(5)
         /// To connect when all begin at once.
         static let restart: Duration = .seconds(60)
         /// Between two attempts to read the catalog, from the first to the longest: those of `CatalogCopy`.
@@ -60,9 +58,10 @@ actor SimulatedAgent {
 
     private func serve(_ onRegistered: () -> Void) async throws {
         guard let address = managers.first.flatMap({ SocketAddress.parse($0.address) }) else { return }
+        // After the turn, real agents ask the next manager, which sends them back to the leader.
         let channel = try await Channel.connect(
             to: address, purpose: .dispatch, authentication: authentication, loop: loop, timeout: Limits.connect,
-            patience: Limits.patience)
+            patience: DispatchLimits.turn(heartbeat: heartbeat))
         dispatch = channel
         defer { channel.close() }
         var registration = member.registration
@@ -79,6 +78,7 @@ actor SimulatedAgent {
             switch message {
             case .registered(let session):
                 onRegistered()
+                heartbeat = .nanoseconds(session.heartbeatPeriodNanoseconds)
                 board.register(number)
                 beats = Task(executorPreference: loop) { await self.beat(session.id, channel) }
                 take(session.managers)

@@ -18,5 +18,7 @@ extension DispatcherConnection {
 /// Finds a manager to talk to.
 public protocol DispatcherConnector: Sendable {
     /// Connects to one of these, the first that answers; an empty list means: to one it knows by itself.
-    func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection
+    ///
+    /// - Parameter turn: see `DispatchLimits.turn(heartbeat:)`.
+    func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection
 }

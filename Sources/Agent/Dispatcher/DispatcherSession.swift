@@ -100,7 +100,8 @@ public actor DispatcherSession {
         var attempt = 0
         while !Task.isCancelled {
             do {
-                let connection = try await connector.connect(to: managers)
+                let connection = try await connector.connect(
+                    to: managers, turn: DispatchLimits.turn(heartbeat: heartbeatPeriod))
                 defer { connection.close() }
                 try await serve(connection) { attempt = 0 }
             } catch let refusal as RefusedRegistration {

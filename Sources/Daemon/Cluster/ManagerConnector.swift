@@ -22,24 +22,24 @@ struct ManagerConnector: DispatcherConnector {
         /// How long a manager is alone with the question before the next one is asked beside it: one whose host is gone does
         /// not refuse, it is silent until `ClusterLinks.Limits.connect` (RFC 8305, section 5, does so with addresses).
         static let headStart: Duration = .milliseconds(250)
-        /// The same for the first one whose host has answered: a new leader takes thousands of nodes in, one after the other, and the next
-        /// manager would only send this one back to it.
-        static let turn: Duration = .seconds(5)
+        /// The same for the first one whose host has answered, in a cluster with the usual heartbeat period.
+        static let turn = DispatchLimits.turn(heartbeat: DispatchLimits.heartbeatPeriod)
         /// How long such a manager may take.
         static let patience: Duration = .seconds(25)
     }
 
     /// One address may have had several managers. Whoever answers there is good, if it is a manager of this cluster: a host may
     /// have been made anew, from a backup.
-    func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection {
+    func connect(to managers: [ManagerEndpoint], turn: Duration = Limits.turn) async throws -> any DispatcherConnection
+    {
         var seen: Set<String> = []
         let addresses = whereabouts.corrected(managers + known() + whereabouts.found).map(\.address)
             .filter { seen.insert($0).inserted }
         let answer: Answer
-        do { answer = try await first(of: addresses) } catch let error as NoManager {
+        do { answer = try await first(of: addresses, turn: turn) } catch let error as NoManager {
             let others = await search?.run(besides: addresses) ?? []
             guard !others.isEmpty else { throw error }
-            answer = try await first(of: others)
+            answer = try await first(of: others, turn: turn)
         }
         search?.end()
         return AgentLink(channel: answer.channel, address: answer.address, links: links, containers: containers)
@@ -64,7 +64,7 @@ struct ManagerConnector: DispatcherConnector {
         func contains(_ place: Int) -> Bool { places.withLock { $0.contains(place) } }
     }
 
-    private func first(of addresses: [String]) async throws -> Answer {
+    private func first(of addresses: [String], turn: Duration) async throws -> Answer {
         try await withThrowingTaskGroup(of: Event.self) { group in
             defer { group.cancelAll() }
             var reasons: [String] = []
@@ -91,7 +91,7 @@ struct ManagerConnector: DispatcherConnector {
                     // The last one is silent.
                     guard reasons.count == addresses.count - 1 else { continue }
                     group.addTask {
-                        try? await links.loop.time.sleep(for: Limits.turn)
+                        try? await links.loop.time.sleep(for: turn)
                         return .refusalsAreOld
                     }
                 case .refusalsAreOld: throw NoManager(reasons: reasons + ["one accepts connections and is silent"])
@@ -99,7 +99,7 @@ struct ManagerConnector: DispatcherConnector {
                 case .overtaken(let place) where !hasHadTurn && reached.contains(place):
                     hasHadTurn = true
                     group.addTask {
-                        try? await links.loop.time.sleep(for: Limits.turn)
+                        try? await links.loop.time.sleep(for: turn)
                         return .overtaken(place)
                     }
                 case .overtaken: askNext()

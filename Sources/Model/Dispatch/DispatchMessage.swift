@@ -1,9 +1,11 @@
 public import Platform
 
 /// A message from an agent to its manager over a dispatch channel. One JSON object a frame, named by its only key.
+///
+/// Large cases are indirect: a manager has room for several messages on the stack of each of its thousands of sessions.
 public enum AgentMessage: Codable, Sendable, Equatable {
     /// First on every connection, and again when the node's description changed.
-    case register(Registration)
+    indirect case register(Registration)
     /// `clock` is what the node takes for the time; nil from earlier versions.
     case heartbeat(sessionID: String, clock: Timestamp? = nil)
     /// Batched every 100 ms; at most `DispatchLimits.statusesPerMessage`.
@@ -19,7 +21,7 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case images(ImageReport)
     /// A container that no service has is to join networks of the cluster. The answer is an assignment of that task, or a refusal. For
     /// managers that take `.attachments`.
-    case attach(AttachmentRequest)
+    indirect case attach(AttachmentRequest)
     /// Usage of the node and its tasks. For managers that take `.usage`.
     case usage(UsageReport)
 }
@@ -76,6 +78,11 @@ public enum DispatchLimits {
     /// former leader is gone, which may have been silently, and to find this one.
     public static func newLeaderGrace(heartbeat period: Duration) -> Duration {
         period * (managerSilence + heartbeatGrace) + leaderSearch
+    }
+    /// How long an agent waits for a manager whose host has answered, before it asks the next one as well. A new leader takes thousands
+    /// of nodes in one after the other, and the next manager would only send the agent back. The heartbeat period grows with the cluster.
+    public static func turn(heartbeat period: Duration) -> Duration {
+        min(max(period * 2.5, .seconds(5)), .seconds(20))
     }
     /// Bytes of secrets and configs in one message, unless one alone is more.
     public static let fileBytesPerMessage = 2 << 20

@@ -87,6 +87,24 @@ import Testing
         try await connected
     }
 
+    @Test func theLeaderOfALargeClusterHasALongerTurn() async throws {
+        let clock = HandClock()
+        let loop = try EventLoop(name: "connector", time: clock)
+        defer { loop.stop() }
+        let busy = try Silent(2, loop)
+        let turn = DispatchLimits.turn(heartbeat: .seconds(10))
+        #expect(turn == .seconds(20) && ManagerConnector.Limits.turn == .seconds(5))
+        let connector = ManagerConnector(links: try Self.links("w1", .worker, loop)) { [] }
+        let managers = busy.addresses.map { ManagerEndpoint(nodeID: "m", address: "\($0)") }
+        let connecting = Task { try await connector.connect(to: managers, turn: turn) }
+        defer { connecting.cancel() }
+        for pause in [ManagerConnector.Limits.headStart, turn - .seconds(1), .seconds(1)] {
+            try #require(try await eventually { busy.heard == 1 && clock.sleeping == 1 })
+            clock.advance(by: pause)
+        }
+        #expect(try await eventually { busy.heard == 2 })
+    }
+
     @Test func allSilentEndsAfterOneTimeout() async throws {
         let clock = HandClock()
         let loop = try EventLoop(name: "connector", time: clock)

@@ -128,7 +128,7 @@ private struct HostConnector: DispatcherConnector {
     let host: AgentHost
     let life: AgentHost.Life
 
-    func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection {
+    func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
         try await host.connect(life, to: managers)
     }
 }
