@@ -7,6 +7,8 @@ public struct Schema: Sendable {
     public let kinds: [String: any CommandKind]
     /// Sorted by name.
     public let parts: [any StatePart.Type]
+    /// The types of the tables' objects, in their order.
+    private let types: [ObjectIdentifier]
     /// Kinds are few, and looked up for every command: by their bytes, in the order of names.
     private let spelled: [(name: [UInt8], kind: any CommandKind)]
 
@@ -14,6 +16,7 @@ public struct Schema: Sendable {
     public init(tables: [TableSchema], kinds: [any CommandKind] = [], parts: [any StatePart.Type] = []) {
         let all: [any CommandKind] = [ObjectsCommand.whole, ObjectsCommand.withProgress] + kinds
         self.tables = tables.sorted { $0.name < $1.name }
+        types = self.tables.map(\.type)
         self.kinds = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
         self.parts = parts.sorted { $0.name < $1.name }
         spelled = all.sorted { $0.name < $1.name }.map { (Array($0.name.utf8), $0) }
@@ -35,6 +38,11 @@ public struct Schema: Sendable {
             indexes: [
                 TaskIndex.service: { [$0.serviceID] },
                 TaskIndex.node: { $0.nodeID.map { [$0] } ?? [] },
+                TaskIndex.network: { task in
+                    guard task.nodeID != nil else { return [] }
+                    let networks = (task.networksAttachments ?? []).map(\.network.id)
+                    return task.mainTask == nil ? networks : networks + [TaskIndex.networkOfMainTask]
+                },
                 TaskIndex.waiting: { task in
                     guard task.status.state < .assigned else { return [] }
                     return [task.status.state == .new ? TaskIndex.unallocated : task.serviceID]
@@ -70,6 +78,8 @@ public struct Schema: Sendable {
     func partIndex(_ name: String) -> Int? { parts.firstIndex { $0.name == name } }
 
     func tableIndex(_ name: String) -> Int? { tables.firstIndex { $0.name == name } }
+
+    func tableIndex(_ type: Any.Type) -> Int? { types.firstIndex(of: ObjectIdentifier(type)) }
 }
 
 /// The names of the indexes of the cluster's registry: manifests by what names them, or what they name.
@@ -104,6 +114,10 @@ enum NodeIndex {
 public enum TaskIndex {
     public static let service = "service"
     public static let node = "node"
+    /// Tasks that have a node, by their networks.
+    public static let network = "network"
+    /// The key in `network` of tasks in the network namespace of another task.
+    static let networkOfMainTask = ""
     /// Tasks that have no node yet: by service, but for those that have no addresses yet either.
     public static let waiting = "waiting"
     /// The key of these in `waiting`.

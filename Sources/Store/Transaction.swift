@@ -8,12 +8,14 @@ public struct Transaction: Sendable {
     /// The time for `UpdatedAt` of written objects.
     public let now: Timestamp
     private let base: Snapshot
-    private var pending: [Key: (@Sendable () throws -> [UInt8])?] = [:]
+    /// The rows as they are to be; nil deletes.
+    private var pending: [Key: (any AnyRow)?] = [:]
     /// In the order of the first write, so that commands do not depend on a hash seed.
     private var order: [Key] = []
 
     private struct Key: Hashable {
-        let table: String
+        /// Its position among the snapshot's tables.
+        let table: Int
         let id: String
     }
 
@@ -35,29 +37,38 @@ public struct Transaction: Sendable {
     ///
     /// Throws `StoreError` `.conflict` when its name is taken.
     public mutating func put<Object: ClusterObject>(_ object: Object) throws {
-        let index = tableIndex(Object.table)
+        let index = snapshot.position(of: Object.self)
         if let name = object.name, snapshot.tables[index].holder(ofName: name, besides: object.id) != nil {
             throw StoreError(Conflict(.nameTaken, table: Object.table, id: object.id, name: name))
         }
+        if let row = record(object, in: index) { snapshot.tables[index].put(row) }
+    }
+
+    /// Puts a task that this transaction neither reads nor writes again: `snapshot` does not show it. This saves copying the parts of the
+    /// state that it is in.
+    public mutating func putLast(_ task: ClusterTask) { _ = record(task, in: snapshot.position(of: ClusterTask.self)) }
+
+    /// Notes the write, and returns its row; nil where it would change nothing.
+    private mutating func record<Object: ClusterObject>(_ object: Object, in table: Int) -> Row<Object>? {
         var object = object
-        if let row = snapshot.tables[index].row(object.id) {
+        if let row = snapshot.tables[table].row(object.id) {
             let current = TableSchema.typed(row, Object.self).object
             object.version = current.version
             object.updatedAt = current.updatedAt
-            if object == current { return }
+            if object == current { return nil }
         }
         object.updatedAt = now
-        let content = object
-        snapshot.tables[index].put(Row(object, version: object.version.index, encoded: []))
-        record(Key(table: Object.table, id: object.id)) { try ObjectCoding.encode(content) }
+        let row = Row(object, version: object.version.index, encoded: [])
+        record(Key(table: table, id: object.id), row)
+        return row
     }
 
     /// Removes the object; nothing happens where it is gone.
     public mutating func delete<Object: ClusterObject>(_ type: Object.Type, _ id: String) {
-        let index = tableIndex(Object.table)
+        let index = snapshot.position(of: type)
         guard snapshot.tables[index].row(id) != nil else { return }
         snapshot.tables[index].remove(id)
-        let key = Key(table: Object.table, id: id)
+        let key = Key(table: index, id: id)
         if base.tables[index].row(id) == nil {
             pending[key] = nil
             order.removeAll { $0 == key }
@@ -69,12 +80,11 @@ public struct Transaction: Sendable {
     /// Puts new tasks that are written one after the other in the order of their nodes: each node hears of most of its tasks at once then,
     /// and reports on them at once, although there may be many commands. None passes another write: there may be no further command.
     public mutating func orderNewTasksByNode() {
-        let table = tableIndex(ClusterTask.table)
+        let table = snapshot.position(of: ClusterTask.self)
         var start = 0
         while start < order.count {
             var end = start
-            while end < order.count, order[end].table == ClusterTask.table, base.tables[table].row(order[end].id) == nil
-            {
+            while end < order.count, order[end].table == table, base.tables[table].row(order[end].id) == nil {
                 end += 1
             }
             if end - start > 1 { orderByNode(start..<end) }
@@ -84,7 +94,8 @@ public struct Transaction: Sendable {
 
     private mutating func orderByNode(_ places: Range<Int>) {
         let tasks = places.map { place in
-            (node: snapshot.get(ClusterTask.self, order[place].id)?.nodeID ?? "", place: place, key: order[place])
+            let node = snapshot.read(ClusterTask.self, order[place].id) { $0.nodeID ?? "" }
+            return (node: node ?? "", place: place, key: order[place])
         }
         order.replaceSubrange(places, with: tasks.sorted { ($0.node, $0.place) < ($1.node, $1.place) }.map(\.key))
     }
@@ -124,32 +135,25 @@ public struct Transaction: Sendable {
     }
 
     private func write(of key: Key, knowsProgress: Bool) throws -> ObjectsCommand.Write {
-        let table = tableIndex(key.table)
-        let former = base.tables[table].row(key.id)
-        let expected = former?.version ?? 0
-        if knowsProgress, key.table == ClusterTask.table, let former, let new = snapshot.tables[table].row(key.id),
+        let table = base.tables[key.table].schema.name
+        let former = base.tables[key.table].row(key.id)
+        var write = ObjectsCommand.Write(table: table, id: key.id, expected: former?.version ?? 0)
+        guard case .some(let row) = pending[key] else {
+            preconditionFailure("a write of \(table) \(key.id) without content")
+        }
+        if knowsProgress, table == ClusterTask.table, let former, let row,
             let progress = TaskProgress(
                 from: TableSchema.typed(former, ClusterTask.self).object,
-                to: TableSchema.typed(new, ClusterTask.self).object)
+                to: TableSchema.typed(row, ClusterTask.self).object)
         {
-            return ObjectsCommand.Write(
-                table: key.table, id: key.id, expected: expected, progress: try ObjectCoding.encode(progress))
+            write.progress = try ObjectCoding.encode(progress)
+        } else if let row {
+            write.object = try ObjectCoding.encode(row.anyObject)
         }
-        guard case .some(let content) = pending[key] else {
-            preconditionFailure("a write of \(key.table) \(key.id) without content")
-        }
-        return ObjectsCommand.Write(
-            table: key.table, id: key.id, expected: expected, object: try content.map { try $0() })
+        return write
     }
 
-    private mutating func record(_ key: Key, _ content: (@Sendable () throws -> [UInt8])?) {
-        if pending.updateValue(content, forKey: key) == nil { order.append(key) }
-    }
-
-    private func tableIndex(_ name: String) -> Int {
-        guard let index = snapshot.schema.tableIndex(name) else {
-            preconditionFailure("table \(name) is not registered")
-        }
-        return index
+    private mutating func record(_ key: Key, _ row: (any AnyRow)?) {
+        if pending.updateValue(row, forKey: key) == nil { order.append(key) }
     }
 }

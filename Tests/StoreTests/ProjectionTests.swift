@@ -1,5 +1,6 @@
 import Model
 import Store
+import TestSupport
 import Testing
 
 @Suite struct ProjectionTests {
@@ -42,5 +43,26 @@ import Testing
         projection.follow(store.snapshot)
         #expect(projection.edition > first)
         #expect(projection.entries.map { $0.edition == projection.edition } == [false, true])
+    }
+
+    /// The table has several chunks, and readers also see states that are thrown away.
+    @Test(arguments: [1, 2, 3]) func agreesWithTheTableAfterAnyChanges(seed: UInt64) throws {
+        var random = Seeded(seed)
+        var state = Transaction(Store().snapshot, at: start)
+        var projection = Projection<Service, String?> { $0.spec.name }
+        for step in 0..<400 {
+            var draft = state
+            for number in 0..<(step == 0 ? 300 : Int(random.next() % 3)) {
+                let id = "s\(random.next() % 200)"
+                if step > 0, random.next() % 3 == 0 {
+                    draft.delete(Service.self, id)
+                } else {
+                    try draft.put(makeService(id, name: "web-\(step)-\(number)"))
+                }
+            }
+            projection.follow(draft.snapshot)
+            #expect(names(projection) == draft.snapshot.all(Service.self).map(\.spec.name))
+            if step == 0 || random.next() % 4 > 0 { state = draft }
+        }
     }
 }

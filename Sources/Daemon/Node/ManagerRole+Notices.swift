@@ -49,7 +49,7 @@ extension ManagerRole {
         while !Task.isCancelled {
             try? await Task.sleep(for: NoticeLimits.interval)
             guard isLeading else { continue }
-            await call(store.snapshot.all(Node.self).filter { $0.status.state != .ready && !$0.status.hasLeft })
+            await call(store.snapshot.all(Node.self) { $0.status.state != .ready && !$0.status.hasLeft })
         }
     }
 

@@ -352,7 +352,7 @@ actor ManagerRole {
         case .changes(_, let changes): ids = changes.filter { $0.table == Node.table }.map(\.id)
         }
         for id in ids {
-            let isRemoved = store.snapshot.get(Node.self, id) == nil && store.snapshot.get(RemovedNode.self, id) != nil
+            let isRemoved = !store.snapshot.has(Node.self, id) && store.snapshot.has(RemovedNode.self, id)
             channels.close(ofNode: id) {
                 isRemoved || Self.objection(to: $0.peer, for: $0.purpose, store) != nil
             }

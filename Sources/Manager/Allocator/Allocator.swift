@@ -82,7 +82,7 @@ struct Allocator {
     mutating func takeStock(of serviceIDs: [String], _ draft: Draft) {
         for id in serviceIDs {
             book.sync(service: draft.snapshot.get(Service.self, id), id: id, at: draft.monotonic)
-            let tasks = draft.snapshot.tasks(ofService: id)
+            let tasks = draft.tasks(of: id) { $0.networksAttachments != nil }
             book.sync(tasks: tasks, ofService: id, at: draft.monotonic, wall: draft.now)
         }
     }
@@ -128,7 +128,7 @@ struct Allocator {
     /// - Parameter serviceIDs: whose tasks are looked at; nil: everybody's.
     mutating func planTasks(_ draft: inout Draft, of serviceIDs: [String]? = nil) {
         let new =
-            serviceIDs?.flatMap { id in draft.snapshot.tasks(ofService: id).filter { $0.status.state == .new } }
+            serviceIDs?.flatMap { id in draft.tasks(of: id) { $0.status.state == .new } }
             ?? draft.snapshot.newTasks
         for task in new where task.desiredState <= .running {
             var task = task

@@ -8,6 +8,8 @@ struct Scope: Equatable {
     private(set) var services: Set<String> = []
     /// Nodes whose tasks may have to go, or to come back.
     private(set) var nodes: Set<String> = []
+    /// Networks whose services and containers may get addresses now.
+    private(set) var networks: Set<String> = []
     /// Whether a node came, went or changed, so that others than its tasks may be concerned: global services, and tasks that wait.
     private(set) var hasNodeChanges = false
 
@@ -30,12 +32,10 @@ extension Scope {
         case Service.table: add(change.id)
         case Node.table: add(change.before(Node.self), change.after(Node.self))
         case Network.table:
-            guard let old = change.before(Network.self), let new = change.after(Network.self),
-                old.matters == new.matters
-            else {
-                self = .all
-                return
-            }
+            let (old, new) = (change.before(Network.self), change.after(Network.self))
+            guard old?.matters != new?.matters else { break }
+            // Services do not name the ingress network.
+            if (new ?? old)?.ingress == true { self = .all } else { networks.insert(change.id) }
         case Cluster.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.
@@ -64,6 +64,7 @@ extension Scope {
         }
         services.formUnion(other.services)
         nodes.formUnion(other.nodes)
+        networks.formUnion(other.networks)
         hasNodeChanges = hasNodeChanges || other.hasNodeChanges
     }
 
@@ -72,7 +73,16 @@ extension Scope {
         // Tasks of deleted services are looked at too.
         if isAll { return Set(snapshot.all(Service.self).map(\.id)).union(snapshot.servicesWithTasks).sorted() }
         var ids = services
-        for nodeID in nodes { for task in snapshot.tasks(onNode: nodeID) { ids.insert(task.serviceID) } }
+        for nodeID in nodes { snapshot.taskSet(onNode: nodeID).each { ids.insert($0.serviceID) } }
+        if !networks.isEmpty {
+            ids.insert(ClusterTask.noService)
+            // Tasks of a former version may wait for a network that the service no longer names.
+            ids.formUnion(snapshot.newTasks.map(\.serviceID))
+            let attached = snapshot.all(Service.self) {
+                $0.spec.attachedNetworks.contains { networks.contains($0.target) }
+            }
+            ids.formUnion(attached.map(\.id))
+        }
         if hasNodeChanges {
             ids.formUnion(snapshot.servicesWithPendingTasks)
             for service in snapshot.all(Service.self) where service.spec.isGlobal { ids.insert(service.id) }
@@ -88,8 +98,8 @@ extension Change {
         return old.desiredState == new.desiredState && !new.status.state.isTerminal
     }
 
-    /// Whether a task has ended or left its node, so that others may get its place, its ports or its addresses. After changes of nodes
-    /// and networks, all waiting tasks are tried anyway.
+    /// Whether a task has ended or left its node, so that others may get its place, its ports or its addresses. After changes of nodes,
+    /// all waiting tasks are tried anyway.
     var givesRoom: Bool {
         guard let task = before(ClusterTask.self), !task.status.state.isTerminal else { return false }
         return after(ClusterTask.self)?.status.state.isTerminal ?? true

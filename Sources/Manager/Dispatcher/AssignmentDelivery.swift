@@ -66,11 +66,10 @@ struct AssignmentDelivery {
                 isWaiting = true
                 return .wait(nextNetworks - now)
             }
-            let state = assignment.networks.state
             if features.contains(.networkChanges) {
-                changes.networkChanges = state.changes(since: told.networks.state)
+                changes.networkChanges = assignment.networks.changes(since: told.networks)
             } else {
-                changes.networkState = state
+                changes.networkState = assignment.networks.state
             }
             noteNetworks(of: assignment, at: now)
         }
@@ -101,7 +100,7 @@ struct AssignmentDelivery {
     /// Whether all that is new in the node's networks can wait.
     private static func mayWait(_ networks: NodeNetworks, since told: NodeNetworks) -> Bool {
         networks.publishedPorts == told.publishedPorts
-            && networks.parts.map(\.entry.content.network.id) == told.parts.map(\.entry.content.network.id)
+            && networks.parts.map(\.id) == told.parts.map(\.id)
             && networks.parts.allSatisfy { $0.entry.urgent <= told.revision }
     }
 

@@ -15,25 +15,24 @@ struct AssignmentPlan: Sendable {
         var files: [String] = []
 
         /// What the node is told of them, sorted by id.
-        var tasks: [ClusterTask] {
-            all.tasks.filter { $0.status.state >= .assigned }.map { task in
-                guard held.contains(task.id) else { return task }
-                var task = task
-                task.desiredState = .running
-                return task
-            }
+        var tasks: [ClusterTask] { all.filter(\.isAssigned).map(told) }
+
+        fileprivate func told(_ task: ClusterTask) -> ClusterTask {
+            guard held.contains(task.id) else { return task }
+            var task = task
+            task.desiredState = .running
+            return task
         }
     }
 
     private let snapshot: Snapshot
+    private let endpoints: NetworkEndpoints
     let networks: SharedNetworks
     let taskSizes: TaskSizes
     /// Ports in ingress mode, which are open on every node.
     private let ingressPorts: [PublishedPort]
     /// Running tasks that are to stop and that others may still send traffic to.
     let leaving: Set<String>
-    /// Nodes of whose tasks other nodes need to know nothing: these are on no network and in no group. With the stamps of the tasks.
-    private let secluded: [String: UInt64]
 
     /// - Parameter former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
     ///   and most changes are of a few tasks.
@@ -41,39 +40,9 @@ struct AssignmentPlan: Sendable {
         self.snapshot = snapshot
         taskSizes = former?.taskSizes ?? TaskSizes()
         let services = snapshot.all(Service.self)
-        let serviceIDs = Set(services.map(\.id))
-        // Few services have tasks on standby.
-        let split = Dictionary(services.filter { $0.serving != nil }.map { ($0.id, $0) }) { first, _ in first }
-        let groups = ServiceGroups(services)
-        var endpoints: [String: [Endpoint]] = [:]
-        var leaving: Set<String> = []
-        var secluded = former?.secluded ?? [:]
-        // Stamps are never used twice: what is kept of a node that is gone, or has no task left, does no harm.
-        if secluded.count > 2 * snapshot.count(Node.self) { secluded = [:] }
-        // By node: tasks without one may be many, and concern nobody yet.
-        for (nodeID, tasks) in snapshot.taskSetsByNode where secluded[nodeID] != tasks.stamp {
-            guard tasks.tasks.contains(where: \.concernsOthers) else {
-                secluded[nodeID] = tasks.stamp
-                continue
-            }
-            guard let node = snapshot.get(Node.self, nodeID) else { continue }
-            for task in tasks.tasks where task.status.state.isOnNode {
-                if task.isLeaving, node.status.state != .down, serviceIDs.contains(task.serviceID) {
-                    leaving.insert(task.id)
-                }
-                let serves =
-                    (split[task.serviceID]?.serves(task) ?? true) && !groups.isMissing(beside: task, in: snapshot)
-                for attachment in task.networksAttachments ?? [] {
-                    guard let endpoint = Self.endpoint(task, attachment, on: node, serves: serves) else { continue }
-                    endpoints[attachment.network.id, default: []].append(endpoint)
-                }
-            }
-        }
-        self.leaving = leaving
-        self.secluded = secluded
-        networks = SharedNetworks(
-            snapshot, endpoints: endpoints.mapValues { $0.sorted { $0.taskID < $1.taskID } }, services: services,
-            after: former?.networks)
+        endpoints = NetworkEndpoints(snapshot, services: services, after: former?.endpoints)
+        leaving = endpoints.leaving(in: snapshot)
+        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
         let ports = Self.ingressPorts(of: services)
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
     }
@@ -87,12 +56,19 @@ struct AssignmentPlan: Sendable {
     /// Whether the node has said that it leaves the cluster. It ends its tasks itself.
     func hasLeft(_ nodeID: String) -> Bool { snapshot.read(Node.self, nodeID, \.status.hasLeft) == true }
 
-    /// Whether what all nodes share is the same as in another plan.
-    func sharesAll(with other: AssignmentPlan) -> Bool {
-        networks.changed == other.networks.changed && ingressPorts == other.ingressPorts
+    /// The nodes whose networks or published ports may be others than in the plan that this one was made after.
+    func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
+        guard ingressPorts == former.ingressPorts, networks.ingressIDs == former.networks.ingressIDs,
+            networks.changed.isDisjoint(with: networks.ingressIDs)
+        else { return .all }
+        var ids: Set<String> = []
+        for id in networks.changed {
+            snapshot.taskSet(onNetwork: id).each { if let nodeID = $0.nodeID { ids.insert(nodeID) } }
+        }
+        return .some(ids)
     }
 
-    /// Whether something that all nodes share has changed since another plan, and they have to hear of it at once.
+    /// Whether networks or published ports have changed since another plan in a way that nodes have to hear of at once.
     func hasUrgentNews(since other: AssignmentPlan) -> Bool {
         networks.urgent != other.networks.urgent || ingressPorts != other.ingressPorts
     }
@@ -100,27 +76,32 @@ struct AssignmentPlan: Sendable {
     /// - Parameter held: tasks that are not told yet that they are to stop.
     func assignment(of nodeID: String, holding held: Set<String> = []) -> Assignment {
         let all = snapshot.taskSet(onNode: nodeID)
-        let tasks = all.tasks.filter { $0.status.state >= .assigned }
+        // Most tasks need nothing but their own specification.
+        let tasks = all.filter { $0.isAssigned && !$0.status.state.isTerminal && mayNeedMore($0) }
         var needed: Set<String> = []
-        for task in tasks where !task.status.state.isTerminal {
+        for task in tasks {
             for attachment in task.networksAttachments ?? [] { needed.insert(attachment.network.id) }
         }
-        let parts = networks.ids.compactMap { id -> NodeNetworks.Part? in
-            guard let entry = networks[id], entry.content.network.isIngress || needed.contains(id) else { return nil }
-            return NodeNetworks.Part(entry: entry, hasTasks: needed.contains(id))
+        let parts = needed.union(networks.ingressIDs).sorted().compactMap { id in
+            networks[id].map { NodeNetworks.Part(entry: $0, hasTasks: needed.contains(id)) }
         }
         return Assignment(
-            all: all, held: held.isEmpty ? [] : held.intersection(tasks.map(\.id)),
+            all: all, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
             networks: NodeNetworks(
                 nodeID: nodeID, revision: snapshot.revision, parts: parts, publishedPorts: publishedPorts(tasks)),
             files: files(of: tasks))
     }
 
-    /// The secrets and configs of tasks that have not ended. Only the tasks' own specifications decide which files a
-    /// node gets.
+    /// Whether the node may need networks, ports or files for the task.
+    private func mayNeedMore(_ task: ClusterTask) -> Bool {
+        task.networksAttachments != nil || task.ports != nil || task.spec.containerSpec?.files.isEmpty == false
+            || snapshot.has(ServiceLogin.self, task.serviceID)
+    }
+
+    /// The secrets and configs of these tasks. Only the tasks' own specifications decide which files a node gets.
     private func files(of tasks: [ClusterTask]) -> [String] {
         var needed: Set<String> = []
-        for task in tasks where !task.status.state.isTerminal {
+        for task in tasks {
             for reference in task.spec.containerSpec?.files ?? [] {
                 if let id = reference.id, content(id) != nil { needed.insert(id) }
             }
@@ -150,26 +131,6 @@ struct AssignmentPlan: Sendable {
             return snapshot.get(ServiceLogin.self, serviceID)?.credentials
         }
         return snapshot.get(Secret.self, id)?.spec.data ?? snapshot.get(Config.self, id)?.spec.data
-    }
-
-    private static func endpoint(
-        _ task: ClusterTask, _ attachment: NetworkAttachment, on node: Node, serves: Bool
-    ) -> Endpoint? {
-        guard let address = attachment.prefixes.first?.address, let tunnel = node.dataPathAddress,
-            let tunnelAddress = IPv4Address(tunnel)
-        else { return nil }
-        let isReady = serves && task.isServing && node.status.state != .down
-        return Endpoint(
-            taskID: task.id, taskName: task.containerName, serviceID: task.serviceID, serviceName: task.serviceName,
-            nodeID: node.id, tunnelAddress: tunnelAddress, address: address,
-            aliases: names(of: task, attachment), isReady: isReady)
-    }
-
-    /// A service's own aliases stand for all of its tasks.
-    private static func names(of task: ClusterTask, _ attachment: NetworkAttachment) -> [String] {
-        let hostname = [task.spec.containerSpec?.hostname].compactMap(\.self)
-        guard let container = task.spec.attachment?.containerID else { return hostname }
-        return hostname + [String(container.prefix(12))] + (attachment.aliases ?? [])
     }
 
     private static func ingressPorts(of services: [Service]) -> [PublishedPort] {
@@ -221,12 +182,14 @@ extension AssignmentPlan.Assignment {
         if all.stamp == previous.all.stamp, held == previous.held {
             return AssignmentChanges(sequence: sequence, removedFiles: removedFiles)
         }
-        let (old, new) = (previous.tasks, tasks)
-        let before = Dictionary(old.map { ($0.id, $0) }) { first, _ in first }
-        let after = Set(new.map(\.id))
+        // A task that is held, or was, differs for the node though the state has it unchanged.
+        let (old, new) = all.difference(from: previous.all, including: held.symmetricDifference(previous.held))
+        let before = Dictionary(old.filter(\.isAssigned).map { ($0.id, previous.told($0)) }) { first, _ in first }
+        let after = new.filter(\.isAssigned).map(told)
+        let removed = Set(before.keys).subtracting(after.map(\.id)).sorted()
         return AssignmentChanges(
-            sequence: sequence, updatedTasks: new.filter { before[$0.id]?.isAssigned(like: $0) != true },
-            removedTasks: old.map(\.id).filter { !after.contains($0) }, removedFiles: removedFiles)
+            sequence: sequence, updatedTasks: after.filter { before[$0.id]?.isToldAlike($0) != true },
+            removedTasks: removed, removedFiles: removedFiles)
     }
 
     /// Takes over tasks that are the same for the node, so that it keeps none that the state has no more.
@@ -234,13 +197,10 @@ extension AssignmentPlan.Assignment {
 }
 
 extension ClusterTask {
-    fileprivate var isLeaving: Bool { status.state == .running && desiredState > .running && concernsOthers }
-
-    /// Whether other nodes may send it traffic.
-    fileprivate var concernsOthers: Bool { networksAttachments?.isEmpty == false || mainTask != nil }
+    fileprivate var isAssigned: Bool { status.state >= .assigned }
 
     /// Whether both are the same but for what changes while an agent works on it.
-    fileprivate func isAssigned(like other: ClusterTask) -> Bool {
+    fileprivate func isToldAlike(_ other: ClusterTask) -> Bool {
         if version == other.version, desiredState == other.desiredState { return true }
         var task = other
         (task.version, task.updatedAt, task.status) = (version, updatedAt, status)

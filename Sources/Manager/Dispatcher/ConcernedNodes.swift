@@ -27,22 +27,15 @@ enum ConcernedNodes: Equatable {
                 for task in [change.before(ClusterTask.self), change.after(ClusterTask.self)] {
                     if let nodeID = task?.nodeID { add(nodeID) }
                 }
-            // What others see of it is in the networks, which are compared as a whole (`AssignmentPlan.sharesAll`).
+            // What others see of it is in the networks, which are compared from plan to plan.
             case Node.table: add(change.id)
-            case Service.table, ServiceVersion.table: break
+            case Service.table, ServiceVersion.table, Network.table: break
             // Nodes hear of the registry's content by themselves.
             case RepositoryManifest.table: break
             default:
                 self = .all
                 return
             }
-        }
-    }
-
-    func contains(_ nodeID: String) -> Bool {
-        switch self {
-        case .all: true
-        case .some(let ids): ids.contains(nodeID)
         }
     }
 }

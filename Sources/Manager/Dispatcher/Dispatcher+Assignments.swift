@@ -23,10 +23,7 @@ extension Dispatcher {
             let woken = concerned
             concerned = .none
             lookAtLeavingTasks()
-            for session in sessions.values
-            where woken.contains(session.nodeID) || hasNews(for: session, current, since: former) {
-                session.signal.wake()
-            }
+            wakeSessions(of: woken, current, since: former)
             let took = clock.monotonic - begin
             try? await clock.pause(
                 for: max(Limits.assignmentPause, min(took * Limits.assignmentShare, Limits.longestPause)))
@@ -34,12 +31,23 @@ extension Dispatcher {
         }
     }
 
-    /// Whether a node has to look at what all nodes share. One that waits for the end of a pause looks then: while a large service
-    /// starts, something changes all the time.
-    private func hasNews(for session: AgentSession, _ plan: AssignmentPlan, since former: AssignmentPlan?) -> Bool {
-        guard let former else { return true }
-        if plan.sharesAll(with: former) { return false }
-        return plan.hasUrgentNews(since: former) || deliveries[session.id]?.isWaiting != true
+    /// Wakes the sessions of these nodes, and of those whose networks changed. One that waits for the end of a pause looks then, unless
+    /// the news is urgent: while a large service starts, something changes all the time.
+    private func wakeSessions(of nodes: ConcernedNodes, _ plan: AssignmentPlan, since former: AssignmentPlan?) {
+        guard let former else { return wake(.all) }
+        let isUrgent = plan.hasUrgentNews(since: former)
+        // A task is told to stop when every node has considered that, also those that are not on its networks.
+        if !plan.leaving.isSubset(of: former.leaving) { return wake(.all) }
+        wake(nodes)
+        wake(plan.nodesWithOtherNetworks(than: former)) { isUrgent || deliveries[$0.id]?.isWaiting != true }
+    }
+
+    private func wake(_ nodes: ConcernedNodes, where isDue: (AgentSession) -> Bool = { _ in true }) {
+        switch nodes {
+        case .all: for session in sessions.values where isDue(session) { session.signal.wake() }
+        case .some(let ids):
+            for session in ids.compactMap({ sessions[$0] }) where isDue(session) { session.signal.wake() }
+        }
     }
 
     /// Tells nodes of tasks that are to stop once the others have heard that these take no more traffic.
@@ -52,7 +60,7 @@ extension Dispatcher {
                 plan.hasLeft($0.nodeID) || deliveries[$0.id]?.hasApplied(revision) ?? true
             }
         }
-        if drain.held != before { for session in sessions.values { session.signal.wake() } }
+        if drain.held != before { wake(.all) }
         drainTimer?.cancel()
         guard let wait else { return }
         // Replaced by the next look; the end of the term cancels it.
@@ -70,7 +78,7 @@ extension Dispatcher {
             do {
                 guard plan.knows(session.nodeID) else {
                     // The plan may be older than the node. The next round wakes this session again.
-                    if store.snapshot.get(Node.self, session.nodeID) != nil { continue }
+                    if store.snapshot.has(Node.self, session.nodeID) { continue }
                     return try await session.connection.send(.refused(reason: Self.removed(session.nodeID)))
                 }
                 if plan.hasLeft(session.nodeID) { continue }

@@ -9,10 +9,10 @@ extension Dispatcher {
 
     /// Whether all nodes that are up have said which images they have. Agents of earlier versions say nothing of them.
     var hasHeardOfAllImages: Bool {
-        store.snapshot.all(Node.self).allSatisfy { node in
-            if node.status.state == .down || images.hasHeard(of: node.id) { return true }
-            guard let session = sessions[node.id], let delivery = deliveries[session.id] else { return false }
-            return !delivery.features.contains(.images)
+        !store.snapshot.contains(Node.self) { node in
+            if node.status.state == .down || images.hasHeard(of: node.id) { return false }
+            guard let session = sessions[node.id], let delivery = deliveries[session.id] else { return true }
+            return delivery.features.contains(.images)
         }
     }
 

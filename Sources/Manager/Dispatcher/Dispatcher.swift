@@ -11,6 +11,8 @@ actor Dispatcher {
     enum Limits {
         /// Between two looks for silent nodes.
         static let sweepInterval: Duration = .milliseconds(250)
+        /// And at least so long for each node, which is a tenth of the heartbeat period in a large cluster.
+        static let sweepPause = Liveness.spacing / 10
         /// Between two rounds of assignments, so that changes come together.
         static let assignmentPause: Duration = .milliseconds(10)
         /// The pause is at least so many times as long as the round.
@@ -99,7 +101,7 @@ actor Dispatcher {
         if first == nil { first = try await connection.receive() }
         guard case .register(let registration)? = first else { return }
         guard !isOver else { return try await connection.send(.redirect(await members.managers())) }
-        guard store.snapshot.get(Node.self, nodeID) != nil else {
+        guard store.snapshot.has(Node.self, nodeID) else {
             try await connection.send(.refused(reason: Self.removed(nodeID)))
             return
         }
@@ -228,8 +230,7 @@ actor Dispatcher {
     /// anything is placed: one may have been lost together with the former leader.
     func markUnheardNodesUnknown() async {
         while !Task.isCancelled {
-            let ready = store.snapshot.all(Node.self).filter { $0.status.state == .ready }
-            let unheard = ready.filter { !liveness.hasHeard(of: $0.id) }
+            let unheard = store.snapshot.all(Node.self) { $0.status.state == .ready && !liveness.hasHeard(of: $0.id) }
             if unheard.isEmpty { return }
             do {
                 try await mark(unheard, .unknown, NodeStatus.leaderChanged)
@@ -246,7 +247,8 @@ actor Dispatcher {
     /// of those that still seem connected are ended.
     private func sweep() async {
         while !Task.isCancelled {
-            try? await clock.pause(for: Limits.sweepInterval)
+            let interval = max(Limits.sweepInterval, Limits.sweepPause * store.snapshot.count(Node.self))
+            try? await clock.pause(for: interval)
             managers = await members.managers()
             let snapshot = store.snapshot
             let (silent, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }

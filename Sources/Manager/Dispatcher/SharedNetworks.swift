@@ -1,6 +1,7 @@
 internal import Model
 internal import Platform
 internal import Store
+internal import Synchronization
 
 /// The networks as all nodes see them in one snapshot, and when each changed last. Pure.
 struct SharedNetworks: Sendable {
@@ -10,9 +11,36 @@ struct SharedNetworks: Sendable {
         /// Revision of the last change that nodes hear of at once.
         let urgent: UInt64
         fileprivate let source: Source
+        /// Revision of the last change of the content.
+        private let revision: UInt64
+        /// By the revision of an earlier entry: thousands of nodes ask for the same.
+        private let differences = Mutex<[UInt64: Difference]>([:])
 
-        fileprivate init(_ content: Content, urgent: UInt64, source: Source) {
-            (self.content, self.urgent, self.source) = (content, urgent, source)
+        /// How the content differs from an earlier one.
+        struct Difference {
+            /// Of what is the same on all nodes; nil for none.
+            let changes: OverlayNetworkChanges?
+            let hasSamePeers: Bool
+        }
+
+        fileprivate init(_ content: Content, revision: UInt64, urgent: UInt64, source: Source) {
+            (self.content, self.revision, self.urgent, self.source) = (content, revision, urgent, source)
+        }
+
+        /// The same content, found again from another source.
+        fileprivate func confirmed(by source: Source) -> Entry {
+            source == self.source ? self : Entry(content, revision: revision, urgent: urgent, source: source)
+        }
+
+        /// - Parameter old: of the same network.
+        func difference(from old: Entry) -> Difference {
+            if old === self { return Difference(changes: nil, hasSamePeers: true) }
+            if let known = differences.withLock({ $0[old.revision] }) { return known }
+            let difference = Difference(
+                changes: OverlayNetworkChanges(from: old.content.network, to: content.network),
+                hasSamePeers: old.content.peers == content.peers && old.content.nodeAddresses == content.nodeAddresses)
+            differences.withLock { $0[old.revision] = difference }
+            return difference
         }
     }
 
@@ -36,13 +64,24 @@ struct SharedNetworks: Sendable {
             return own
         }
 
-        /// The next ones in the order of ids, and from the first on behind the last, so that most nodes that join change nothing.
-        private func acquaintances(of nodeID: String) -> [NodePeer] {
+        /// How many other nodes one is told of.
+        func peerCount(for nodeID: String, hasTasks: Bool) -> Int {
+            let others = peers.count - (peers[..<position(after: nodeID)].last?.nodeID == nodeID ? 1 : 0)
+            return hasTasks ? others : min(others, Self.acquaintances)
+        }
+
+        private func position(after nodeID: String) -> Int {
             var (low, high) = (0, peers.count)
             while low < high {
                 let middle = (low + high) / 2
                 if peers[middle].nodeID <= nodeID { low = middle + 1 } else { high = middle }
             }
+            return low
+        }
+
+        /// The next ones in the order of ids, and from the first on behind the last, so that most nodes that join change nothing.
+        private func acquaintances(of nodeID: String) -> [NodePeer] {
+            let low = position(after: nodeID)
             let next = peers[low...].prefix(Self.acquaintances)
             let first = peers[..<low].prefix(Self.acquaintances - next.count)
             return (first + next).filter { $0.nodeID != nodeID }
@@ -52,64 +91,50 @@ struct SharedNetworks: Sendable {
     /// What the nodes' places on a network follow from.
     fileprivate struct Source: Equatable {
         let network: ObjectVersion
-        /// The edition of `tunnels`.
+        /// The edition of `NetworkEndpoints.hosts`.
         let nodes: UInt64
     }
 
-    /// Revision of the last change of any of them.
-    let changed: UInt64
+    /// The ids of those that came, went or changed since the former snapshot.
+    private(set) var changed: Set<String> = []
     /// Revision of the last change that nodes hear of at once.
     let urgent: UInt64
-    /// Sorted by id.
-    let ids: [String]
-    private let entries: [String: Entry]
-    /// Where the nodes' ends of the networks are.
-    private let tunnels: Projection<Node, IPv4Address?>
+    /// The ids of those that every node is on.
+    private(set) var ingressIDs: Set<String> = []
+    private var entries: [String: Entry] = [:]
 
-    /// - Parameters:
-    ///   - endpoints: by network id, sorted by task id.
-    ///   - former: as of an earlier snapshot; what did not change since is taken over.
-    init(
-        _ snapshot: Snapshot, endpoints: [String: [Endpoint]], services: [Service], after former: SharedNetworks?
-    ) {
+    /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
+    init(_ snapshot: Snapshot, endpoints: NetworkEndpoints, services: [Service], after former: SharedNetworks?) {
         let services = Self.virtualServices(services)
-        var entries: [String: Entry] = [:]
-        var ids: [String] = []
-        var hasChanged = false
-        var tunnels =
-            former?.tunnels ?? Projection { node in node.dataPathAddress.flatMap { IPv4Address($0) } }
-        tunnels.follow(snapshot)
+        let revision = snapshot.revision
         for network in snapshot.all(Network.self) {
             let old = former?.entries[network.id]
-            let source = Source(network: network.version, nodes: tunnels.edition)
+            let source = Source(network: network.version, nodes: endpoints.hosts.edition)
             guard
                 let content = Self.content(
-                    network, snapshot, tunnels, endpoints: endpoints[network.id] ?? [],
+                    network, snapshot, endpoints.hosts, endpoints: endpoints[network.id],
                     services: services[network.id] ?? [], source: source, former: old)
             else { continue }
-            ids.append(network.id)
+            if network.ingress { ingressIDs.insert(network.id) }
             if let old, old.content == content {
-                entries[network.id] =
-                    old.source == source ? old : Entry(old.content, urgent: old.urgent, source: source)
+                entries[network.id] = old.confirmed(by: source)
             } else {
-                hasChanged = true
+                changed.insert(network.id)
                 let urgent = old.flatMap { Self.mayWait(from: $0.content, to: content) ? $0.urgent : nil }
-                entries[network.id] = Entry(content, urgent: urgent ?? snapshot.revision, source: source)
+                entries[network.id] = Entry(content, revision: revision, urgent: urgent ?? revision, source: source)
             }
         }
-        self.ids = ids
-        self.entries = entries
-        self.tunnels = tunnels
-        let same = former?.ids == ids ? former : nil
-        changed = same.map { hasChanged ? snapshot.revision : $0.changed } ?? snapshot.revision
-        urgent = same.map { entries.values.reduce($0.urgent) { max($0, $1.urgent) } } ?? snapshot.revision
+        let gone = Set((former?.entries ?? [:]).keys).subtracting(entries.keys)
+        changed.formUnion(gone)
+        urgent = entries.values.reduce(gone.isEmpty ? former?.urgent ?? revision : revision) { max($0, $1.urgent) }
     }
 
     subscript(id: String) -> Entry? { entries[id] }
 
     /// - Parameter former: has the places of the nodes already, or much of them, where these are the same.
     private static func content(
-        _ network: Network, _ snapshot: Snapshot, _ tunnels: Projection<Node, IPv4Address?>, endpoints: [Endpoint],
+        _ network: Network, _ snapshot: Snapshot, _ hosts: Projection<Node, NetworkEndpoints.Host>,
+        endpoints: [Endpoint],
         services: [VirtualService], source: Source, former: Entry?
     ) -> Content? {
         guard let vni = network.vni, let subnet = network.subnet, let gateway = network.gatewayAddress else {
@@ -135,8 +160,8 @@ struct SharedNetworks: Sendable {
         }
         let addresses =
             known?.nodeAddresses ?? (network.nodeAddresses ?? [:]).compactMapValues { IPv4Prefix($0)?.address }
-        let peers = tunnels.entries.compactMap { node -> NodePeer? in
-            guard let tunnel = node.value, let address = addresses[node.id] else { return nil }
+        let peers = hosts.entries.compactMap { node -> NodePeer? in
+            guard let tunnel = node.value.tunnel, let address = addresses[node.id] else { return nil }
             return NodePeer(nodeID: node.id, tunnelAddress: tunnel, address: address)
         }
         return Content(network: overlay, nodeAddresses: addresses, peers: peers)

@@ -38,7 +38,7 @@ actor StatusReports {
     /// are dropped.
     func add(_ updates: [TaskStatusUpdate], from nodeID: String) {
         let snapshot = store.snapshot
-        for update in updates where snapshot.get(ClusterTask.self, update.taskID)?.nodeID == nodeID {
+        for update in updates where snapshot.read(ClusterTask.self, update.taskID, { $0.nodeID == nodeID }) == true {
             let waiting = pending[update.taskID]
             if let waiting, waiting.status.state > update.status.state { continue }
             if waiting == nil { queue.append(update.taskID) }
@@ -55,7 +55,7 @@ actor StatusReports {
                 let batch = ids.compactMap { id in pending.removeValue(forKey: id).map { (id: id, report: $0) } }
                 do {
                     try await store.update(through: proposer, at: clock.wall) { transaction in
-                        for (id, report) in batch { try Self.write(report, of: id, to: &transaction) }
+                        for (id, report) in batch { Self.write(report, of: id, to: &transaction) }
                     }
                     if isWaiting { log.info("reports are written again") }
                     isWaiting = false
@@ -75,11 +75,11 @@ actor StatusReports {
         }
     }
 
-    private static func write(_ report: Report, of id: String, to transaction: inout Transaction) throws {
+    private static func write(_ report: Report, of id: String, to transaction: inout Transaction) {
         guard var task = transaction.get(ClusterTask.self, id), task.nodeID == report.nodeID,
             !task.status.state.isTerminal, report.status.state >= task.status.state
         else { return }
         task.status = TaskNote.kept(from: task.status, in: report.status)
-        try transaction.put(task)
+        transaction.putLast(task)
     }
 }

@@ -57,12 +57,17 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
 
 extension NetworkState {
     /// The changes from `previous` to this state; nil if only the revision differs.
-    public func changes(since previous: NetworkState) -> NetworkStateChanges? {
+    ///
+    /// - Parameter compare: gives the changes of one network, for a caller that may know them already.
+    public func changes(
+        since previous: NetworkState,
+        by compare: (OverlayNetwork?, OverlayNetwork) -> OverlayNetworkChanges? = { .init(from: $0, to: $1) }
+    ) -> NetworkStateChanges? {
         let before = Dictionary(previous.networks.map { ($0.id, $0) }) { first, _ in first }
         let after = Set(networks.map(\.id))
         let changes = NetworkStateChanges(
             base: previous.revision, revision: revision,
-            networks: networks.compactMap { OverlayNetworkChanges(from: before[$0.id], to: $0) },
+            networks: networks.compactMap { compare(before[$0.id], $0) },
             removedNetworks: previous.networks.map(\.id).filter { !after.contains($0) },
             publishedPorts: publishedPorts == previous.publishedPorts ? nil : publishedPorts)
         let isEmpty = changes.networks.isEmpty && changes.removedNetworks.isEmpty && changes.publishedPorts == nil

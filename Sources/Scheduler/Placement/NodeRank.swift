@@ -55,7 +55,7 @@ struct NodeHeap {
         var parent = start
         while true {
             var least = parent
-            for child in [2 * parent + 1, 2 * parent + 2] where child < ranks.count && ranks[child] < ranks[least] {
+            for child in 2 * parent + 1...2 * parent + 2 where child < ranks.count && ranks[child] < ranks[least] {
                 least = child
             }
             guard least != parent else { return }

@@ -254,7 +254,7 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
         let put = try database.prepare("INSERT INTO row VALUES (?, ?, ?, ?)")
         for table in snapshot.tables {
             for entry in table.rows {
-                try put.run(values(table.schema.name, entry.key, entry.value.version, entry.value.encoded))
+                try put.run(values(table.schema.name, entry.key, entry.row.version, entry.row.encoded))
             }
         }
         try sealing.removeOthers(in: database)

@@ -67,10 +67,10 @@ public struct SnapshotReader: Sendable {
             writer.string(table.schema.name)
             writer.integer(UInt64(table.rows.count))
         }
-        for entry in table.rows.entries(from: last ?? "") where entry.key != last {
+        for entry in table.rows.values(from: last ?? "") where entry.key != last {
             writer.string(entry.key)
-            writer.integer(entry.value.version)
-            writer.data(entry.value.encoded)
+            writer.integer(entry.row.version)
+            writer.data(entry.row.encoded)
             guard writer.bytes.count < limit else {
                 place = .table(index, after: entry.key)
                 return

@@ -18,6 +18,8 @@ public struct Projection<Object: ClusterObject, Value: Equatable & Sendable>: Se
     /// Another one each time that an object came or went, or a value changed. Other changes of objects leave it as it is.
     public private(set) var edition: UInt64 = 0
     private var stamp: UInt64?
+    /// The table's chunks as they were read last.
+    private var chunks: [(stamp: UInt64, start: Int)] = []
     private let read: @Sendable (Object) -> Value
 
     /// - Parameter read: what is kept of an object.
@@ -29,38 +31,47 @@ public struct Projection<Object: ClusterObject, Value: Equatable & Sendable>: Se
         guard rows.stamp != stamp else { return }
         stamp = rows.stamp
         if rows.count != entries.count || !update(rows) { rebuild(rows) }
+        var start = 0
+        chunks = rows.chunks.map { chunk in
+            defer { start += chunk.count }
+            return (chunk.stamp, start)
+        }
     }
 
-    /// Where the same objects are there still; false if they are not.
-    private mutating func update(_ rows: SortedMap<any AnyRow>) -> Bool {
-        var position = 0
+    /// Reads the chunks that were written. False if the table has other objects than before.
+    private mutating func update(_ rows: SortedMap<Table.Entry>) -> Bool {
+        var start = 0
         let next = edition + 1
-        for row in rows {
-            guard entries[position].id == row.key else { return false }
-            defer { position += 1 }
-            if entries[position].row === row.value { continue }
-            entries[position].row = row.value
-            let value = read(TableSchema.typed(row.value, Object.self).object)
-            if entries[position].value == value { continue }
-            entries[position].value = value
-            entries[position].edition = next
-            edition = next
+        for (index, chunk) in rows.chunks.enumerated() {
+            defer { start += chunk.count }
+            if index < chunks.count, chunks[index] == (chunk.stamp, start) { continue }
+            for offset in 0..<chunk.count where entries[start + offset].row !== chunk[offset].row {
+                let (position, row) = (start + offset, chunk[offset].row)
+                guard entries[position].id == row.id else { return false }
+                entries[position].row = row
+                let value = read(TableSchema.typed(row, Object.self).object)
+                if entries[position].value == value { continue }
+                entries[position].value = value
+                entries[position].edition = next
+                edition = next
+            }
         }
         return true
     }
 
-    private mutating func rebuild(_ rows: SortedMap<any AnyRow>) {
+    private mutating func rebuild(_ rows: SortedMap<Table.Entry>) {
         var former = entries[...]
         edition += 1
         var new: [Entry] = []
         new.reserveCapacity(rows.count)
-        for row in rows {
-            while let first = former.first, first.id < row.key { former.removeFirst() }
-            if let known = former.first, known.row === row.value {
+        for row in rows.lazy.map(\.row) {
+            while let first = former.first, first.row !== row, first.id < row.id { former.removeFirst() }
+            if let known = former.first, known.row === row {
                 new.append(known)
+                former.removeFirst()
             } else {
-                let value = read(TableSchema.typed(row.value, Object.self).object)
-                new.append(Entry(id: row.key, value: value, edition: edition, row: row.value))
+                let value = read(TableSchema.typed(row, Object.self).object)
+                new.append(Entry(id: row.id, value: value, edition: edition, row: row))
             }
         }
         entries = new

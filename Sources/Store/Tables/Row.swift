@@ -17,7 +17,8 @@ public protocol AnyRow: AnyObject, Sendable {
 public final class Row<Object: ClusterObject>: AnyRow {
     private enum Text {
         case whole([UInt8])
-        case split(SplitText)
+        /// With the version that the text names.
+        case patterned(any RowPattern<Object>, ObjectVersion)
     }
 
     public let object: Object
@@ -26,16 +27,16 @@ public final class Row<Object: ClusterObject>: AnyRow {
 
     /// Stamps the object with the revision.
     public convenience init(_ object: Object, version: UInt64, encoded: [UInt8]) {
-        self.init(object, version: version, encoded: encoded, kept: nil)
+        self.init(object, version: version, encoded: encoded, pattern: nil)
     }
 
-    /// - Parameter kept: the same bytes, with what the row shares with others.
-    init(_ object: Object, version: UInt64, encoded: [UInt8], kept: SplitText?) {
+    /// - Parameter pattern: writes the same bytes for the object, so that the row need not keep them.
+    init(_ object: Object, version: UInt64, encoded: [UInt8], pattern: (any RowPattern<Object>)?) {
         var stamped = object
         stamped.version = ObjectVersion(index: version)
         self.object = stamped
         hash = RowHash.of(encoded, id: object.id, version: version, in: Object.table)
-        text = kept.map { .split($0) } ?? .whole(encoded)
+        text = pattern.map { .patterned($0, object.version) } ?? .whole(encoded)
     }
 
     public var id: String { object.id }
@@ -43,14 +44,22 @@ public final class Row<Object: ClusterObject>: AnyRow {
     public var encoded: [UInt8] {
         switch text {
         case .whole(let bytes): bytes
-        case .split(let parts): parts.whole
+        case .patterned(let pattern, let version): pattern.text(of: object, version: version)
         }
     }
     public var anyObject: any ClusterObject { object }
 
-    /// The bytes as they are kept; nil where they share nothing with others.
-    var split: SplitText? {
-        if case .split(let parts) = text { return parts }
+    /// Nil where the row keeps its bytes.
+    var pattern: (text: any RowPattern<Object>, version: ObjectVersion)? {
+        if case .patterned(let pattern, let version) = text { return (pattern, version) }
         return nil
     }
+}
+
+/// The text that many rows have in common, with gaps for the values of each object.
+protocol RowPattern<Object>: AnyObject, Sendable {
+    associatedtype Object
+
+    /// - Parameter version: the one that the text names. That of the object is the revision that wrote it.
+    func text(of object: Object, version: ObjectVersion) -> [UInt8]
 }

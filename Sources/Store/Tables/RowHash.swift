@@ -68,7 +68,7 @@ extension Snapshot {
     public var digestOfRows: UInt64 {
         var sum = RowHash.mix(revision ^ 0x5851_f42d_4c95_7f2d, 0x1405_7b7e_f767_814f)
         for table in tables {
-            for entry in table.rows { sum &+= RowHash.of(entry.value, in: table.schema.name) }
+            for entry in table.rows { sum &+= RowHash.of(entry.row, in: table.schema.name) }
         }
         for part in parts {
             let name = type(of: part).name

@@ -3,143 +3,153 @@ private import Synchronization
 /// The number of writes to all maps of the process.
 private let writes = Atomic<UInt64>(0)
 
-/// A map ordered by key, with cheap copies: chunks of at most `chunkLimit` entries, each copied only when written while shared.
+/// A value of a `SortedMap`.
+protocol Keyed: Sendable {
+    var key: String { get }
+}
+
+/// Values in the order of their keys, with cheap copies: chunks of at most `chunkLimit` values, each copied only when written while
+/// shared.
 ///
 /// Iteration is in key order, so nothing that is derived from it depends on a process's hash seed.
-public struct SortedMap<Value: Sendable>: Sendable {
-    /// A key and what it stands for.
-    public struct Entry: Sendable {
-        public let key: String
-        public var value: Value
-        private let beginning: KeyBeginning
+struct SortedMap<Value: Keyed>: Sendable {
+    /// Neighbours in the order of keys.
+    struct Chunk: Sendable {
+        /// Never empty.
+        fileprivate var entries: [Entry]
+        /// Of the first entry, so that a search reads only the chunk that it ends in.
+        fileprivate var beginning: KeyBeginning
+        /// The number of the last write to it.
+        fileprivate(set) var stamp: UInt64
 
-        fileprivate init(_ key: String, _ beginning: KeyBeginning, _ value: Value) {
-            self.key = key
-            self.value = value
-            self.beginning = beginning
-        }
+        var count: Int { entries.count }
+        subscript(position: Int) -> Value { entries[position].value }
+    }
 
-        fileprivate func precedes(_ key: String, _ other: KeyBeginning) -> Bool {
-            beginning.precedes(other) ?? (self.key < key)
-        }
+    /// It holds no key of its own: copying a chunk would have to retain each of them.
+    fileprivate struct Entry: Sendable {
+        var value: Value
+        let beginning: KeyBeginning
+    }
 
-        fileprivate func has(_ key: String, _ other: KeyBeginning) -> Bool {
-            // Not only where both beginnings are the same: the Kelvin sign equals the letter K.
-            beginning.precedes(other) == nil && self.key == key
-        }
+    /// Where a key is, or would be.
+    private struct Place {
+        let chunk: Int
+        let position: Int
+        let isTaken: Bool
     }
 
     /// A write copies the chunk that it is in where others share it, so they are small.
-    static var chunkLimit: Int { 64 }
+    static var chunkLimit: Int { 32 }
 
-    private(set) var chunks: [[Entry]] = []
-    public private(set) var count = 0
+    private(set) var chunks: [Chunk] = []
+    private(set) var count = 0
 
-    public init() {}
-
-    public var isEmpty: Bool { count == 0 }
+    var isEmpty: Bool { count == 0 }
 
     /// The number of the last write to this map. Two maps with the same one are copies that neither has been written to since; equal
-    /// maps that were made separately have different ones. Who keeps it need not keep the map.
+    /// maps that were made separately have different ones. A reader can keep the stamp instead of the map.
     private(set) var stamp: UInt64 = 0
 
-    private mutating func noteWrite() { stamp = writes.add(1, ordering: .relaxed).newValue }
-
-    public subscript(key: String) -> Value? {
-        let beginning = KeyBeginning(key)
-        guard let chunk = chunkIndex(for: key, beginning) else { return nil }
-        let position = Self.lowerBound(key, beginning, in: chunks[chunk])
-        guard position < chunks[chunk].count, chunks[chunk][position].has(key, beginning) else { return nil }
-        return chunks[chunk][position].value
+    subscript(key: String) -> Value? {
+        guard let place = place(of: key, KeyBeginning(key)), place.isTaken else { return nil }
+        return chunks[place.chunk][place.position]
     }
 
-    /// Puts the value and gives back the one it replaced.
+    /// Puts the value and returns the one that it replaced.
     @discardableResult
-    public mutating func updateValue(_ value: Value, forKey key: String) -> Value? {
-        noteWrite()
-        let beginning = KeyBeginning(key)
-        guard let chunk = chunkIndex(for: key, beginning) else {
-            chunks.append([Entry(key, beginning, value)])
+    mutating func put(_ value: Value) -> Value? {
+        let key = value.key
+        let entry = Entry(value: value, beginning: KeyBeginning(key))
+        stamp = Self.nextStamp()
+        guard let place = place(of: key, entry.beginning) else {
+            chunks = [Chunk(entries: [entry], beginning: entry.beginning, stamp: stamp)]
             count = 1
             return nil
         }
-        let position = Self.lowerBound(key, beginning, in: chunks[chunk])
-        if position < chunks[chunk].count, chunks[chunk][position].has(key, beginning) {
-            let old = chunks[chunk][position].value
-            chunks[chunk][position].value = value
-            return old
+        var old: Value?
+        if place.isTaken {
+            old = chunks[place.chunk][place.position]
+            chunks[place.chunk].entries[place.position] = entry
+        } else {
+            chunks[place.chunk].entries.insert(entry, at: place.position)
+            count += 1
         }
-        chunks[chunk].insert(Entry(key, beginning, value), at: position)
-        count += 1
-        if chunks[chunk].count > Self.chunkLimit {
-            // Keys mostly arrive in no order, so both halves will grow.
-            let half = chunks[chunk].count / 2
-            let upper = Array(chunks[chunk][half...])
-            chunks[chunk].removeSubrange(half...)
-            chunks.insert(upper, at: chunk + 1)
-        }
-        return nil
-    }
-
-    /// Changes the value where it is, or puts a changed `first` where there is none.
-    mutating func change(_ key: String, from first: @autoclosure () -> Value, _ body: (inout Value) -> Void) {
-        let beginning = KeyBeginning(key)
-        if let chunk = chunkIndex(for: key, beginning) {
-            let position = Self.lowerBound(key, beginning, in: chunks[chunk])
-            if position < chunks[chunk].count, chunks[chunk][position].has(key, beginning) {
-                noteWrite()
-                return body(&chunks[chunk][position].value)
-            }
-        }
-        var value = first()
-        body(&value)
-        updateValue(value, forKey: key)
-    }
-
-    @discardableResult
-    /// Returns what stood there; nil if nothing did.
-    public mutating func removeValue(forKey key: String) -> Value? {
-        let beginning = KeyBeginning(key)
-        guard let chunk = chunkIndex(for: key, beginning) else { return nil }
-        let position = Self.lowerBound(key, beginning, in: chunks[chunk])
-        guard position < chunks[chunk].count, chunks[chunk][position].has(key, beginning) else { return nil }
-        noteWrite()
-        let old = chunks[chunk].remove(at: position).value
-        count -= 1
-        if chunks[chunk].isEmpty { chunks.remove(at: chunk) }
+        if place.position == 0 { chunks[place.chunk].beginning = entry.beginning }
+        chunks[place.chunk].stamp = stamp
+        if chunks[place.chunk].count > Self.chunkLimit { split(place.chunk) }
         return old
     }
 
-    /// The entries whose key is `lower` or above, in order.
-    public func entries(from lower: String) -> Iterator {
-        let beginning = KeyBeginning(lower)
-        guard let chunk = chunkIndex(for: lower, beginning) else {
-            return Iterator(chunks: chunks, chunk: 0, position: 0)
+    /// Changes the value where it is, or puts a changed `first` where there is none. The key must stay.
+    mutating func change(_ key: String, from first: @autoclosure () -> Value, _ body: (inout Value) -> Void) {
+        if let place = place(of: key, KeyBeginning(key)), place.isTaken {
+            stamp = Self.nextStamp()
+            chunks[place.chunk].stamp = stamp
+            return body(&chunks[place.chunk].entries[place.position].value)
         }
-        return Iterator(chunks: chunks, chunk: chunk, position: Self.lowerBound(lower, beginning, in: chunks[chunk]))
+        var value = first()
+        body(&value)
+        put(value)
     }
 
-    /// The chunk that holds the key or would take it; nil only when the map is empty.
-    private func chunkIndex(for key: String, _ beginning: KeyBeginning) -> Int? {
+    /// Returns the value that was removed; nil if there was none.
+    @discardableResult
+    mutating func remove(_ key: String) -> Value? {
+        guard let place = place(of: key, KeyBeginning(key)), place.isTaken else { return nil }
+        stamp = Self.nextStamp()
+        let old = chunks[place.chunk].entries.remove(at: place.position).value
+        count -= 1
+        if let beginning = chunks[place.chunk].entries.first?.beginning {
+            chunks[place.chunk].beginning = beginning
+            chunks[place.chunk].stamp = stamp
+        } else {
+            chunks.remove(at: place.chunk)
+        }
+        return old
+    }
+
+    /// The values whose key is `lower` or above, in order.
+    func values(from lower: String) -> Iterator {
+        let place = place(of: lower, KeyBeginning(lower))
+        return Iterator(chunks: chunks, chunk: place?.chunk ?? 0, position: place?.position ?? 0)
+    }
+
+    private static func nextStamp() -> UInt64 { writes.add(1, ordering: .relaxed).newValue }
+
+    /// Keys mostly arrive in no order, so both halves will grow.
+    private mutating func split(_ index: Int) {
+        let entries = chunks[index].entries
+        let half = entries.count / 2
+        chunks[index].entries = Array(entries[..<half])
+        let upper = Chunk(entries: Array(entries[half...]), beginning: entries[half].beginning, stamp: Self.nextStamp())
+        chunks.insert(upper, at: index + 1)
+    }
+
+    /// Nil only when the map is empty.
+    private func place(of key: String, _ beginning: KeyBeginning) -> Place? {
         guard !chunks.isEmpty else { return nil }
-        var low = 0
-        var high = chunks.count
-        while high - low > 1 {
-            let middle = (low + high) / 2
-            let isAbove = !chunks[middle][0].precedes(key, beginning) && !chunks[middle][0].has(key, beginning)
-            if isAbove { high = middle } else { low = middle }
+        var (chunk, high) = (0, chunks.count)
+        while high - chunk > 1 {
+            let middle = (chunk + high) / 2
+            let isBelow = beginning.precedes(chunks[middle].beginning) ?? (key < chunks[middle][0].key)
+            if isBelow { high = middle } else { chunk = middle }
         }
-        return low
-    }
-
-    private static func lowerBound(_ key: String, _ beginning: KeyBeginning, in entries: [Entry]) -> Int {
+        let entries = chunks[chunk].entries
         var low = 0
-        var high = entries.count
+        high = entries.count
         while low < high {
             let middle = (low + high) / 2
-            if entries[middle].precedes(key, beginning) { low = middle + 1 } else { high = middle }
+            var isBelow = beginning.precedes(entries[middle].beginning)
+            // Not only where both beginnings are the same: the Kelvin sign equals the letter K.
+            if isBelow == nil {
+                let other = entries[middle].value.key
+                if key == other { return Place(chunk: chunk, position: middle, isTaken: true) }
+                isBelow = key < other
+            }
+            if isBelow == true { high = middle } else { low = middle + 1 }
         }
-        return low
+        return Place(chunk: chunk, position: low, isTaken: false)
     }
 }
 
@@ -172,13 +182,13 @@ private struct KeyBeginning {
 }
 
 extension SortedMap: Sequence {
-    /// Goes through the entries in the order of their keys.
-    public struct Iterator: IteratorProtocol, Sequence {
-        let chunks: [[Entry]]
+    /// Goes through the values in the order of their keys.
+    struct Iterator: IteratorProtocol, Sequence {
+        let chunks: [Chunk]
         var chunk: Int
         var position: Int
 
-        public mutating func next() -> Entry? {
+        mutating func next() -> Value? {
             while chunk < chunks.count {
                 if position < chunks[chunk].count {
                     defer { position += 1 }
@@ -191,7 +201,7 @@ extension SortedMap: Sequence {
         }
     }
 
-    public func makeIterator() -> Iterator { Iterator(chunks: chunks, chunk: 0, position: 0) }
+    func makeIterator() -> Iterator { Iterator(chunks: chunks, chunk: 0, position: 0) }
 
-    public var underestimatedCount: Int { count }
+    var underestimatedCount: Int { count }
 }

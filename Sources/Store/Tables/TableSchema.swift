@@ -7,6 +7,8 @@ public struct TableSchema: Sendable {
     public let uniqueNames: Bool
     /// The `CommandLevel` of the first version that knows it.
     public let level: Int
+    /// The type of its objects.
+    let type: ObjectIdentifier
     /// Sorted by name.
     let indexes: [Index]
     let decode: @Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow
@@ -39,6 +41,7 @@ public struct TableSchema: Sendable {
         decode: (@Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow)?, advance: Advance?
     ) {
         self.name = Object.table
+        self.type = ObjectIdentifier(type)
         self.uniqueNames = uniqueNames
         self.level = level
         self.indexes = indexes.sorted { $0.key < $1.key }.map { index in

@@ -41,10 +41,11 @@ extension TaskRows {
     static func advance(_ former: any AnyRow, by progress: [UInt8], version: UInt64) throws -> any AnyRow {
         let former = TableSchema.typed(former, ClusterTask.self)
         let task = try ObjectCoding.decode(TaskProgress.self, from: progress).applied(to: former.object)
-        guard let text = former.split?.replacing(TaskProgress.members, from: progress) else {
-            return try decode(ObjectCoding.encode(task), version: version)
-        }
-        return Row(task, version: version, encoded: text.whole, kept: text)
+        guard let pattern = former.pattern,
+            let split = (pattern.text as? TaskPattern)?.split(of: former.object, version: pattern.version),
+            let text = split.replacing(TaskProgress.members, from: progress)
+        else { return try decode(ObjectCoding.encode(task), version: version) }
+        return Row(task, version: version, encoded: text.whole, pattern: TaskPattern.of(text, task))
     }
 }
 
@@ -64,7 +65,6 @@ extension SplitText {
             (place, otherPlace) = (old.upperBound, new.upperBound)
         }
         text += rest[place...]
-        // Without the room that it was written into: it is kept for as long as the task.
-        return SplitText(rest: Array(text[...]), position: position + shift, common: common)
+        return SplitText(rest: text, position: position + shift, common: common)
     }
 }

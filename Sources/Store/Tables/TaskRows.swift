@@ -1,10 +1,9 @@
 internal import Model
-internal import Synchronization
 
 /// Rows of tasks. There may be a hundred thousand, which repeat the specifications of a few services: each of these is decoded and kept
 /// once.
 enum TaskRows {
-    private static let specs = KnownSpecs()
+    private static let specs = SharedTexts<KnownSpec>()
     private static let member = Array(#""Spec":"#.utf8)
 
     /// Makes the row of a task as it came in a command.
@@ -14,21 +13,22 @@ enum TaskRows {
         }
         let text = bytes[range]
         // A digit stands for the specification.
-        let rest = bytes[..<range.lowerBound] + [UInt8(ascii: "0")] + bytes[range.upperBound...]
+        var rest = Array(bytes[..<range.lowerBound])
+        rest.append(UInt8(ascii: "0"))
+        rest += bytes[range.upperBound...]
         var task: ClusterTask
         let known: KnownSpec
         if let found = specs.find(text) {
-            task = try ObjectCoding.decode(ClusterTask.self, from: Array(rest), knowing: found.spec)
+            task = try ObjectCoding.decode(ClusterTask.self, from: rest, knowing: found.spec)
             known = found
             if task.serviceID == found.serviceID { task.serviceID = found.serviceID }
         } else {
             task = try ObjectCoding.decode(ClusterTask.self, from: bytes)
-            known = specs.keep(text, task.$spec, task.serviceID)
+            known = specs.keep(KnownSpec(text, task.$spec, task.serviceID))
             task.$spec = known.spec
         }
-        return Row(
-            task, version: version, encoded: bytes,
-            kept: SplitText(rest: Array(rest), position: range.lowerBound, common: known))
+        let split = SplitText(rest: rest, position: range.lowerBound, common: known)
+        return Row(task, version: version, encoded: bytes, pattern: TaskPattern.of(split, task))
     }
 
     /// Where the value of the member `Spec` stands; nil where there is none, or where this is no JSON object.
@@ -79,11 +79,13 @@ enum TaskRows {
 }
 
 /// A specification as it is written, and as it is used.
-final class KnownSpec: Sendable {
+final class KnownSpec: SharedText {
     let text: [UInt8]
     let spec: Shared<TaskSpec>
     /// Of the service whose first task it came with. Others keep this text in place of one of their own.
     let serviceID: String
+    /// Of the tasks with this specification.
+    let patterns = SharedTexts<TaskPattern>()
 
     init(_ text: ArraySlice<UInt8>, _ spec: Shared<TaskSpec>, _ serviceID: String) {
         self.text = Array(text)
@@ -92,9 +94,9 @@ final class KnownSpec: Sendable {
     }
 }
 
-/// The bytes of a row without what it has in common with others.
+/// The bytes of a task without its specification.
 struct SplitText: Sendable {
-    /// With one byte in the place of the rest.
+    /// With one byte in the place of the specification.
     let rest: [UInt8]
     let position: Int
     let common: KnownSpec
@@ -106,40 +108,5 @@ struct SplitText: Sendable {
         bytes += common.text
         bytes += rest[(position + 1)...]
         return bytes
-    }
-}
-
-/// The specifications that rows refer to. They go with the last of their rows.
-private final class KnownSpecs: Sendable {
-    private struct Entry {
-        weak var spec: KnownSpec?
-    }
-
-    private struct State {
-        var entries: [UInt64: Entry] = [:]
-        /// How many there may be until those without rows are looked for.
-        var room = 1_024
-    }
-
-    private let state = Mutex(State())
-
-    func find(_ text: ArraySlice<UInt8>) -> KnownSpec? {
-        let found = state.withLock { $0.entries[RowHash.of(text)]?.spec }
-        return found?.text.elementsEqual(text) == true ? found : nil
-    }
-
-    /// The one that others refer to already, if there is one.
-    func keep(_ text: ArraySlice<UInt8>, _ spec: Shared<TaskSpec>, _ serviceID: String) -> KnownSpec {
-        let made = KnownSpec(text, spec, serviceID)
-        return state.withLock { state in
-            let key = RowHash.of(text)
-            if let known = state.entries[key]?.spec, known.text == made.text { return known }
-            if state.entries.count >= state.room {
-                state.entries = state.entries.filter { $0.value.spec != nil }
-                state.room = max(1_024, state.entries.count * 2)
-            }
-            state.entries[key] = Entry(spec: made)
-            return made
-        }
     }
 }

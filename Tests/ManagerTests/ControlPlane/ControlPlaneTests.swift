@@ -194,7 +194,10 @@ import Testing
         let drained = try await scope { try await $0.change(Node.self, "n1") { $0.spec.availability = .drain } }
         #expect(drained.serviceIDs(cluster.snapshot) == ["web"])
         #expect(try await scope { try await $0.write { $0.delete(ClusterTask.self, "t1") } } == .services(["web"]))
-        #expect(try await scope { try await $0.addNetwork("app", subnet: "10.1.0.0/24", vni: 9) } == .all)
+        _ = try await scope { try await $0.addService("shop", networks: ["app"]) }
+        let network = try await scope { try await $0.addNetwork("app", subnet: "10.1.0.0/24", vni: 9) }
+        #expect(network.serviceIDs(cluster.snapshot) == [ClusterTask.noService, "shop"])
+        #expect(try await scope { try await $0.change(Network.self, "ingressnet") { $0.vni = 10 } } == .all)
         #expect(
             try await scope { try await $0.change(Network.self, "app") { $0.rest(["10.1.0.5"], at: start) } } == .none)
         feed.cancel()

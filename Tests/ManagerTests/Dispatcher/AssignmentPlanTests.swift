@@ -115,6 +115,7 @@ import Testing
         let cluster = try await cluster()
         try await cluster.change(ClusterTask.self, "t2") { $0.status.state = .starting }
         var plan = AssignmentPlan(cluster.snapshot)
+        var former = plan
         func isUrgent(_ change: (inout ClusterTask) -> Void) async throws -> Bool {
             try await cluster.change(ClusterTask.self, "t2", change)
             let next = AssignmentPlan(cluster.snapshot, after: plan)
@@ -122,10 +123,10 @@ import Testing
             return next.hasUrgentNews(since: plan)
         }
         #expect(try await !isUrgent { $0.status.message = "soon" })
-        #expect(plan.sharesAll(with: plan))
-        let former = plan
+        #expect(plan.nodesWithOtherNetworks(than: former) == .none)
+        former = plan
         #expect(try await !isUrgent { $0.status.state = .running })
-        #expect(!plan.sharesAll(with: former))
+        #expect(plan.nodesWithOtherNetworks(than: former) == .some(["n1", "n2"]))
         #expect(try await isUrgent { $0.desiredState = .shutdown })
         try await cluster.addNetwork("new", subnet: "10.9.0.0/24", vni: 5009)
         #expect(AssignmentPlan(cluster.snapshot, after: plan).hasUrgentNews(since: plan))

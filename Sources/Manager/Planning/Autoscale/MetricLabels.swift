@@ -5,9 +5,10 @@ internal import Store
 enum MetricLabels {
     static func plan(_ service: Service, _ draft: inout Draft) {
         let wanted = service.spec.labels?[ScaleMetric.label]
-        for task in draft.snapshot.tasks(ofService: service.id)
-        where task.desiredState == .running && task.labels?[ScaleMetric.label] != wanted {
-            var task = task
+        let outdated = draft.tasks(of: service.id) {
+            $0.desiredState == .running && $0.labels?[ScaleMetric.label] != wanted
+        }
+        for var task in outdated {
             task.labels = task.labels ?? [:]
             task.labels?[ScaleMetric.label] = wanted
             draft.put(task)

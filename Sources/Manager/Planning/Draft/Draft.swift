@@ -31,6 +31,11 @@ struct Draft {
     /// With the writes so far.
     var snapshot: Snapshot { transaction.snapshot }
 
+    /// The service's tasks that `isIncluded` takes, sorted by id. Planners mostly need a few of thousands, and the others are not copied.
+    func tasks(of serviceID: String, where isIncluded: (ClusterTask) -> Bool) -> [ClusterTask] {
+        snapshot.taskSet(ofService: serviceID).filter(isIncluded)
+    }
+
     /// The round is over: its writes in the order in which they are proposed.
     mutating func finish() { transaction.orderNewTasksByNode() }
 

@@ -92,7 +92,7 @@ struct PlacementExplanation {
         var pending = context.pending(task ?? example)
         pending.nodeID = nil
         let found: [NodeVerdict]
-        do { found = try Scheduler.examine(pending, on: loads, seed: snapshot.revision) } catch {
+        do { found = try Scheduler.examine(pending, on: loads) } catch {
             throw Refusal(.invalid, "\(error)")
         }
         let home = task.flatMap { task in
@@ -117,18 +117,8 @@ struct PlacementExplanation {
     private func reasonNotToDisplace(for pending: PendingTask, on load: NodeLoad, _ context: PlacementContext)
         -> String?
     {
-        let highest = context.priority(of: service.id) - PlacementLabels.displacingDifference
         let displacement = Scheduler.displacement(for: pending, on: [load], most: .max) { nodeID in
-            // The same tasks as `DisplacementPass` chooses from.
-            snapshot.tasks(onNode: nodeID).compactMap { other in
-                let priority = context.priority(of: other.serviceID)
-                guard other.status.state.isOnNode, other.desiredState <= .running, priority <= highest,
-                    other.mainTask == nil, !context.hasLocalVolume(other),
-                    let owner = snapshot.get(Service.self, other.serviceID),
-                    RestartPolicy.wantsReplacement(of: other, in: owner)
-                else { return nil }
-                return Displacement.Tenant(other, priority: priority)
-            }
+            DisplacementPass.tenants(of: nodeID, below: context.priority(of: service.id), context, snapshot)
         }
         let most = DisplacementPass.Limits.forOne
         guard let count = displacement?.taskIDs.count, count > most else { return nil }

@@ -37,6 +37,9 @@ struct ServiceGroups: Sendable {
     /// The main service of a member; nil if it does not exist.
     func main(of serviceID: String) -> String? { mains[serviceID] }
 
+    /// The services beside whose tasks others run.
+    var accompanied: some Collection<String> { besides.keys }
+
     /// Services whose tasks run before each task of this one, in their order.
     func before(_ serviceID: String) -> [String] { befores[serviceID] ?? [] }
 
@@ -107,7 +110,7 @@ struct ServiceGroups: Sendable {
     /// Whether something that is to run beside the task does not. What has ended for good is not missed.
     func isMissing(beside task: ClusterTask, in snapshot: Snapshot) -> Bool {
         guard let services = besides[task.serviceID], let nodeID = task.nodeID else { return false }
-        let tasks = snapshot.tasks(onNode: nodeID).filter { $0.mainTask?.id == task.id }
+        let tasks = snapshot.taskSet(onNode: nodeID).filter { $0.mainTask?.id == task.id }
         return services.contains { id in
             let own = tasks.filter { $0.serviceID == id }
             return !own.contains(where: \.isServing)

@@ -6,29 +6,38 @@ enum ReplicatedOrchestrator {
     static func plan(_ service: Service, _ draft: inout Draft) {
         guard let replicas = service.spec.replicas else { return }
         let wanted = Int(clamping: replicas)
-        let slots = Slot.group(draft.snapshot.tasks(ofService: service.id))
-        let occupied = slots.filter { $0.hasActive || $0.isSettled(for: service) }
-        if occupied.count < wanted {
-            fill(service, slots: slots, occupied: occupied, missing: wanted - occupied.count, &draft)
-        } else if occupied.count > wanted {
-            for slot in surplus(occupied, wanted: wanted, in: service) {
+        let tasks = draft.snapshot.taskSet(ofService: service.id)
+        // Most slots have an active task, and need no closer look.
+        var active: Set<SlotKey> = []
+        tasks.each { task in
+            if task.desiredState <= .running, let key = Slot.key(of: task) { active.insert(key) }
+        }
+        let idle = Slot.group(
+            tasks.filter { $0.desiredState > .running && Slot.key(of: $0).map(active.contains) != true })
+        let empty = idle.filter { !$0.isSettled(for: service) }
+        let occupied = active.count + idle.count - empty.count
+        if occupied < wanted {
+            let known = Set(active.compactMap(\.number) + idle.compactMap(\.number))
+            fill(service, empty: empty, known: known, missing: wanted - occupied, &draft)
+        } else if occupied > wanted {
+            let slots = Slot.group(Array(tasks.tasks)).filter { $0.hasActive || $0.isSettled(for: service) }
+            for slot in surplus(slots, wanted: wanted, in: service) {
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }
     }
 
-    private static func fill(
-        _ service: Service, slots: [Slot], occupied: [Slot], missing: Int, _ draft: inout Draft
-    ) {
+    /// Fills the empty slots first, then new ones.
+    ///
+    /// - Parameter known: the numbers of all slots.
+    private static func fill(_ service: Service, empty: [Slot], known: Set<Int>, missing: Int, _ draft: inout Draft) {
         var missing = missing
         let former = FormerVersion(of: service, draft)
-        let taken = Set(occupied.compactMap(\.number))
-        for slot in slots where missing > 0 && !taken.contains(slot.number ?? 0) {
+        for slot in empty where missing > 0 {
             guard let previous = slot.newest else { continue }
             RestartSupervisor.replace(previous, in: service, like: former.model(after: previous, draft), &draft)
             missing -= 1
         }
-        let known = Set(slots.compactMap(\.number))
         var number = 1
         while missing > 0 {
             if !known.contains(number) {

@@ -6,36 +6,51 @@ internal import Store
 /// Takes tasks away from nodes that they may not be on any more: drained, down (replicated services only, unless they are to wait for
 /// it), down for a day, removed from the cluster or gone from it, or no longer what the service's constraints ask for.
 enum ConstraintEnforcer {
+    /// What becomes of a service's tasks on a node.
+    private enum Verdict {
+        case stay, go
+        /// Nobody will report their end.
+        case lost
+    }
+
     static func plan(_ service: Service, _ draft: inout Draft) {
-        /// Nodes that are here, and whether tasks may stay on them.
-        var verdicts: [String: (node: Node, stays: Bool)?] = [:]
-        for task in draft.snapshot.tasks(ofService: service.id) where task.nodeID != nil {
-            guard let nodeID = task.nodeID, !task.status.state.isTerminal else { continue }
+        var verdicts: [String: Verdict] = [:]
+        var misplaced: [(ClusterTask, Verdict)] = []
+        let isAnywhere = !service.hasDemands
+        draft.snapshot.taskSet(ofService: service.id).each { task in
+            guard let nodeID = task.nodeID, !task.status.state.isTerminal else { return }
+            // Most services ask for nothing, and most nodes are well.
+            if isAnywhere, draft.snapshot.read(Node.self, nodeID, { $0.isWell }) == true { return }
             let verdict = verdicts[nodeID] ?? judge(nodeID, service, draft)
-            verdicts.updateValue(verdict, forKey: nodeID)
-            guard let verdict else {
+            verdicts[nodeID] = verdict
+            if verdict != .stay { misplaced.append((task, verdict)) }
+        }
+        for (task, verdict) in misplaced {
+            if verdict == .lost {
                 if task.status.state < .assigned { draft.desire(.shutdown, of: task) } else { orphan(task, &draft) }
                 continue
             }
             // A member's task goes when its main task does (`GroupOrchestrator`).
-            guard task.desiredState <= .running, service.spec.group == nil else { continue }
-            if !verdict.stays, !mayWaitForUpdate(task, in: service, on: verdict.node) {
-                draft.desire(.shutdown, of: task)
-            }
+            guard task.desiredState <= .running, service.spec.group == nil,
+                let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) })
+            else { continue }
+            if !mayWaitForUpdate(task, in: service, on: node) { draft.desire(.shutdown, of: task) }
         }
     }
 
-    private static func judge(_ nodeID: String, _ service: Service, _ draft: Draft) -> (node: Node, stays: Bool)? {
-        guard let node = draft.snapshot.get(Node.self, nodeID), !node.status.hasLeft else { return nil }
-        if node.isLost(at: draft.now), !service.spec.waitsForLostNode { return nil }
-        return (node, mayStay(service, on: node))
+    private static func judge(_ nodeID: String, _ service: Service, _ draft: Draft) -> Verdict {
+        let verdict = draft.snapshot.read(Node.self, nodeID) { node -> Verdict in
+            if node.status.hasLeft || node.isLost(at: draft.now) && !service.spec.waitsForLostNode { return .lost }
+            return mayStay(service, on: node) ? .stay : .go
+        }
+        return verdict ?? .lost
     }
 
     /// Whether the node is one that the service's constraints and platforms allow.
     static func fits(_ service: Service, on node: Node) -> Bool {
+        // There may be thousands of nodes.
+        guard service.hasDemands else { return true }
         let placement = service.spec.taskTemplate.placement
-        // Most services ask for nothing, and there may be thousands of nodes.
-        if (placement?.platforms ?? []).isEmpty, (placement?.constraints ?? []).isEmpty { return true }
         let traits = NodeTraits(node)
         guard traits.supports(placement?.platforms) else { return false }
         // Constraints that cannot be read were refused by the API; such a service fits nowhere.
@@ -69,4 +84,17 @@ enum ConstraintEnforcer {
         task.desiredState = max(task.desiredState, .shutdown)
         draft.put(task)
     }
+}
+
+extension Service {
+    /// Whether it has constraints or platforms.
+    fileprivate var hasDemands: Bool {
+        let placement = spec.taskTemplate.placement
+        return placement?.platforms?.isEmpty == false || placement?.constraints?.isEmpty == false
+    }
+}
+
+extension Node {
+    /// Whether it keeps all tasks that ask for nothing.
+    fileprivate var isWell: Bool { status.state != .down && !status.hasLeft && !isDrained }
 }

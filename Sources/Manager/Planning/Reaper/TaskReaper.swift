@@ -7,7 +7,8 @@ internal import Store
 enum TaskReaper {
     /// - Parameter service: nil when it was deleted.
     static func plan(_ serviceID: String, _ service: Service?, _ draft: inout Draft) {
-        let tasks = draft.snapshot.tasks(ofService: serviceID)
+        let isDeleted = service == nil
+        let tasks = draft.tasks(of: serviceID) { isDeleted || $0.desiredState > .running }
         if service == nil {
             for task in tasks { draft.desire(.remove, of: task) }
         }
@@ -20,11 +21,10 @@ enum TaskReaper {
         guard let service else { return }
         let limit = historyLimit(&draft)
         guard limit >= 0 else { return }
-        let left = draft.snapshot.tasks(ofService: serviceID)
         // Only ended tasks go, and most slots have none.
-        let keys = Set(left.filter { $0.status.state.isTerminal }.compactMap(Slot.key))
+        let keys = Set(draft.tasks(of: serviceID) { $0.status.state.isTerminal }.compactMap(Slot.key))
         guard !keys.isEmpty else { return }
-        let slots = Slot.group(left.filter { task in Slot.key(of: task).map(keys.contains) ?? false })
+        let slots = Slot.group(draft.tasks(of: serviceID) { task in Slot.key(of: task).map(keys.contains) ?? false })
         for slot in slots { trim(slot, to: Int(limit), &draft) }
         if service.spec.isJob { trimRuns(of: service, to: Int(limit), &draft) }
     }

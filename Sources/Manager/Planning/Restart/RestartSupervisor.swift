@@ -8,8 +8,7 @@ internal import Store
 /// between attempts counts for those that never start, too.
 enum RestartSupervisor {
     static func plan(_ service: Service, _ draft: inout Draft) {
-        for task in draft.snapshot.tasks(ofService: service.id)
-        where task.desiredState <= .running && task.status.state.isTerminal {
+        for task in draft.tasks(of: service.id, where: { $0.desiredState <= .running && $0.status.state.isTerminal }) {
             if task.desiredState == .ready, let notBefore = task.notBefore,
                 StartGate.isAhead(notBefore, of: task, in: service, draft.now)
             {

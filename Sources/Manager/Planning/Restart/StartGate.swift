@@ -6,7 +6,9 @@ internal import Store
 /// with its node, or has had more than enough time.
 enum StartGate {
     static func plan(_ service: Service, _ draft: inout Draft) {
-        let tasks = draft.snapshot.tasks(ofService: service.id)
+        // Those that simply run hold up nothing, except in jobs.
+        let isJob = service.spec.isJob
+        let tasks = draft.tasks(of: service.id) { isJob || $0.desiredState != .running || $0.status.state.isTerminal }
         let stopping = stopping(tasks, in: service, &draft)
         let waiting = tasks.filter { $0.desiredState == .ready && !$0.status.state.isTerminal }
         guard !waiting.isEmpty else { return }
@@ -22,7 +24,7 @@ enum StartGate {
             // It may still be placed where the one before it runs, and both would write to the same files. Its node is a change, after which
             // it is looked at again.
             if task.nodeID == nil, let key, lost.contains(key), hasFiles(task, draft) { continue }
-            if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, among: tasks, draft.now) {
+            if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, draft) {
                 draft.wake(service.id, at: instant)
                 continue
             }
@@ -78,26 +80,24 @@ enum StartGate {
 
     /// Until when a task waits that follows an orphaned one on the same node: that came back after all, and stops the container now. Nobody
     /// hears when it has done so, because reports on orphaned tasks count no more.
-    private static func endOfOrphan(
-        before task: ClusterTask, among tasks: [ClusterTask], _ now: Timestamp
-    ) -> Timestamp? {
+    private static func endOfOrphan(before task: ClusterTask, _ draft: Draft) -> Timestamp? {
         guard let nodeID = task.nodeID else { return nil }
-        let former = tasks.filter {
-            $0.nodeID == nodeID && $0.createdAt < task.createdAt && Slot.key(of: $0) == Slot.key(of: task)
+        let former = draft.snapshot.taskSet(onNode: nodeID).filter {
+            $0.serviceID == task.serviceID && $0.createdAt < task.createdAt && Slot.key(of: $0) == Slot.key(of: task)
         }
         guard let last = former.max(by: { $0.createdAt < $1.createdAt }), last.status.state == .orphaned else {
             return nil
         }
         // When the task became ready, its node knew of both.
         let end = max(task.createdAt, task.status.timestamp) + stopLimit(of: last)
-        return end > now && end - now <= stopLimit(of: last) ? end : nil
+        return end > draft.now && end - draft.now <= stopLimit(of: last) ? end : nil
     }
 
     /// Nil for a task that holds nothing up.
     private static func deadline(of task: ClusterTask, in service: Service, _ draft: inout Draft) -> Timestamp? {
         // Two of them must never run, whatever the managers know of the first one.
         if service.spec.waitsForLostNode { return draft.now + Defaults.stopTimeout }
-        guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }), node.status.state != .down else {
+        guard task.nodeID.flatMap({ draft.snapshot.read(Node.self, $0) { $0.status.state != .down } }) == true else {
             // Should the node come back, it hears only then that the task is to stop.
             draft.stops.forget(task.id)
             return nil
@@ -115,7 +115,7 @@ enum StartGate {
     /// Tasks that use its network stop before it does.
     private static func membersLimit(of task: ClusterTask, _ snapshot: Snapshot) -> Duration {
         guard let nodeID = task.nodeID else { return .zero }
-        let members = snapshot.tasks(onNode: nodeID).filter { $0.mainTask?.id == task.id && $0.status.state.isOnNode }
+        let members = snapshot.taskSet(onNode: nodeID).filter { $0.mainTask?.id == task.id && $0.status.state.isOnNode }
         return members.map(stopLimit).max() ?? .zero
     }
 }

@@ -22,9 +22,10 @@ enum DisplacementPass {
             let isMoving = task.slot != nil && task.nodeID != nil && task.mainTask == nil
             return !isMoving && context.mayDisplace(group.pending.serviceID)
         }
+        guard !groups.isEmpty else { return }
         let nodes = draft.snapshot.all(Node.self)
         // A node that is still to come to a new leader may have room.
-        guard !groups.isEmpty, !nodes.contains(where: { $0.isActive && $0.status.isDoubted }) else { return }
+        guard !nodes.contains(where: { $0.isActive && $0.status.isDoubted }) else { return }
         var room = Limits.atOnce - stopping(on: nodes, draft.snapshot)
         var loads = nodes.map { loadOfStaying(on: $0, context, draft.snapshot) }
         let indices = Dictionary(nodes.indices.map { (nodes[$0].id, $0) }) { first, _ in first }
@@ -49,7 +50,7 @@ enum DisplacementPass {
     ) -> Displacement? {
         guard context.mayDisplace(group.pending.serviceID) else { return nil }
         return Scheduler.displacement(for: group.pending, on: loads, most: Limits.forOne) { nodeID in
-            tenants(of: nodeID, for: group, context, snapshot)
+            tenants(of: nodeID, below: group.priority, context, snapshot)
         }
     }
 
@@ -91,13 +92,13 @@ enum DisplacementPass {
     }
 
     /// Tasks that may have to leave a node: those of much lower priority, unless their data is there.
-    private static func tenants(
-        of nodeID: String, for group: SchedulingPass.Group, _ context: PlacementContext, _ snapshot: Snapshot
+    static func tenants(
+        of nodeID: String, below claimant: Int, _ context: PlacementContext, _ snapshot: Snapshot
     ) -> [Displacement.Tenant] {
         snapshot.tasks(onNode: nodeID).compactMap { task in
             let priority = context.priority(of: task.serviceID)
             guard task.status.state.isOnNode, task.desiredState <= .running,
-                priority <= group.priority - PlacementLabels.displacingDifference,
+                priority <= claimant - PlacementLabels.displacingDifference,
                 let service = snapshot.get(Service.self, task.serviceID),
                 RestartPolicy.wantsReplacement(of: task, in: service), !context.hasLocalVolume(task),
                 task.mainTask == nil

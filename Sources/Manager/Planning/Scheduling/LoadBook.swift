@@ -73,13 +73,11 @@ struct LoadBook {
         (pages[index].edition, pages[index].stamp) = (edition, stamp)
         var load = nodes.entries[index].value
         var claimants: [ClusterTask] = []
-        if let tasks {
-            for task in tasks.tasks {
-                if task.status.state >= .assigned {
-                    load.add(task)
-                } else if task.displaces != nil, task.desiredState <= .running {
-                    claimants.append(task)
-                }
+        tasks?.each { task in
+            if task.status.state >= .assigned {
+                load.add(task)
+            } else if task.displaces != nil, task.desiredState <= .running {
+                claimants.append(task)
             }
         }
         loads[index] = load

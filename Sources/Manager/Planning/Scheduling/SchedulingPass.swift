@@ -53,7 +53,7 @@ struct SchedulingPass {
             {
                 continue
             }
-            waiting += queue.tasks.filter { $0.desiredState <= .running && $0.displaces == nil }
+            waiting += queue.filter { $0.desiredState <= .running && $0.displaces == nil }
         }
         if let hold {
             for task in waiting where task.nodeID == nil { draft.wake(task.serviceID, at: draft.now + hold) }
@@ -185,8 +185,11 @@ struct SchedulingPass {
 
     /// Places what fits, and returns the groups of which some tasks are left, with these.
     private mutating func place(_ groups: [Group], _ draft: inout Draft) -> [Group] {
+        // The scheduler would look at every node all the same.
+        guard !groups.isEmpty else { return [] }
         let placements = Scheduler.place(
-            groups.map { PendingGroup($0.pending, count: $0.tasks.count) }, on: loads, seed: draft.snapshot.revision)
+            groups.map { PendingGroup($0.pending, count: $0.tasks.count) }, on: loads,
+            seed: Self.seed(for: groups.map { $0.tasks[0] }))
         var unplaced: [Group] = []
         for (group, placement) in zip(groups, placements) {
             for (task, nodeID) in zip(group.tasks, placement.nodeIDs) {
@@ -203,6 +206,14 @@ struct SchedulingPass {
             unplaced.append(rest)
         }
         return unplaced
+    }
+
+    /// Decides between equal nodes. It does not depend on the revision, so that a plan names the nodes that the change will take. A task that
+    /// keeps failing gets another one each time: its node may be the cause.
+    private static func seed(for tasks: [ClusterTask]) -> UInt64 {
+        tasks.reduce(0) {
+            $0 &+ UInt64(truncatingIfNeeded: $1.quickEnds ?? 0) &+ UInt64(truncatingIfNeeded: $1.attempt ?? 0)
+        }
     }
 
     private func assign(_ task: ClusterTask, to nodeID: String, note: String?, _ draft: inout Draft) {

@@ -54,7 +54,7 @@ struct RoomForBoth {
             return pending
         }
         let placements = Scheduler.place(
-            tasks, on: NodeLoad.loads(of: nodes, with: staying), seed: snapshot.revision)
+            tasks, on: NodeLoad.loads(of: nodes, with: staying))
         return Set(
             placements.compactMap { placement in
                 if case .placed = placement.outcome { placement.taskID } else { nil }

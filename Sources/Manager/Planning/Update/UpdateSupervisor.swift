@@ -24,7 +24,7 @@ struct UpdateSupervisor {
         guard let service = draft.snapshot.get(Service.self, serviceID) else { return }
         // Nothing is to be compared where all tasks are of this version.
         if service.updateStatus == nil, service.serving == nil,
-            draft.snapshot.tasks(ofService: serviceID).allSatisfy({ $0.specVersion == service.specVersion })
+            !draft.snapshot.taskSet(ofService: serviceID).contains(where: { $0.specVersion != service.specVersion })
         {
             return
         }

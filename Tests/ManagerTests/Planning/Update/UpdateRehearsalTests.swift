@@ -33,6 +33,18 @@ import Testing
         #expect(plan.steps.allSatisfy { $0.node != nil && $0.formerNode != nil && $0.afterPromotion == nil })
     }
 
+    @Test(arguments: [4, 5, 7], ["stop-first", "start-first"])
+    func aPlanNamesTheNodesThatTheUpdateTakes(nodes: Int, order: String) throws {
+        var web = try UpdatedService(update: UpdateConfig(order: order), nodes: nodes)
+        let plan = try plan(web) { $0.taskTemplate.containerSpec?.image = "bb:2" }
+        try web.deploy("bb:2")
+        try web.world.settle()
+        let taken = web.tasks("bb:2").sorted { $0.slot ?? 0 < $1.slot ?? 0 }.map { task in
+            task.nodeID.flatMap { web.world.snapshot.get(Node.self, $0) }?.description.hostname
+        }
+        #expect(taken.count == 3 && plan.steps.map(\.node) == taken)
+    }
+
     @Test func scalingShowsWhatComesAndGoes() throws {
         let web = try UpdatedService()
         let more = try plan(web) { $0.mode = .replicated(5) }
