@@ -282,7 +282,7 @@ struct DispatcherSessionTests {
 
         func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
             asked.first.withLock { $0.append(managers.first?.nodeID ?? "") }
-            return try await manager.connect(to: managers)
+            return try await manager.connect(to: managers, turn: turn)
         }
     }
 }

@@ -120,7 +120,7 @@ struct UsageOfContainersTests {
         await worker.apply(AssignmentSet(sequence: 1, tasks: [task], networkState: NetworkState(revision: 1)))
         try await eventually { await taskState(worker, task.id) == .running }
         let manager = FakeManager { _ in [] }
-        let connection = try await manager.connect(to: [])
+        let connection = try await manager.connect(to: [], turn: .zero)
         let measuring = Task {
             var meter = UsageMeter(worker)
             try await meter.run(connection)

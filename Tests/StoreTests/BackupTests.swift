@@ -80,8 +80,8 @@ import Testing
             for entry in table.rows {
                 writer.integer(UInt8(2))
                 writer.string(entry.key)
-                writer.integer(entry.value.version)
-                writer.data(entry.value.encoded)
+                writer.integer(entry.row.version)
+                writer.data(entry.row.encoded)
                 rows += 1
             }
         }

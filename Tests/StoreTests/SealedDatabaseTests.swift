@@ -174,8 +174,8 @@ import Testing
         for table in snapshot.tables {
             for entry in table.rows {
                 try database.prepare("INSERT INTO row VALUES (?, ?, ?, ?)").run([
-                    .text(table.schema.name), .text(entry.key), .integer(entry.value.version),
-                    .blob(entry.value.encoded),
+                    .text(table.schema.name), .text(entry.key), .integer(entry.row.version),
+                    .blob(entry.row.encoded),
                 ])
             }
         }

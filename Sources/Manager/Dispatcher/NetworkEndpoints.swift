@@ -110,7 +110,7 @@ struct NetworkEndpoints: Sendable {
             let endpoint =
                 isKnown
                 ? endpoints[next]
-                : host().flatMap { endpoint(task, on: networkID, $0, serves: serving.serves(task, snapshot)) }
+                : host().flatMap { Self.endpoint(task, on: networkID, $0, serves: serving.serves(task, snapshot)) }
             guard let endpoint else { return }
             members.endpoints.append(endpoint)
             members.versions.append(task.version)

@@ -59,7 +59,7 @@ final class TrailingRows: StateStorage {
             if let whole = changes.whole {
                 (copy.objects, copy.parts) = ([:], [:])
                 for table in whole.tables {
-                    for entry in table.rows { copy.put(table.schema.name, entry.key, entry.value) }
+                    for entry in table.rows { copy.put(table.schema.name, entry.key, entry.row) }
                 }
                 for part in whole.parts {
                     part.forEachRow { copy.parts[Part(name: type(of: part).name, id: $0)] = $1 }
