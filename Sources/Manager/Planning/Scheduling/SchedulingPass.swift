@@ -208,11 +208,11 @@ struct SchedulingPass {
         return unplaced
     }
 
-    /// Decides between equal nodes. It does not depend on the revision, so that a plan names the nodes that the change will take. A task that
-    /// keeps failing gets another one each time: its node may be the cause.
+    /// Decides between equal nodes. It does not depend on the revision, so that a plan names the nodes that the change will take. Each
+    /// restart of a task that ended has another one: its node may be the cause.
     private static func seed(for tasks: [ClusterTask]) -> UInt64 {
-        tasks.reduce(0) {
-            $0 &+ UInt64(truncatingIfNeeded: $1.quickEnds ?? 0) &+ UInt64(truncatingIfNeeded: $1.attempt ?? 0)
+        tasks.compactMap(\.notBefore).reduce(0) {
+            $0 &+ UInt64(truncatingIfNeeded: $1.seconds &+ Int64($1.nanoseconds))
         }
     }
 
