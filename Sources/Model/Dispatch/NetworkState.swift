@@ -35,8 +35,8 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     public var nodeAddress: IPv4Address?
     /// The other nodes' own addresses on the ingress network (they must be reachable as peers), sorted by node id.
     public var nodePeers: [NodePeer]
-    /// Sorted by task id; those of this node and of all others.
-    public var endpoints: [Endpoint]
+    /// Sorted by task id; those of this node and of all others. Thousands of nodes get the same, which are encoded once.
+    @Shared public var endpoints: [Endpoint]
     /// Sorted by service id.
     public var services: [VirtualService]
     /// Nil from managers of an earlier version.
@@ -92,7 +92,7 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
         self.isIngress = isIngress
         self.nodeAddress = nodeAddress
         self.nodePeers = nodePeers
-        self.endpoints = endpoints
+        _endpoints = Shared(wrappedValue: endpoints)
         self.services = services
     }
 }

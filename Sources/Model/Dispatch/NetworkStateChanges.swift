@@ -29,7 +29,7 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
     /// The network without endpoints and services; nil if only these changed.
     public var settings: OverlayNetwork?
     /// New endpoints, and those of which more than `isReady` changed.
-    public var endpoints: [Endpoint]
+    @Shared public var endpoints: [Endpoint]
     /// Endpoints that became ready and did not change otherwise.
     public var ready: [String]
     /// Endpoints that are no longer ready and did not change otherwise.
@@ -46,7 +46,7 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
     ) {
         self.id = id
         self.settings = settings
-        self.endpoints = endpoints
+        _endpoints = Shared(wrappedValue: endpoints)
         self.ready = ready
         self.unready = unready
         self.removedEndpoints = removedEndpoints
@@ -96,7 +96,11 @@ extension OverlayNetworkChanges {
         self.init(id: new.id)
         let settings = new.withoutMembers
         if old?.withoutMembers != settings { self.settings = settings }
-        if old?.endpoints != new.endpoints { compareEndpoints(old?.endpoints ?? [], new.endpoints) }
+        if let old {
+            if old.endpoints != new.endpoints { compareEndpoints(old.endpoints, new.endpoints) }
+        } else {
+            $endpoints = new.$endpoints
+        }
         if old?.services != new.services {
             let before = Dictionary((old?.services ?? []).map { ($0.id, $0) }) { first, _ in first }
             let after = Set(new.services.map(\.id))
@@ -107,21 +111,23 @@ extension OverlayNetworkChanges {
 
     private mutating func compareEndpoints(_ old: [Endpoint], _ new: [Endpoint]) {
         let before = Dictionary(old.map { ($0.taskID, $0) }) { first, _ in first }
+        var changed: [Endpoint] = []
         for endpoint in new {
             guard var former = before[endpoint.taskID] else {
-                endpoints.append(endpoint)
+                changed.append(endpoint)
                 continue
             }
             if former == endpoint { continue }
             former.isReady = endpoint.isReady
             if former != endpoint {
-                endpoints.append(endpoint)
+                changed.append(endpoint)
             } else if endpoint.isReady {
                 ready.append(endpoint.taskID)
             } else {
                 unready.append(endpoint.taskID)
             }
         }
+        endpoints = changed
         let after = Set(new.map(\.taskID))
         removedEndpoints = old.map(\.taskID).filter { !after.contains($0) }
     }
