@@ -156,18 +156,22 @@ import Testing
         #expect(throws: UsageError.self) { try global.scale(to: 3) }
     }
 
-    @Test func anAddedPortReplacesOnlyTheSamePublishedPort() throws {
+    @Test func anAddedPortMovesItsTargetAndSaysSo() throws {
         let old = try deploy("-p", "8080:80", "-p", "90")
-        let ports = { (word: String) in
-            try update(old, "--publish-add", word).endpointSpec?.ports?.map {
-                "\($0.publishedPort ?? 0):\($0.targetPort)"
-            }
+        func change(_ words: String...) throws -> [String] {
+            let arguments = try ArgumentParser.parse(
+                ["web"] + words.flatMap { ["--publish-add", $0] }, for: ServiceUpdate.syntax)
+            var new = old
+            try new.edit(with: arguments)
+            return (new.endpointSpec?.ports ?? []).map { "\($0.publishedPort ?? 0):\($0.targetPort)" }
+                + new.movedPorts(since: old, by: arguments)
         }
-        #expect(try ports("8085:80") == ["8080:80", "0:90", "8085:80"])
-        #expect(try ports("8080:81") == ["0:90", "8080:81"])
-        #expect(try ports("8080:80/udp") == ["8080:80", "0:90", "8080:80"])
-        #expect(try ports("80") == ["8080:80", "0:90", "0:80"])
-        #expect(try ports("90") == ["8080:80", "0:90"])
+        let warning = "Warning: port 8080 is no longer published. To keep it, also give --publish-add 8080:80"
+        #expect(try change("8085:80") == ["0:90", "8085:80", warning])
+        #expect(try change("8080:80", "8085:80") == ["0:90", "8080:80", "8085:80"])
+        #expect(try change("8080:81") == ["0:90", "8080:81"])
+        #expect(try change("8080:80/udp") == ["8080:80", "0:90", "8080:80"])
+        #expect(try change("90", "90") == ["8080:80", "0:90"])
     }
 
     @Test func differencesShowDurationsWithUnits() throws {

@@ -134,22 +134,34 @@ extension ServiceSpec {
             }
             ports.removeAll { $0.targetPort == target }
         }
-        for word in arguments.values("publish-add") {
-            let added = try PortArgument.parse(word)
-            ports.removeAll { port in added.contains { Self.replaces($0, port) } }
-            ports += added
-        }
+        var added: [PortConfig] = []
+        for word in arguments.values("publish-add") { added += try PortArgument.parse(word) }
+        ports.removeAll { port in added.contains { Self.replaces($0, port) } }
+        for port in added where !ports.contains(port) { ports.append(port) }
         endpoint.ports = ports
         endpointSpec = endpoint
     }
 
-    /// A published port leads to one target, and a target may have several published ports.
+    /// An added port moves its target, or gives its published port another one.
     private static func replaces(_ new: PortConfig, _ old: PortConfig) -> Bool {
+        guard (new.transport ?? .tcp) == (old.transport ?? .tcp) else { return false }
         let published = new.publishedPort ?? 0
-        guard (new.transport ?? .tcp) == (old.transport ?? .tcp), published == (old.publishedPort ?? 0) else {
-            return false
+        return new.targetPort == old.targetPort || published != 0 && published == old.publishedPort
+    }
+
+    /// Warnings of published ports that `--publish-add` closes. Docker's option would keep them.
+    func movedPorts(since former: ServiceSpec, by arguments: Arguments) -> [String] {
+        let (ports, removed) = (endpointSpec?.ports ?? [], arguments.values("publish-rm"))
+        return (former.endpointSpec?.ports ?? []).compactMap { old in
+            guard let published = old.publishedPort, published != 0, !removed.contains("\(old.targetPort)"),
+                !ports.contains(where: {
+                    $0.publishedPort == published && ($0.transport ?? .tcp) == (old.transport ?? .tcp)
+                })
+            else { return nil }
+            let suffix = old.transport == .udp ? "/udp" : ""
+            return
+                "Warning: port \(published)\(suffix) is no longer published. To keep it, also give --publish-add \(published):\(old.targetPort)\(suffix)"
         }
-        return published != 0 || new.targetPort == old.targetPort
     }
 
     private mutating func editNetworks(_ arguments: Arguments, names: [String: String]) throws(UsageError) {

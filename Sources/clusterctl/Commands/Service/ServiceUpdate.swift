@@ -48,6 +48,7 @@ enum ServiceUpdate: Command {
             try await service.update(
                 to: spec, session, query: arguments.flag("replicas") ? [("scale", "1")] : [],
                 headers: isLookedUp ? await spec.imageLogin(session) : HTTPHeaders())
+            for warning in spec.movedPorts(since: service.spec, by: arguments) { session.console.warn(warning) }
             return service
         }
         guard let before else { return }
