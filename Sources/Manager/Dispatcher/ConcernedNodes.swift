@@ -29,6 +29,9 @@ enum ConcernedNodes: Equatable {
                 }
             // What others see of it is in the networks, which are compared from plan to plan.
             case Node.table: add(change.id)
+            case Service.table where change.changesLocalPorts:
+                self = .all
+                return
             case Service.table, ServiceVersion.table, Network.table: break
             // Nodes hear of the registry's content by themselves.
             case RepositoryManifest.table: break
@@ -37,5 +40,13 @@ enum ConcernedNodes: Equatable {
                 return
             }
         }
+    }
+}
+
+extension Change {
+    /// Whether a service opens other ports on 127.0.0.1 alone. That changes no task, and only the nodes with tasks have its host ports.
+    fileprivate var changesLocalPorts: Bool {
+        guard let old = before(Service.self), let new = after(Service.self) else { return false }
+        return LocalPorts(of: old.spec) != LocalPorts(of: new.spec)
     }
 }
