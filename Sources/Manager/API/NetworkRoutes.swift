@@ -66,22 +66,7 @@ struct NetworkRoutes: Sendable {
 
     private func create(_ wish: NetworkRequest, for request: HTTPRequest) async throws -> Created {
         try wish.check()
-        if wish.keepsAddressesBack, await api.operations.commandLevel() < CommandLevel.unchangedKeys {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support address ranges and auxiliary addresses yet. Upgrade clusterd on all managers first"
-            )
-        }
-        if wish.isEncrypted, await api.operations.commandLevel() < CommandLevel.encryption {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support encrypted networks yet. Upgrade clusterd on all managers first")
-        }
-        if wish.hasIPv6, await api.operations.commandLevel() < CommandLevel.ipv6 {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support overlay networks with IPv6 yet. Upgrade clusterd on all managers first")
-        }
+        try wish.check(level: await api.operations.commandLevel())
         let id = Identifier.random()
         try await api.update { transaction in
             try AccessView(transaction.snapshot, for: request).check(.write, .network, with: wish.labels)
@@ -176,5 +161,19 @@ private struct NetworkDetail: Encodable {
         var options = network.options
         if let vni = network.vni { options["com.docker.network.driver.overlay.vxlanid_list"] = "\(vni)" }
         try container.encode(options, forKey: .options)
+    }
+}
+
+extension NetworkRequest {
+    /// Refuses what managers of this `CommandLevel` do not support.
+    func check(level: Int) throws(HTTPError) {
+        for (isAsked, needed, feature) in [
+            (keepsAddressesBack, CommandLevel.unchangedKeys, "address ranges and auxiliary addresses"),
+            (isEncrypted, CommandLevel.encryption, "encrypted networks"),
+            (hasIPv6, CommandLevel.ipv6, "overlay networks with IPv6"),
+        ] where isAsked && level < needed {
+            throw HTTPError(
+                .serviceUnavailable, "not all managers support \(feature) yet. Upgrade clusterd on all managers first")
+        }
     }
 }

@@ -111,6 +111,7 @@ extension ServiceCheck {
         mutating func create(_ wish: NetworkRequest) throws {
             guard try existing(Network.self, wish.name) == nil else { return }
             try wish.check()
+            try wish.check(level: level)
             try view.check(.write, .network, with: wish.labels)
             let network = try wish.network(id: Identifier.random(), at: transaction.now, in: transaction.snapshot)
             try transaction.put(network)
@@ -126,10 +127,17 @@ extension ServiceCheck {
 
         mutating func write(_ given: ServiceSpec) throws {
             try ServiceRoutes.checkLevel(of: given, level)
-            let (spec, rules) = (try findingFiles(of: given), ServiceRules(view: try view))
+            var spec = try findingFiles(of: given)
+            let rules = ServiceRules(view: try view)
             var service: Service
             if let former = try existing(Service.self, spec.name ?? "") {
                 try rules.view.check(.write, former)
+                // The real update looks the image up first, and mostly finds the digest that the service has.
+                if let pinned = former.spec.taskTemplate.containerSpec?.image,
+                    PinnedImage(pinned).name == spec.taskTemplate.containerSpec?.image
+                {
+                    spec.taskTemplate.containerSpec?.image = pinned
+                }
                 service = try rules.change(former, to: spec)
             } else {
                 service = try rules.create(spec, id: Identifier.random(), at: transaction.now)

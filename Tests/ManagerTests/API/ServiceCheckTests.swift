@@ -39,6 +39,18 @@ import Testing
         }
     }
 
+    @Test func aNetworkThatSomeManagersDoNotSupportIsRefused() async throws {
+        try await TestAPI.run { api in
+            let network = #""Networks":[{"Name":"app","Driver":"overlay","Options":{"encrypted":""}}],"#
+            api.cluster.members.set(level: CommandLevel.encryption - 1)
+            let objections = try await check(api, network, services: [])
+            #expect(
+                objections == [
+                    "network app: not all managers support encrypted networks yet. Upgrade clusterd on all managers first"
+                ])
+        }
+    }
+
     @Test func aPortIsFreeAfterItsServiceIsRemovedOrChanged() async throws {
         try await TestAPI.run { api in
             let id = try await api.create("old", more: Self.port)
