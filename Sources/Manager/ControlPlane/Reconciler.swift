@@ -51,6 +51,7 @@ struct Reconciler {
         if let service = draft.snapshot.get(Service.self, id) {
             ConstraintEnforcer.plan(service, &draft)
             RestartSupervisor.plan(service, &draft)
+            GroupOrchestrator.unmarkIfLeft(service, &draft)
             if let member = service.spec.group {
                 GroupOrchestrator.plan(service, member, &draft)
                 if member.role == .beside { UpdateSupervisor.plan(id, &draft) }

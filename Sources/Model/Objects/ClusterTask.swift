@@ -43,6 +43,8 @@ public struct ClusterTask: ClusterObject {
     public var displaces: [String]?
     /// Set on the tasks of a service that belongs to another one. An extra field.
     public var mainTask: MainTask?
+    /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
+    public var neededMembers: [String]?
 
     public var name: String? { nil }
 
@@ -98,6 +100,7 @@ public struct ClusterTask: ClusterObject {
         case genericResources = "GenericResources"
         case displaces = "Displaces"
         case mainTask = "MainTask"
+        case neededMembers = "NeededMembers"
     }
 }
 

@@ -18,6 +18,7 @@ enum GroupOrchestrator {
         }
         guard member.role == .beside, let main else { return }
         let followed = follow(main, service, &draft)
+        markNeeded(service.id, by: main.id, own, &draft)
         let byMain = Dictionary(grouping: own) { $0.mainTask?.id ?? "" }
         let slots = Dictionary(Slot.group(own).map { ($0.key, $0) }) { first, _ in first }
         for mainTask in mainTasks {
@@ -34,6 +35,33 @@ enum GroupOrchestrator {
                 for: followed, slot: mainTask.slot, nodeID: mainTask.nodeID, after: previous, &draft)
             task.join(mainTask)
             draft.put(task)
+        }
+    }
+
+    /// Notes in the main tasks that they need a new member. One that runs already keeps its requests until the member has run beside it.
+    /// Otherwise all tasks of the service would lose their requests at once.
+    private static func markNeeded(_ memberID: String, by mainID: String, _ own: [ClusterTask], _ draft: inout Draft) {
+        let unmarked = draft.tasks(of: mainID) {
+            $0.desiredState <= .running && $0.neededMembers?.contains(memberID) != true
+        }
+        guard !unmarked.isEmpty else { return }
+        let accompanied = Set(own.filter(\.isServing).compactMap(\.mainTask?.id))
+        for var task in unmarked where task.status.state < .running || accompanied.contains(task.id) {
+            let known = task.neededMembers ?? []
+            task.neededMembers = draft.groups.beside(mainID).filter { $0 == memberID || known.contains($0) }
+            draft.put(task)
+        }
+    }
+
+    /// Takes a service that has left a group out of what its former main tasks need, so that it is a new member if it comes back.
+    static func unmarkIfLeft(_ service: Service, _ draft: inout Draft) {
+        guard let former = service.previousSpec?.group, former != service.spec.group else { return }
+        for id in draft.tasks(of: service.id, where: { $0.mainTask != nil }).compactMap(\.mainTask?.id) {
+            guard var main = draft.snapshot.get(ClusterTask.self, id), main.desiredState <= .running,
+                !draft.groups.beside(main.serviceID).contains(service.id)
+            else { continue }
+            main.neededMembers?.removeAll { $0 == service.id }
+            draft.put(main)
         }
     }
 

@@ -40,6 +40,9 @@ struct ServiceGroups: Sendable {
     /// The services beside whose tasks others run.
     var accompanied: some Collection<String> { besides.keys }
 
+    /// Services whose tasks run beside each task of this one.
+    func beside(_ serviceID: String) -> [String] { besides[serviceID] ?? [] }
+
     /// Services whose tasks run before each task of this one, in their order.
     func before(_ serviceID: String) -> [String] { befores[serviceID] ?? [] }
 
@@ -107,15 +110,34 @@ struct ServiceGroups: Sendable {
             }
     }
 
-    /// Whether something that is to run beside the task does not. What has ended for good is not missed.
+    /// Whether a member that the task needs does not run beside it. What has ended for good is not missed.
     func isMissing(beside task: ClusterTask, in snapshot: Snapshot) -> Bool {
-        guard let services = besides[task.serviceID], let nodeID = task.nodeID else { return false }
+        guard let needed = task.neededMembers, let nodeID = task.nodeID else { return false }
         let tasks = snapshot.taskSet(onNode: nodeID).filter { $0.mainTask?.id == task.id }
-        return services.contains { id in
+        return beside(task.serviceID).filter(needed.contains).contains { id in
             let own = tasks.filter { $0.serviceID == id }
             return !own.contains(where: \.isServing)
                 && (own.isEmpty || own.contains { $0.desiredState <= .running || !$0.status.state.isTerminal })
         }
+    }
+
+    /// The slots of a service's group that get no requests because another service of the group is being updated there.
+    func slotsInterrupted(byOthersThan serviceID: String, in snapshot: Snapshot) -> Set<SlotKey> {
+        let main = mains[serviceID] ?? serviceID
+        var slots: Set<SlotKey> = []
+        for id in [main] + beside(main) where id != serviceID {
+            guard let status = snapshot.get(Service.self, id)?.updateStatus, UpdateState.isUnderWay(status.state),
+                let startedAt = status.startedAt
+            else { continue }
+            // Restarts are left out: two updates that tolerate failures would wait for each other for ever.
+            let new = snapshot.taskSet(ofService: id).filter {
+                $0.desiredState <= .running && $0.createdAt >= startedAt && $0.notBefore == nil
+            }
+            slots.formUnion(new.compactMap(Slot.key))
+        }
+        guard !slots.isEmpty else { return [] }
+        let serving = snapshot.taskSet(ofService: main).filter { $0.isServing && !isMissing(beside: $0, in: snapshot) }
+        return slots.subtracting(serving.compactMap(Slot.key))
     }
 }
 

@@ -30,6 +30,8 @@ enum TaskFactory {
         if service.spec.group != nil, let previous, let main = previous.mainTask {
             (task.mainTask, task.nodeID) = (main, previous.nodeID)
         }
+        let members = draft.groups.beside(service.id)
+        task.neededMembers = members.isEmpty ? nil : members
         task.$spec = draft.sharing(task.$spec)
         return task
     }
@@ -39,8 +41,8 @@ enum TaskFactory {
         // A job's settings may change without a new run, and a run may begin without other settings.
         if service.spec.isJob { return task.jobIteration != service.jobStatus?.iteration }
         if task.specVersion == service.specVersion { return false }
-        // It is in the network namespace of another service's task.
-        if task.mainTask != nil, service.spec.group == nil { return true }
+        // The service has joined a group or left one, which changes the network namespace of its tasks.
+        if (task.mainTask == nil) != (service.spec.group == nil) { return true }
         if !service.asks(forHostPorts: task.hostPorts) { return true }
         // A task gets its place on the ingress network when it is made.
         if service.publishesThroughIngress, task.status.state >= .pending, !task.isOnIngress { return true }

@@ -40,6 +40,9 @@ struct UpdateSupervisor {
         let slots = slots(draft)
         guard !isPaused else { return watchCanaries(slots, &draft) }
         var underWay = 0
+        // They count towards the parallelism, or two updates in a group could take all of its slots out of service.
+        var interrupted =
+            plan.startsFirst ? [] : draft.groups.slotsInterrupted(byOthersThan: service.id, in: draft.snapshot)
         var outdated: [Slot] = []
         var waiting: [RoomForBoth.Wait] = []
         var setbacks: [Setback] = []
@@ -47,13 +50,17 @@ struct UpdateSupervisor {
             let progress = progress(of: slot, &draft)
             if !progress.isDone, let setback = setback(in: slot, draft) {
                 setbacks.append(setback)
+                interrupted.remove(slot.key)
                 continue
             }
             switch progress {
             case .outdated: outdated.append(slot)
-            case .underWay: underWay += 1
+            case .underWay:
+                underWay += 1
+                interrupted.remove(slot.key)
             case .waiting(let wait):
                 underWay += 1
+                interrupted.remove(slot.key)
                 waiting.append(wait)
             case .done: break
             }
@@ -71,8 +78,12 @@ struct UpdateSupervisor {
         let updated = slots.count - outdated.count
         let untried = order(outdated).prefix(plan.canaries.map { max(0, $0 - updated) } ?? outdated.count)
         let delayed = untried.isEmpty ? 0 : countDelayed(setbacks, updated: updated, &draft)
-        let room = plan.parallelism.map { max(0, $0 - underWay - delayed) } ?? slots.count
-        for slot in untried.prefix(room) { replace(slot, &draft) }
+        let room = plan.parallelism.map { max(0, $0 - underWay - delayed - interrupted.count) } ?? slots.count
+        // An interrupted slot has no requests to lose, and may be waiting for this very update.
+        let isInterrupted = { (slot: Slot) in interrupted.contains(slot.key) }
+        for slot in untried.filter(isInterrupted) + untried.filter({ !isInterrupted($0) }).prefix(room) {
+            replace(slot, &draft)
+        }
         for setback in setbacks.filter(\.needsRetry).prefix(max(0, room - untried.count)) { retry(setback, &draft) }
         // What holds up the new tasks may change without a word of this service.
         if !waiting.isEmpty { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
