@@ -26,7 +26,8 @@ struct FormerVersion {
     ///
     /// - Parameter previous: the last task of the slot, if there was one.
     func model(after previous: ClusterTask?, _ draft: Draft) -> ClusterTask? {
-        guard let model else { return nil }
+        // The task that ended may have been the only one beside the canaries.
+        guard let model = model ?? (service.updateStatus?.awaitsPromotion == true ? previous : nil) else { return nil }
         if let previous, !TaskFactory.isDirty(previous, in: service, draft.snapshot) { return nil }
         return model
     }
