@@ -25,7 +25,7 @@ enum TaskReaper {
         let keys = Set(draft.tasks(of: serviceID) { $0.status.state.isTerminal }.compactMap(Slot.key))
         guard !keys.isEmpty else { return }
         let slots = Slot.group(draft.tasks(of: serviceID) { task in Slot.key(of: task).map(keys.contains) ?? false })
-        for slot in slots { trim(slot, to: Int(limit), &draft) }
+        for slot in slots { trim(slot, of: service, to: Int(limit), &draft) }
         if service.spec.isJob { trimRuns(of: service, to: Int(limit), &draft) }
     }
 
@@ -53,22 +53,47 @@ enum TaskReaper {
         delete(tasks.filter { !kept.contains($0.jobIteration?.index ?? 0) }, &draft)
     }
 
-    /// Whether it tells that something ran which is to run only once for the present version of its main service.
+    /// Whether it tells that something ran which is to run only once for a version of its main service, and that version is in use.
     private static func isRecord(_ task: ClusterTask, _ draft: Draft) -> Bool {
         guard task.status.state == .complete, let version = task.mainTask?.version,
             draft.snapshot.get(Service.self, task.serviceID)?.spec.group?.isOnce == true,
             let main = draft.groups.main(of: task.serviceID)
         else { return false }
         return draft.snapshot.get(Service.self, main)?.specVersion == version
+            || draft.snapshot.taskSet(ofService: main).contains {
+                $0.desiredState <= .running && $0.specVersion == version
+            }
     }
 
-    private static func trim(_ slot: Slot, to limit: Int, _ draft: inout Draft) {
+    private static func trim(_ slot: Slot, of service: Service, to limit: Int, _ draft: inout Draft) {
         if let nodeID = slot.nodeID, draft.snapshot.get(Node.self, nodeID) == nil {
             return delete(slot.tasks.filter { $0.status.state.isTerminal && !isRecord($0, draft) }, &draft)
         }
+        guard slot.tasks.count > limit else { return }
         // The youngest stays in any case: that it ended is what keeps its slot from being filled again.
         let ended = slot.tasks.dropLast().filter { $0.desiredState > .running && $0.status.state.isTerminal }
-        delete(Array(ended.prefix(max(0, slot.tasks.count - limit))), &draft)
+        guard !ended.isEmpty else { return }
+        let needed = Set(neededTasks(in: slot, of: service, draft).map(\.id))
+        delete(Array(ended.filter { !needed.contains($0.id) }.prefix(slot.tasks.count - limit)), &draft)
+    }
+
+    /// Tasks by which planners still decide. They stay whatever the history limit is.
+    private static func neededTasks(in slot: Slot, of service: Service, _ draft: Draft) -> [ClusterTask] {
+        var needed = UpdateSupervisor(service: service, plan: UpdatePlan(service)).countedFailures(in: slot, draft)
+        if service.spec.isJob {
+            // It may have completed on a lost node, after it got a successor.
+            needed += slot.tasks.filter { task in
+                task.status.state == .complete
+                    && (task.runsBeside == true || task.jobIteration == service.jobStatus?.iteration)
+            }
+        }
+        guard service.spec.group != nil else { return needed }
+        // A slot can have two main tasks. The youngest task that belongs to each keeps it from getting another one.
+        for (id, tasks) in Dictionary(grouping: slot.tasks, by: { $0.mainTask?.id ?? "" }) {
+            guard let main = draft.snapshot.get(ClusterTask.self, id), main.desiredState <= .running else { continue }
+            needed += tasks.suffix(1)
+        }
+        return needed + slot.tasks.filter { isRecord($0, draft) }
     }
 
     private static func historyLimit(_ draft: inout Draft) -> Int64 {

@@ -35,9 +35,14 @@ extension UpdateSupervisor {
     /// Whether these failed tasks of one slot are enough to stop waiting for it.
     private func isFinal(_ failures: [ClusterTask]) -> Bool {
         guard let last = failures.last else { return false }
-        // A short history of tasks has lost the earlier ones.
-        let count = max(failures.count, (last.quickEnds ?? 0) + 1)
-        return count >= Setback.attempts || !RestartPolicy.wantsReplacement(of: last, in: service)
+        return failures.count >= Setback.attempts || !RestartPolicy.wantsReplacement(of: last, in: service)
+    }
+
+    /// The failed tasks of a slot by which the update decides: the first ones and the last one. The reaper keeps them.
+    func countedFailures(in slot: Slot, _ draft: Draft) -> [ClusterTask] {
+        guard isUnderWay || service.updateStatus?.awaitsPromotion == true else { return [] }
+        let failures = failedTasks(in: slot, draft)
+        return Array(failures.dropLast().prefix(Setback.attempts - 1) + failures.suffix(1))
     }
 
     /// Starts another new task beside the old one, after the restart delay.
@@ -47,18 +52,10 @@ extension UpdateSupervisor {
     }
 
     /// How many of the slots still hold their place, because the update's delay also follows a failure.
-    ///
-    /// - Parameter updated: slots that the update has begun so far.
-    func countDelayed(_ setbacks: [Setback], updated: Int, _ draft: inout Draft) -> Int {
-        guard plan.delay > .zero, let parallelism = plan.parallelism, let startedAt = service.updateStatus?.startedAt,
-            startedAt <= draft.now
-        else { return 0 }
-        // A slot that keeps failing loses its first failure from the history. Each batch so far has taken the delay at least.
-        let earliest = startedAt + plan.delay * (updated / parallelism)
-        let ends = setbacks.map { setback in
-            guard !setback.isFinal, let first = failedTasks(in: setback.slot, draft).first else { return earliest }
-            return max(earliest, Self.start(of: first, draft.now) + plan.delay)
-        }.filter { $0 > draft.now }
+    func countDelayed(_ setbacks: [Setback], _ draft: inout Draft) -> Int {
+        guard plan.delay > .zero else { return 0 }
+        let firstFailures = setbacks.compactMap { failedTasks(in: $0.slot, draft).first }
+        let ends = firstFailures.map { Self.start(of: $0, draft.now) + plan.delay }.filter { $0 > draft.now }
         if let next = ends.min() { draft.wake(service.id, at: next) }
         return ends.count
     }

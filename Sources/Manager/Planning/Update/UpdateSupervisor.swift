@@ -77,7 +77,7 @@ struct UpdateSupervisor {
         }
         let updated = slots.count - outdated.count
         let untried = order(outdated).prefix(plan.canaries.map { max(0, $0 - updated) } ?? outdated.count)
-        let delayed = untried.isEmpty ? 0 : countDelayed(setbacks, updated: updated, &draft)
+        let delayed = untried.isEmpty ? 0 : countDelayed(setbacks, &draft)
         let room = plan.parallelism.map { max(0, $0 - underWay - delayed - interrupted.count) } ?? slots.count
         // An interrupted slot has no requests to lose, and may be waiting for this very update.
         let isInterrupted = { (slot: Slot) in interrupted.contains(slot.key) }
