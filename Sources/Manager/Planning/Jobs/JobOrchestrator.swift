@@ -65,9 +65,13 @@ enum JobOrchestrator {
     /// Notes the tasks of runs that a user or the next run has stopped, before they are deleted.
     private static func noteStoppedRuns(of serviceID: String, _ draft: inout Draft) {
         guard var service = draft.snapshot.get(Service.self, serviceID), let runs = service.jobRuns else { return }
+        // Runs that were stopped before they had a task stay among these.
+        let open = Set(runs.filter { $0.state == .stopped && $0.taskID == nil }.map(\.number))
+        guard !open.isEmpty else { return }
+        let tasks = draft.tasks(of: serviceID) { task in task.jobIteration.map { open.contains($0.index) } ?? false }
         let noted = runs.map { run in
             guard run.state == .stopped, run.taskID == nil else { return run }
-            let noted = run.noting(draft.snapshot.tasks(ofService: serviceID))
+            let noted = run.noting(tasks)
             return noted.taskID == nil ? run : noted
         }
         guard noted != runs else { return }
