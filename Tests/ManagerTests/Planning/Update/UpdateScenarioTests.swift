@@ -170,6 +170,24 @@ import Testing
         #expect(web.world.snapshot.get(Service.self, "web")?.spec.taskTemplate.containerSpec?.image == "bb:2")
     }
 
+    /// As in SwarmKit, which restores the former spec and then reads its rollback settings.
+    @Test(arguments: [
+        (UpdateConfig(), 1), (UpdateConfig(maxFailureRatio: 0.5), 2), (UpdateConfig(failureAction: "continue"), 3),
+    ])
+    func aFailingRollbackFollowsTheSettingsOfTheVersionThatItReturnsTo(config: UpdateConfig, triedSlots: Int) throws {
+        var web = try UpdatedService()
+        try web.update { $0.rollbackConfig = config }
+        try web.update { spec in
+            spec.taskTemplate.containerSpec?.image = "bb:2"
+            spec.rollbackConfig = UpdateConfig(parallelism: 0)
+        }
+        try web.world.settle()
+        web.world.broken = ["bb:1"]
+        try web.rollBack()
+        try web.until("the pause") { $0.state == "rollback_paused" }
+        #expect(web.tasks("bb:2").count == 3 - triedSlots)
+    }
+
     @Test func aRollbackHasItsOwnSettings() throws {
         var web = try UpdatedService(update: UpdateConfig(parallelism: 1))
         try web.update { $0.rollbackConfig = UpdateConfig(parallelism: 0) }
