@@ -32,8 +32,10 @@ enum UpdateArguments {
     ]
     static let names = Set(options.map(\.name))
 
+    static let canaryLabel = "martlet.update.canary"
+
     private static let labels = [
-        "canary": "martlet.update.canary", "update-strategy": "martlet.update.strategy",
+        "canary": canaryLabel, "update-strategy": "martlet.update.strategy",
         "update-keep": "martlet.update.keep",
     ]
 

@@ -15,21 +15,26 @@ enum TaskList: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         var query: [(String, String?)] = []
-        var services: [String] = []
+        var services: [Service] = []
         for name in arguments.values("service") {
-            services.append(try await session.engine.fetch(Service.self, ["services", name]).id)
+            services.append(try await session.engine.fetch(Service.self, ["services", name]))
         }
+        let ids = services.map(\.id)
         if let node = arguments.value("node") {
             let id = try await NodeInspect.load(node, session).value.id
             query.append(
-                services.isEmpty ? Engine.filters(["node": [id]]) : Engine.filters(["node": [id], "service": services]))
+                services.isEmpty ? Engine.filters(["node": [id]]) : Engine.filters(["node": [id], "service": ids]))
         } else if !services.isEmpty {
-            query.append(Engine.filters(["service": services]))
+            query.append(Engine.filters(["service": ids]))
         }
         var tasks = try await session.engine.fetch([Fetched<ClusterTask>].self, ["tasks"], query: query)
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
+        if services.isEmpty, !arguments.flag("quiet") {
+            services = try await session.engine.fetch([Service].self, ["services"])
+        }
         let listing = TaskListing.listing(
-            tasks, nodes: try await session.nodeNames(), now: session.now, isTruncated: !arguments.flag("no-trunc"))
+            tasks, nodes: try await session.nodeNames(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
+            services: services)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }
 }

@@ -4,12 +4,13 @@ import Platform
 
 /// Tasks as a table, shared by `service ps` and `task ls`.
 enum TaskListing {
-    /// - Parameter services: as they are now, to tell which tasks are on standby.
+    /// - Parameter services: as they are now, to tell which tasks are canaries or on standby.
     static func listing(
         _ tasks: [Fetched<ClusterTask>], nodes: [String: String], now: Timestamp, isTruncated: Bool = true,
-        services: [Service] = []
+        services: [Service]
     ) -> Listing {
-        Listing(
+        let services = Dictionary(services.map { ($0.id, $0) }) { first, _ in first }
+        return Listing(
             [
                 "ID": "ID", "NAME": "Name", "IMAGE": "Image", "NODE": "Node", "DESIRED STATE": "DesiredState",
                 "CURRENT STATE": "CurrentState", "ERROR": "Error", "PORTS": "Ports",
@@ -19,22 +20,26 @@ enum TaskListing {
                 let node = value.nodeID.map { nodes[$0] ?? $0 } ?? ""
                 let name = value.shortName(nodes: nodes)
                 let why = value.trouble
-                let isStandby =
-                    value.status.state == .running
-                    && services.contains { $0.id == value.serviceID && !$0.serves(value) }
                 let image = value.spec.containerSpec?.image ?? ""
                 return .init(
                     cells: [
                         isTruncated ? value.id.shortened : value.id, name,
                         isTruncated ? PinnedImage(image).withoutManifest : image, node,
                         value.desiredState.rawValue.firstUppercased,
-                        (isStandby ? "Standby " : "\(value.status.state.rawValue.firstUppercased) ")
-                            + DurationText.ago(value.status.timestamp, now: now).firstLowercased,
+                        state(of: value, in: services[value.serviceID], now: now),
                         isTruncated ? Terminal.truncated(why, to: 60) : why,
                         (value.status.portStatus?.ports ?? []).map(\.text).joined(separator: ", "),
                     ],
                     object: task.raw.setting("Name", .string(name)).setting("NodeName", .string(node)), id: value.id)
             })
+    }
+
+    /// `Running 5 seconds ago`, `Running 5 seconds ago (canary)` or `Standby 2 minutes ago`.
+    static func state(of task: ClusterTask, in service: Service?, now: Timestamp) -> String {
+        let isStandby = task.status.state == .running && service?.serves(task) == false
+        let word = isStandby ? "Standby" : task.status.state.rawValue.firstUppercased
+        let age = DurationText.ago(task.status.timestamp, now: now).firstLowercased
+        return "\(word) \(age)\(service?.hasCanary(task) == true ? " (canary)" : "")"
     }
 
     /// Of each slot only the newest task, and any other that still should run or does.
@@ -78,6 +83,15 @@ extension ClusterTask {
         // Preparing says more than its name only while it fetches the image.
         let tells = status.state == .pending || status.state == .preparing && status.message != "preparing"
         return tells ? status.message ?? "" : ""
+    }
+}
+
+extension Service {
+    /// Whether the task tries a version that is not promoted yet.
+    fileprivate func hasCanary(_ task: ClusterTask) -> Bool {
+        let canaries = spec.labels?[UpdateArguments.canaryLabel].flatMap { Int($0) } ?? 0
+        return canaries > 0 && updateStatus != nil && updateStatus?.completedAt == nil
+            && promotedVersion != specVersion && task.specVersion == specVersion
     }
 }
 
