@@ -179,7 +179,9 @@ struct ServiceImageNames: Sendable {
 
     /// The same for all services: the one that was changed last counts.
     private func digestInServices(of name: String) async -> String? {
-        guard let answer = try? await cluster.respond(to: HTTPRequest(.get, "/services")), answer.status == .ok,
+        // An older leader ignores the parameter and lists all services.
+        let request = HTTPRequest(.get, "/services", query: [("image", name)])
+        guard let answer = try? await cluster.respond(to: request), answer.status == .ok,
             let bytes = try? await answer.body.collect(upTo: Limits.servicesBytes),
             let services = try? HTTPJSON.decode([Service].self, from: bytes)
         else { return nil }

@@ -79,8 +79,11 @@ struct ServiceRoutes: Sendable {
     private func list(_ request: HTTPRequest) throws -> [Service] {
         let filters = try QueryFilters(request, known: ["id", "name", "label", "mode", "runtime"])
         let view = try api.view(for: request)
+        // Not one of the filters, because older managers refuse filters that they do not know.
+        let image = request.query["image"]
         let services = view.all(Service.self).filter { service in
             filters.allowID(service.id)
+                && (image == nil || PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "").name == image)
                 && filters.allow("name") { (service.spec.name ?? "").hasPrefix($0) }
                 && filters.matchLabels(service.spec.labels ?? [:])
                 && filters.allow("mode") { $0 == service.spec.modeName }

@@ -148,6 +148,20 @@ import Testing
         }
     }
 
+    @Test func servicesAreListedByTheNameOfTheirImage() async throws {
+        try await run { api in
+            let id = try await api.create("web")
+            _ = try await api.create("other")
+            try await api.cluster.change(Service.self, id) {
+                $0.spec.taskTemplate.containerSpec?.image = "bb:2@sha256:01"
+            }
+            for (image, names) in [("bb:2", ["web"]), ("bb:1", ["other"]), ("bb", [])] {
+                let services = try await api.get("/services", query: [("image", image)]).decode([Service].self)
+                #expect(services.compactMap(\.name) == names)
+            }
+        }
+    }
+
     @Test func aPlanChangesNothing() async throws {
         try await run { api in
             for number in 1...3 { try await api.cluster.addNode("n\(number)", address: "192.0.2.\(number)") }
