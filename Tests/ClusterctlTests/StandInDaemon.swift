@@ -44,8 +44,10 @@ final class StandInDaemon: Sendable {
         /// The specs that were sent for plans.
         var planned: [ServiceSpec] = []
         /// The answer to every check of a deployment; nil: this manager has no such route.
-        var objections: [StackCheck.Objection]?
-        /// The body of the last check.
+        var objections: [DeploymentObjection]?
+        /// The answer to every plan of a deployment; nil: this manager has no such route.
+        var plans: [String: ServicePlan]?
+        /// The body of the last check or plan of a deployment.
         var checked: JSONValue?
         /// What `images/NAME/json` answers, by the name.
         var images: [String: JSONValue] = [:]

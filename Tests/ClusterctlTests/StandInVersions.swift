@@ -31,6 +31,12 @@ extension StandInDaemon {
             }
             return try .json(plan)
         }
+        router.post("/cluster/services/plans") { [unowned self] request in
+            guard let plans = state.withLock({ $0.plans }) else { throw HTTPError(.notFound, "page not found") }
+            let body = try await request.decode(JSONValue.self)
+            state.withLock { $0.checked = body }
+            return try .json(plans)
+        }
         router.post("/cluster/services/check") { [unowned self] request in
             guard let objections = state.withLock({ $0.objections }) else {
                 throw HTTPError(.notFound, "page not found")

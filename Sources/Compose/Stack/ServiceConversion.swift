@@ -30,6 +30,7 @@ struct ServiceConversion {
 
     mutating func service(_ files: inout StackFiles) throws(ComposeError) -> StackService {
         let name = try names.checked(key, at: settings.place)
+        let places = placesOfFields
         let build = try build()
         let main = try mainService()
         if let provider = settings.take("provider") {
@@ -63,6 +64,7 @@ struct ServiceConversion {
         service.dependencies = dependencies
         service.build = build
         service.portRanges = portRanges
+        service.places = places
         if let steps { self.steps = try self.steps(before: &service, steps) }
         return service
     }

@@ -84,6 +84,11 @@ public struct StackService: Sendable {
     public var build: StackBuild?
     /// Published ports that are still to be chosen. They are not in `spec`.
     public var portRanges: [StackPortRange] = []
+    /// Of the settings that managers may refuse.
+    var places: [SpecField: Place] = [:]
+
+    /// Where the files have a setting, or else where they define the service.
+    public func place(of field: SpecField?) -> Place { field.flatMap { places[$0] ?? places[$0.whole] } ?? place }
 }
 
 /// A container port that is published at free ports of a range.

@@ -23,7 +23,7 @@ enum LabelledCalls {
             .post,
             [
                 "services/create", "services/*/update", "cluster/services/plan", "cluster/services/*/rollback",
-                "cluster/services/check",
+                "cluster/services/check", "cluster/services/plans",
                 "cluster/services/*/promote", "cluster/jobs/*/runs", "nodes/*/update", "networks/create",
                 "secrets/create",
                 "secrets/*/update", "configs/create", "configs/*/update",

@@ -3,76 +3,49 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// The body of `POST /cluster/services/check`: the changes of one deployment. They are tried on a copy of the state in the
-/// order of the fields, so each change sees those before it. Nothing is written.
-struct ServiceCheck: Decodable, Sendable {
+/// Tries the changes of a `Deployment` on a copy of the state. Nothing is written.
+enum ServiceCheck {
     enum Limits {
         static let bytes = 16 << 20
         static let changes = 2_000
     }
 
-    /// A change that the managers would refuse.
-    struct Objection: Codable, Sendable, Equatable {
-        /// `service`, `network`, `secret` or `config`.
-        let kind: String
-        let name: String
-        let message: String
+    /// Handles `POST /cluster/services/check`.
+    ///
+    /// - Returns: the refused changes; none if the deployment can be made.
+    static func objections(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [DeploymentObjection] {
+        try await trial(request, api).objections
+    }
 
-        enum CodingKeys: String, CodingKey {
-            case kind = "Kind"
-            case name = "Name"
-            case message = "Message"
+    /// Handles `POST /cluster/services/plans`.
+    ///
+    /// - Returns: the effects on tasks, by the names of the services. Refused services have no plan.
+    static func plans(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [String: ServicePlan] {
+        let trial = try await trial(request, api)
+        return try await runOnThread(named: "service-plan") {
+            UpdateRehearsal.plans(of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now)
         }
     }
 
-    /// The names of services to remove.
-    let removals: [String]?
-    /// Networks to create, unless they exist.
-    let networks: [NetworkRequest]?
-    /// Secrets to create, unless they exist. Their content is not needed.
-    let secrets: [FileSpec]?
-    /// The same for configs.
-    let configs: [FileSpec]?
-    /// Services to create or update, by their names. References to secrets and configs need no IDs.
-    let services: [ServiceSpec]?
-
-    enum CodingKeys: String, CodingKey {
-        case removals = "Remove"
-        case networks = "Networks"
-        case secrets = "Secrets"
-        case configs = "Configs"
-        case services = "Services"
-    }
-
-    /// Handles the request.
-    ///
-    /// - Returns: the refused changes; none if the deployment can be made.
-    static func run(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [Objection] {
-        let check = try await request.decode(ServiceCheck.self, upTo: Limits.bytes)
+    private static func trial(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> Trial {
+        let deployment = try await request.decode(Deployment<NetworkRequest>.self, upTo: Limits.bytes)
         let counts: [Int?] = [
-            check.removals?.count, check.networks?.count, check.secrets?.count, check.configs?.count,
-            check.services?.count,
+            deployment.removals?.count, deployment.networks?.count, deployment.secrets?.count,
+            deployment.configs?.count, deployment.services?.count,
         ]
         guard counts.compactMap(\.self).reduce(0, +) <= Limits.changes else {
             throw HTTPError(.contentTooLarge, "at most \(Limits.changes) changes can be checked at once")
         }
-        let trial = Trial(
-            transaction: Transaction(api.snapshot, at: api.now()), tokenID: request.headers[AccessToken.callerField],
-            level: await api.operations.commandLevel())
+        let snapshot = api.snapshot
+        let empty = Trial(
+            transaction: Transaction(snapshot, at: api.now()), tokenID: request.headers[AccessToken.callerField],
+            level: await api.operations.commandLevel(), beforeServices: snapshot)
         // The ports of each service are compared with those of all others.
-        return try await runOnThread(named: "service-check") { check.objections(in: trial) }
-    }
-
-    private func objections(in trial: Trial) -> [Objection] {
-        var trial = trial
-        for name in removals ?? [] { trial.attempt("service", name) { try $0.remove(name) } }
-        for network in networks ?? [] { trial.attempt("network", network.name) { try $0.create(network) } }
-        for file in secrets ?? [] { trial.attempt("secret", file.name) { try $0.create(file, as: Secret.self) } }
-        for file in configs ?? [] { trial.attempt("config", file.name) { try $0.create(file, as: Config.self) } }
-        // Services would only be refused for the lack of these objects.
-        guard trial.objections.isEmpty else { return trial.objections }
-        for spec in services ?? [] { trial.attempt("service", spec.name ?? "") { try $0.write(spec) } }
-        return trial.objections
+        return try await runOnThread(named: "service-check") {
+            var trial = empty
+            trial.make(deployment)
+            return trial
+        }
     }
 }
 
@@ -83,17 +56,46 @@ extension ServiceCheck {
         /// Nil for a caller who may do everything.
         let tokenID: String?
         let level: Int
-        var objections: [Objection] = []
+        /// The state with all changes but those of `accepted`.
+        var beforeServices: Snapshot
+        var accepted: [UpdateRehearsal.Change] = []
+        var objections: [DeploymentObjection] = []
 
         private var view: AccessView {
             get throws { try AccessView(transaction.snapshot, tokenID: tokenID) }
         }
 
-        mutating func attempt(_ kind: String, _ name: String, _ change: (inout Trial) throws -> Void) {
-            do { try change(&self) } catch {
-                objections.append(
-                    Objection(kind: kind, name: name, message: (error as? HTTPError)?.message ?? "\(error)"))
+        mutating func make(_ deployment: Deployment<NetworkRequest>) {
+            for name in deployment.removals ?? [] { attempt("service", name) { try $0.remove(name) } }
+            for network in deployment.networks ?? [] { attempt("network", network.name) { try $0.create(network) } }
+            for file in deployment.secrets ?? [] {
+                attempt("secret", file.name) { try $0.create(file, as: Secret.self) }
             }
+            for file in deployment.configs ?? [] {
+                attempt("config", file.name) { try $0.create(file, as: Config.self) }
+            }
+            // Services would only be refused for the lack of these objects.
+            guard objections.isEmpty else { return }
+            beforeServices = transaction.snapshot
+            for spec in deployment.services ?? [] {
+                attempt("service", spec.name ?? "", labels: spec.labels) { try $0.write(spec) }
+            }
+        }
+
+        private mutating func attempt(
+            _ kind: String, _ name: String, labels: [String: String]? = nil, _ change: (inout Trial) throws -> Void
+        ) {
+            do { try change(&self) } catch {
+                let message = (error as? HTTPError)?.message ?? "\(error)"
+                let field = Self.label(in: message, of: labels ?? [:]) ?? (error as? Refusal)?.field
+                objections.append(DeploymentObjection(kind: kind, name: name, message: message, field: field))
+            }
+        }
+
+        /// The first of the labels `martlet.*` that the message names. The refusal of a single label always names it.
+        private static func label(in message: String, of labels: [String: String]) -> SpecField? {
+            let words = message.split { " =:,'".contains($0) }.map(String.init)
+            return words.first { $0.hasPrefix("martlet.") && labels[$0] != nil }.map(SpecField.label)
         }
 
         /// The object of that name, if the caller may read it.
@@ -106,6 +108,10 @@ extension ServiceCheck {
             guard let service = try existing(Service.self, name) else { return }
             try view.check(.write, service)
             try transaction.remove(service)
+            // Others get the room of its tasks.
+            for task in transaction.snapshot.tasks(ofService: service.id) {
+                transaction.delete(ClusterTask.self, task.id)
+            }
         }
 
         mutating func create(_ wish: NetworkRequest) throws {
@@ -130,7 +136,8 @@ extension ServiceCheck {
             var spec = try findingFiles(of: given)
             let rules = ServiceRules(view: try view)
             var service: Service
-            if let former = try existing(Service.self, spec.name ?? "") {
+            let former = try existing(Service.self, spec.name ?? "")
+            if let former {
                 try rules.view.check(.write, former)
                 // The real update looks the image up first, and mostly finds the digest that the service has.
                 if let pinned = former.spec.taskTemplate.containerSpec?.image,
@@ -146,6 +153,7 @@ extension ServiceCheck {
             let wanted = service.spec.endpointSpec?.ports ?? []
             service.endpoint.ports?.removeAll { held in !wanted.contains { PublishedPorts.satisfies(held, $0) } }
             try transaction.put(service)
+            accepted.append((service, former))
         }
 
         /// The spec with IDs in references that have only a name.

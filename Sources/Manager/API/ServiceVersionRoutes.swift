@@ -21,7 +21,8 @@ struct ServiceVersionRoutes: Sendable {
             return HTTPResponse(.ok)
         }
         router.post("/cluster/services/plan") { try .json(try await plan($0)) }
-        router.post("/cluster/services/check") { try .json(try await ServiceCheck.run($0, api)) }
+        router.post("/cluster/services/check") { try .json(try await ServiceCheck.objections($0, api)) }
+        router.post("/cluster/services/plans") { try .json(try await ServiceCheck.plans($0, api)) }
     }
 
     private func change(

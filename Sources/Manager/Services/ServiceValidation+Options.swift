@@ -34,7 +34,9 @@ extension ServiceValidation {
         do {
             expanded = try container.expanded(for: TaskPlaceholders(task, nodeID: "node", node: nil))
         } catch { throw invalid("ContainerSpec: \(error)") }
-        for mount in expanded.mounts ?? [] { try MountValidation.check(mount) }
+        for (given, mount) in zip(container.mounts ?? [], expanded.mounts ?? []) {
+            try Refusal.naming(.mount(given.target)) { try MountValidation.check(mount) }
+        }
         do {
             try NameFiles.check(hostname: expanded.hostname ?? "")
             try NameFiles.check(container.hosts ?? [], "host entry")

@@ -54,7 +54,7 @@ struct ServiceValidation: Sendable {
         if spec.taskTemplate.networks != nil { spec.networks = nil }
         spec.taskTemplate.networks = try spec.taskTemplate.networks.map(resolve)
         spec.networks = try spec.networks.map(resolve)
-        try checkPorts(spec, serviceID)
+        try Refusal.naming(.ports) { try checkPorts(spec, serviceID) }
         return try GroupValidation(view).checked(spec, serviceID: serviceID)
     }
 
@@ -94,7 +94,9 @@ struct ServiceValidation: Sendable {
     }
 
     private static func checkContainer(_ container: ContainerSpec) throws {
-        if let problem = container.healthcheck?.problem { throw invalid("ContainerSpec: \(problem)") }
+        try Refusal.naming(.healthcheck) {
+            if let problem = container.healthcheck?.problem { throw invalid("ContainerSpec: \(problem)") }
+        }
         for hook in (container.postStart ?? []) + (container.preStop ?? []) where hook.command.first?.isEmpty ?? true {
             throw invalid("ContainerSpec: a command of PostStart or PreStop is empty")
         }
@@ -132,20 +134,24 @@ struct ServiceValidation: Sendable {
             if let delay = policy.delay, delay < 0 { throw invalid("TaskSpec: restart-delay cannot be negative") }
             if let window = policy.window, window < 0 { throw invalid("TaskSpec: restart-window cannot be negative") }
         }
-        do { _ = try LogSettings(driver: task.logDriver?.name, options: task.logDriver?.options ?? [:]) } catch {
-            switch error {
-            case .unsupported: throw unsupported("\(error)")
-            case .invalid: throw invalid("LogDriver: \(error)")
-            }
-        }
+        try Refusal.naming(.logDriver) { try checkLogs(task.logDriver) }
         if task.attachment != nil { throw unsupported("TaskTemplate.NetworkAttachmentSpec") }
         if let runtime = task.runtime, !runtime.isEmpty, runtime != "container" {
             throw unsupported("the task runtime '\(runtime)'")
         }
-        do {
-            for text in task.placement?.constraints ?? [] { _ = try Constraint(text) }
-        } catch {
-            throw invalid("\(error)")
+        for text in task.placement?.constraints ?? [] {
+            try Refusal.naming(.constraint(text)) {
+                do { _ = try Constraint(text) } catch { throw invalid("\(error)") }
+            }
+        }
+    }
+
+    private static func checkLogs(_ driver: LogDriver?) throws {
+        do { _ = try LogSettings(driver: driver?.name, options: driver?.options ?? [:]) } catch {
+            switch error {
+            case .unsupported: throw unsupported("\(error)")
+            case .invalid: throw invalid("LogDriver: \(error)")
+            }
         }
     }
 
@@ -220,22 +226,29 @@ struct ServiceValidation: Sendable {
             snapshot.all(Service.self).filter { $0.id != serviceID }, includingWanted: true)
         var seen: Set<PortConfig> = []
         for port in ports {
-            guard (1...65535).contains(port.targetPort), (port.publishedPort ?? 0) <= 65535 else {
-                throw Self.invalid("EndpointSpec: port \(port.targetPort) must be from 1 to 65535")
-            }
-            if port.transport == .sctp { throw Self.unsupported("publishing SCTP ports") }
-            let key = PortConfig(
-                transport: port.transport ?? .tcp, targetPort: 0, publishedPort: port.publishedPort, publishMode: nil)
-            if let number = port.publishedPort, number != 0, !seen.insert(key).inserted {
-                throw Self.invalid("EndpointSpec: duplicate published ports provided")
-            }
-            if let holder = taken.conflict(of: port, for: serviceID) {
-                let service = snapshot.get(Service.self, holder.serviceID).flatMap { view.shows($0) ? $0 : nil }
-                let name = service.map { "service '\($0.spec.name ?? "")' (\($0.id))" } ?? "another service"
-                throw Self.invalid(
-                    "port '\(port.publishedPort ?? 0)' is already in use by \(name) as "
-                        + (holder.mode == .ingress ? "an ingress port" : "a host-published port"))
-            }
+            try Refusal.naming(.port("\(port.publishedPort ?? 0)")) { try check(port, of: serviceID, taken, &seen) }
+        }
+    }
+
+    /// - Parameter seen: the published ports of the service that were checked before.
+    private func check(
+        _ port: PortConfig, of serviceID: String, _ taken: PublishedPorts, _ seen: inout Set<PortConfig>
+    ) throws {
+        guard (1...65535).contains(port.targetPort), (port.publishedPort ?? 0) <= 65535 else {
+            throw Self.invalid("EndpointSpec: port \(port.targetPort) must be from 1 to 65535")
+        }
+        if port.transport == .sctp { throw Self.unsupported("publishing SCTP ports") }
+        let key = PortConfig(
+            transport: port.transport ?? .tcp, targetPort: 0, publishedPort: port.publishedPort, publishMode: nil)
+        if let number = port.publishedPort, number != 0, !seen.insert(key).inserted {
+            throw Self.invalid("EndpointSpec: duplicate published ports provided")
+        }
+        if let holder = taken.conflict(of: port, for: serviceID) {
+            let service = snapshot.get(Service.self, holder.serviceID).flatMap { view.shows($0) ? $0 : nil }
+            let name = service.map { "service '\($0.spec.name ?? "")' (\($0.id))" } ?? "another service"
+            throw Self.invalid(
+                "port '\(port.publishedPort ?? 0)' is already in use by \(name) as "
+                    + (holder.mode == .ingress ? "an ingress port" : "a host-published port"))
         }
     }
 }

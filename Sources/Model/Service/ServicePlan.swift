@@ -50,14 +50,18 @@ public struct ServicePlan: Codable, Sendable, Equatable {
     public var steps: [Step]
     /// Settings that are likely not meant so.
     public var warnings: [String]
+    /// The image that the service would have, with its digest if that is known. Older managers leave it out.
+    public var image: String?
 
-    public init(steps: [Step], warnings: [String] = []) {
+    public init(steps: [Step], warnings: [String] = [], image: String? = nil) {
         self.steps = steps
         self.warnings = warnings
+        self.image = image
     }
 
     enum CodingKeys: String, CodingKey {
         case steps = "Steps"
         case warnings = "Warnings"
+        case image = "Image"
     }
 }

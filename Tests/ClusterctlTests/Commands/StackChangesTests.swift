@@ -253,6 +253,12 @@ struct StackChangesTests {
         #expect(try StackChanges(try stack(moved), from: state).services.map(\.service.key) == ["b", "a"])
         let dependent = moved.replacing("image: b", with: "image: b, depends_on: [a]")
         #expect(try StackChanges(try stack(dependent), from: state).services.map(\.service.key) == ["a", "b"])
+        let releases = { (text: String) in
+            try StackChanges(try stack(text), from: state).services.flatMap(\.releases).map(\.service.key)
+        }
+        #expect(try releases(moved).isEmpty)
+        #expect(try releases(dependent) == ["b"])
+        #expect(try releases(text.replacing("image: ", with: "ports: ['80:80'], image: ", maxReplacements: 1)).isEmpty)
     }
 
     @Test func aTmpfsIsShownAsOne() throws {

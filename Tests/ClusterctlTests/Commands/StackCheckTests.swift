@@ -29,7 +29,7 @@ import Testing
         let folder = try TemporaryDirectory("stack")
         let file = try write(Self.old, folder)
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
-        let objection = StackCheck.Objection(kind: "service", name: "shop_other", message: "unknown capability FOO")
+        let objection = DeploymentObjection(kind: "service", name: "shop_other", message: "unknown capability FOO")
         let before = daemon.state.withLock { state in
             if isOlder { state.plan = ServicePlan(steps: []) } else { state.objections = [objection] }
             return state
@@ -42,6 +42,84 @@ import Testing
                 + "The managers refuse this deployment. Nothing was changed in the cluster.\n")
         let after = daemon.state.withLock { $0 }
         #expect(after.services == before.services && after.networks == before.networks && after.secrets.isEmpty)
+    }
+
+    @Test(
+        arguments: [
+            (nil, 2), (.healthcheck, 2), (.ports, 5), (.port("81"), 6), (.port("82"), 5), (.mount("/b"), 9),
+            (.mount("t"), 10), (.logDriver, 11), (.label("martlet.priority"), 15), (.constraint("rack==x"), 19),
+        ] as [(SpecField?, Int)])
+    func aRefusedSettingNamesItsOwnLine(field: SpecField?, line: Int) async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let text = """
+            services:
+              web:
+                image: web:1
+                ports:
+                  - 80:80
+                  - 81:81
+                volumes:
+                  - /a
+                  - /b
+                tmpfs: ["t:size=1M"]
+                logging: {driver: awslogs}
+                deploy:
+                  labels:
+                    - team=red
+                    - martlet.priority=high
+                  placement:
+                    constraints:
+                      - node.role==worker
+                      - rack==x
+            """
+        let file = try write(text, folder)
+        daemon.state.withLock {
+            $0.objections = [.init(kind: "service", name: "shop_web", message: "no", field: field)]
+        }
+        let error = await daemon.run("stack", "plan", "-c", file, "shop").error
+        #expect(error.hasPrefix("clusterctl: \(file):\(line): service web: no\n"), "\(error)")
+    }
+
+    @Test(arguments: [false, true]) func servicesArePlannedTogetherIfManagersCan(isOlder: Bool) async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try write(Self.old, folder)
+        daemon.state.withLock { state in
+            state.objections = []
+            state.plan = ServicePlan(steps: [.init(.create, "shop_old.1", node: "host1")], image: "web:1@sha256:01")
+            state.plans = isOlder ? nil : ["shop_old": ServicePlan(steps: [.init(.wait, "shop_old.1")])]
+        }
+        let result = await daemon.run("stack", "plan", "-c", file, "shop")
+        #expect(result.output.hasSuffix(isOlder ? "starts on host1\n" : "waits for a node\n"), "\(result)")
+        let sent = daemon.state.withLock { $0.checked }?["Services"]?.array?.first?["TaskTemplate"]
+        #expect(sent?["ContainerSpec"]?["Image"]?.text == (isOlder ? "web:1" : "web:1@sha256:01"))
+    }
+
+    @Test func twoServicesSwapTheirPortsInOneDeployment() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let text = { (a: Int, b: Int) in
+            "services:\n  a: {image: a, ports: ['\(a):80']}\n  b: {image: b, ports: ['\(b):80', '90:90']}"
+        }
+        let file = try write(text(81, 82), folder)
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
+        daemon.state.withLock { state in
+            state.objections = []
+            state.plans = ["shop_a": ServicePlan(steps: [.init(.stay, "shop_a.1")])]
+        }
+        _ = try write(text(82, 81), folder)
+        let plan = await daemon.run("stack", "plan", "-c", file, "shop").output
+        #expect(plan.hasPrefix("~ service shop_b gives up port 82\n~ service shop_a  its tasks stay\n"), "\(plan)")
+        let result = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
+        #expect(
+            result.output == "service shop_b gives up port 82\nservice shop_a updated\nservice shop_b updated\n",
+            "\(result)")
+        let checked = (daemon.state.withLock { $0.checked }?["Services"]?.array ?? []).map { spec in
+            (spec["EndpointSpec"]?["Ports"]?.array ?? []).compactMap { $0["PublishedPort"] }
+        }
+        #expect(checked == [[.integer(90)], [.integer(82)], [.integer(81), .integer(90)]])
+        #expect(await daemon.run("stack", "plan", "-c", file, "shop").output == "shop is up to date\n")
     }
 
     @Test func refusedNetworksAndSecretsNameTheirLines() async throws {

@@ -87,7 +87,7 @@ import Testing
         (.post, "/info", .admin, .cluster), (.get, "/events", .read, .cluster),
         (.get, "/anything", .admin, .cluster), (.get, "/cluster/images", .read, .image),
         (.get, "/cluster/jobs", .read, .service), (.post, "/cluster/jobs/backup/runs", .write, .service),
-        (.get, "/cluster/usage", .read, .node),
+        (.get, "/cluster/usage", .read, .node), (.post, "/cluster/services/plans", .write, .service),
         (.get, "/cluster/services/web/versions", .read, .service), (.post, "/cluster/services/plan", .write, .service),
         (.post, "/v1.41/cluster/services/web/promote", .write, .service), (.get, "/cluster/info", .admin, .cluster),
         (.get, "/cluster", .admin, .cluster),

@@ -18,7 +18,7 @@ import Testing
         let answer = try await api.call(.post, "/cluster/services/check", body, as: token)
         try #require(answer.status == 200, "\(answer.text)")
         #expect(api.cluster.store.revision == revision)
-        return try answer.decode([ServiceCheck.Objection].self).map {
+        return try answer.decode([DeploymentObjection].self).map {
             "\($0.kind) \($0.name): " + $0.message.replacing("rpc error: code = InvalidArgument desc = ", with: "")
         }
     }
@@ -36,6 +36,27 @@ import Testing
                     "service a: invalid mount target 'data': must be an absolute path",
                     "service c: StopGracePeriod: cannot be negative",
                 ])
+        }
+    }
+
+    @Test func anObjectionNamesTheRefusedSetting() async throws {
+        try await TestAPI.run { api in
+            api.cluster.members.set(level: CommandLevel.workloads)
+            let services = [
+                TestAPI.service("a", container: #","Mounts":[{"Target":"/ok"},{"Target":"data"}]"#),
+                TestAPI.service("b", task: #","Placement":{"Constraints":["node.role==worker","rack==x"]}"#),
+                TestAPI.service("c", more: #","Labels":{"martlet.update.canary":"1","martlet.priority":"high"}"#),
+                TestAPI.service("d", more: Self.port), TestAPI.service("e", more: Self.port),
+                TestAPI.service("f", task: #","LogDriver":{"Name":"awslogs"}"#),
+                TestAPI.service("g", container: #","StopGracePeriod":-1"#),
+            ]
+            let body = #"{"Services":[\#(services.joined(separator: ","))]}"#
+            let objections = try await api.call(.post, "/cluster/services/check", body).decode(
+                [DeploymentObjection].self)
+            let fields: [SpecField?] = [
+                .mount("data"), .constraint("rack==x"), .label("martlet.priority"), .port("8095"), .logDriver, nil,
+            ]
+            #expect(objections.map(\.field) == fields)
         }
     }
 

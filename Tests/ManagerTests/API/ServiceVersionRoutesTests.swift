@@ -170,7 +170,7 @@ import Testing
             let answer = try await api.call(.post, "/cluster/services/plan", body)
             let plan = try answer.decode(ServicePlan.self)
             #expect(plan.steps.map(\.action) == [.create, .create] && plan.steps.map(\.task) == ["web.1", "web.2"])
-            #expect(Set(plan.steps.map(\.node)).count == 2)
+            #expect(Set(plan.steps.map(\.node)).count == 2 && plan.image == "bb:1")
             #expect(api.cluster.store.revision == revision)
             let wrong = try await api.call(.post, "/cluster/services/plan", TestAPI.service("-"))
             #expect(wrong.status == 400)

@@ -16,13 +16,22 @@ struct UpdateRehearsal {
     }
 
     /// Numbers in their order.
-    private final class Identifiers: IdentifierSource {
+    final class Identifiers: IdentifierSource {
         private let count = Atomic(0)
 
         func next() -> String { "planned\(count.add(1, ordering: .relaxed).newValue)" }
     }
 
-    private let service: Service
+    /// How far a rehearsal has come.
+    struct Stage {
+        var state: Snapshot
+        var now: Timestamp
+        let identifiers: Identifiers
+        /// When the canaries were promoted.
+        var promotion: Timestamp?
+    }
+
+    let service: Service
     private let former: Service?
     private let before: Snapshot
     private let begin: Timestamp
@@ -41,14 +50,29 @@ struct UpdateRehearsal {
         begin = now
     }
 
-    func plan() -> ServicePlan {
-        var (state, now, promotion) = (put(service, in: before, at: begin), begin, Timestamp?.none)
+    func plan() -> ServicePlan { plan(at: run(identifiers: Identifiers())) }
+
+    /// The difference between the state before the change and that of the stage.
+    func plan(at stage: Stage) -> ServicePlan {
+        ServicePlan(
+            steps: steps(to: stage.state, promotion: stage.promotion),
+            warnings: ServiceWarnings.list(for: service, after: former) + warnings,
+            image: service.spec.taskTemplate.containerSpec?.image)
+    }
+
+    /// Makes the change, and plans until nothing happens any more.
+    func run(identifiers: Identifiers) -> Stage {
+        resume(Stage(state: put(service, in: before, at: begin), now: begin, identifiers: identifiers))
+    }
+
+    /// Plans the service in a state that has the change already, until nothing happens any more.
+    func resume(_ stage: Stage) -> Stage {
+        var (state, now, promotion) = (stage.state, stage.now, stage.promotion)
         var (reconciler, waits) = (Reconciler(), 0)
-        let identifiers = Identifiers()
         for _ in 0..<Limits.rounds {
             let draft = reconciler.plan(
                 state, .services([service.id]), triesAll: false, now: now, monotonic: now - begin,
-                identifiers: identifiers)
+                identifiers: stage.identifiers)
             let moved = step(draft.snapshot, at: now)
             state = moved ?? draft.snapshot
             // So that later tasks are younger.
@@ -69,9 +93,7 @@ struct UpdateRehearsal {
                 break
             }
         }
-        return ServicePlan(
-            steps: steps(to: state, promotion: promotion),
-            warnings: ServiceWarnings.list(for: service, after: former) + warnings)
+        return Stage(state: state, now: now, identifiers: stage.identifiers, promotion: promotion)
     }
 
     private func put(_ service: Service, in snapshot: Snapshot, at now: Timestamp) -> Snapshot {

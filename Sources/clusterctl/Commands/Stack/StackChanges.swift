@@ -13,6 +13,8 @@ struct StackChanges {
         /// Networks, secrets and configs by name.
         var spec: ServiceSpec
         var differences: [SpecDifference]
+        /// Updates to make first. Each takes ports that this service needs from one that is changed later.
+        var releases: [ServiceChange] = []
 
         /// Whether the service has a port now that is in the way of this one, and gives it up.
         func frees(_ port: PortConfig) -> Bool { existing?.blocks(port) == true && !spec.blocks(port) }
@@ -62,6 +64,7 @@ struct StackChanges {
             let resolvesImage = resolvesImages(service)
             try Self.at(service.place) { try add(service, existing, state, &ports, resolvesImage: resolvesImage) }
         }
+        StackPorts.addReleases(to: &services)
         let names = Set(stack.services.compactMap(\.spec.name))
         leftOver = present.filter { !names.contains($0.name ?? "") }
         var later = state

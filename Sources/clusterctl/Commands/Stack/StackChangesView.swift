@@ -11,12 +11,15 @@ enum StackChangesView {
         var lines = changes.networks.map { "+ network \($0.name)" }
         lines += changes.files.map { "+ \($0.kind.rawValue) \($0.spec.name)" }
         for change in changes.services {
+            lines += change.releases.map { "~ \(text(ofRelease: $0))" }
             let steps = tasks[change.spec.name ?? ""].map { PlannedChange.steps($0) } ?? []
             guard let existing = change.existing else {
                 lines += ["+ service \(change.spec.name ?? "")  \(summary(change.spec))"] + steps
                 continue
             }
-            let replaces = change.differences.contains { $0.replacesTasks }
+            // The managers know better: other ports, for example, replace tasks only in host mode.
+            let actions = Set(tasks[change.spec.name ?? ""]?.steps.map(\.action) ?? [])
+            let replaces = actions != [.stay] && change.differences.contains { $0.replacesTasks }
             lines.append("~ service \(existing.name ?? "")  \(replaces ? "its tasks are replaced" : "its tasks stay")")
             lines += change.differences.map { "    \($0.path): \($0.text)" } + steps
         }
@@ -26,6 +29,13 @@ enum StackChangesView {
         }
         lines += changes.outdatedFiles.map { "- \($0.kind.rawValue) \($0.file.spec.name)  no service needs it" }
         return lines
+    }
+
+    /// `service shop_web gives up port 8080`
+    static func text(ofRelease release: StackChanges.ServiceChange) -> String {
+        let ports = (release.existing?.spec.endpointSpec?.ports ?? []).filter(release.frees)
+        let numbers = ports.compactMap(\.publishedPort).map { "\($0)" }.joined(separator: ", ")
+        return "service \(release.spec.name ?? "") gives up \(ports.count == 1 ? "port" : "ports") \(numbers)"
     }
 
     /// `web:1, 3 replicas, ports 8080->80/tcp`

@@ -10,38 +10,6 @@ struct StackCheck {
     let prunes: Bool
     let session: Session
 
-    /// A change that the managers refuse.
-    struct Objection: Codable, Sendable {
-        /// `service`, `network`, `secret` or `config`.
-        var kind: String
-        /// In the cluster.
-        var name: String
-        var message: String
-
-        enum CodingKeys: String, CodingKey {
-            case kind = "Kind"
-            case name = "Name"
-            case message = "Message"
-        }
-    }
-
-    /// The body of `POST /cluster/services/check`.
-    struct Request: Encodable, Sendable {
-        var removals: [String]
-        var networks: [NetworkCreateRequest]
-        var secrets: [FileSpec]
-        var configs: [FileSpec]
-        var services: [ServiceSpec]
-
-        enum CodingKeys: String, CodingKey {
-            case removals = "Remove"
-            case networks = "Networks"
-            case secrets = "Secrets"
-            case configs = "Configs"
-            case services = "Services"
-        }
-    }
-
     /// A container label in plans only. It stands for the settings that were left out, which replace the tasks.
     private static let omissionLabel = "martlet.stack.planned"
 
@@ -56,16 +24,38 @@ struct StackCheck {
     /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
     func plans() async throws -> [String: ServicePlan] {
         let isChecked = try await checkTogether()
-        return try await planOneByOne(reportsRefusals: !isChecked)
+        let plans = try await planOneByOne(reportsRefusals: !isChecked)
+        guard isChecked, !changes.services.isEmpty else { return plans }
+        return plans.merging(try await planTogether(images: plans.compactMapValues(\.image))) { _, together in together
+        }
+    }
+
+    /// Plans each service after those before it, so that their reservations add up.
+    ///
+    /// - Parameter images: by the names of the services. Managers look images up only for the plan of a single service.
+    /// - Returns: no plans if the managers cannot do this.
+    private func planTogether(images: [String: String]) async throws -> [String: ServicePlan] {
+        var deployment = try request()
+        // An earlier entry of a service only gives up ports.
+        for (name, image) in images {
+            guard let index = deployment.services?.lastIndex(where: { $0.name == name }) else { continue }
+            deployment.services?[index].taskTemplate.containerSpec?.image = image
+        }
+        do {
+            return try await session.engine.fetch(
+                [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
+        } catch let error as EngineError where [403, 404, 405].contains(error.status) {
+            return [:]
+        }
     }
 
     /// - Returns: false if the managers cannot check these changes together.
     private func checkTogether() async throws -> Bool {
         guard !changes.isEmpty || !removed.isEmpty else { return true }
-        let objections: [Objection]
+        let objections: [DeploymentObjection]
         do {
             objections = try await session.engine.fetch(
-                [Objection].self, ["cluster", "services", "check"], method: .post, json: try request())
+                [DeploymentObjection].self, ["cluster", "services", "check"], method: .post, json: try request())
         } catch let error as EngineError where error.isAboutSettings || [403, 404, 405, 413].contains(error.status) {
             // Older managers do not have the route, or do not let tokens use it. Or they cannot read one of the specs.
             return false
@@ -74,19 +64,21 @@ struct StackCheck {
         return true
     }
 
-    private func request() throws -> Request {
+    private func request() throws -> Deployment<NetworkCreateRequest> {
         // Also those that exist: another deployment may remove them meanwhile. Their content stays here.
         let own = stack.files.filter { !$0.isExternal }
         let specs = { (kind: StackFile.Kind) in
             own.filter { $0.kind == kind }.map { FileSpec(name: $0.spec.name, labels: $0.spec.labels) }
         }
-        return Request(
+        return Deployment(
             removals: removed.compactMap(\.name), networks: changes.networks.map { NetworkCreateRequest($0) },
             secrets: specs(.secret), configs: specs(.config),
-            services: try changes.services.map { try findingFiles(of: $0.spec, except: own) })
+            services: try changes.services.flatMap { $0.releases + [$0] }.map {
+                try findingFiles(of: $0.spec, except: own)
+            })
     }
 
-    private func report(_ objections: [Objection]) throws {
+    private func report(_ objections: [DeploymentObjection]) throws {
         guard !objections.isEmpty else { return }
         throw Failure(
             objections.map { $0.text(in: stack) }.joined(separator: "\n"),
@@ -115,14 +107,14 @@ struct StackCheck {
     /// Plans each service against the present state. This also checks the services where the managers cannot do it together.
     private func planOneByOne(reportsRefusals: Bool) async throws -> [String: ServicePlan] {
         var plans: [String: ServicePlan] = [:]
-        var objections: [Objection] = []
+        var objections: [DeploymentObjection] = []
         for (index, change) in changes.services.enumerated() {
             let spec = try plannable(change, after: changes.services[..<index])
             do {
                 plans[spec.name ?? ""] = try await PlannedChange.plan(spec, of: change.existing, in: session)
             } catch let error as EngineError where error.isAboutSettings {
                 // A member of a group is judged by its main service, which may be still to come or to change.
-                if reportsRefusals, spec.group == nil { objections.append(Objection(service: spec, error)) }
+                if reportsRefusals, spec.group == nil { objections.append(DeploymentObjection(service: spec, error)) }
             } catch let error as EngineError where [403, 404, 405].contains(error.status) {
                 // The oldest managers plan nothing.
                 continue
@@ -143,14 +135,14 @@ struct StackCheck {
         spec.taskTemplate.containerSpec?.secrets?.removeAll { $0.id == nil }
         spec.taskTemplate.containerSpec?.configs?.removeAll { $0.id == nil }
         spec.endpointSpec?.ports?.removeAll { port in
-            removed.contains { $0.blocks(port) } || earlier.contains { $0.frees(port) }
+            removed.contains { $0.blocks(port) } || (change.releases + earlier).contains { $0.frees(port) }
         }
         if spec != whole { spec.taskTemplate.containerSpec?.labels?[Self.omissionLabel] = "true" }
         return spec
     }
 }
 
-extension StackCheck.Objection {
+extension DeploymentObjection {
     init(service spec: ServiceSpec, _ error: EngineError) {
         self.init(kind: "service", name: spec.name ?? "", message: error.message)
     }
@@ -158,7 +150,7 @@ extension StackCheck.Objection {
     /// `compose.yaml:5: service web: ...`
     func text(in stack: Stack) -> String {
         let service = kind == "service" ? stack.services.first { $0.spec.name == name } : nil
-        let place = service?.place ?? stack.place(of: kind, name)
+        let place = service?.place(of: field) ?? stack.place(of: kind, name)
         return Notice(Advice.plain(message), subject: "\(kind) \(service?.key ?? name)", at: place).description
     }
 }

@@ -90,6 +90,24 @@ struct StackPorts {
         }
         return result
     }
+
+    /// Has services give up ports ahead of their own change where an earlier service needs them. No order helps if two services swap
+    /// ports, or if the one that has the port depends on the other.
+    static func addReleases(to changes: inout [StackChanges.ServiceChange]) {
+        for later in changes.indices {
+            let holder = changes[later]
+            guard var present = holder.existing else { continue }
+            for earlier in 0..<later {
+                let wanted = (changes[earlier].spec.endpointSpec?.ports ?? []).filter { !holder.spec.blocks($0) }
+                guard wanted.contains(where: present.spec.blocks) else { continue }
+                var spec = present.spec
+                spec.endpointSpec?.ports?.removeAll { wanted.contains(where: $0.conflicts) }
+                changes[earlier].releases.append(
+                    .init(service: holder.service, existing: present, spec: spec, differences: []))
+                present.spec = spec
+            }
+        }
+    }
 }
 
 extension PortConfig {

@@ -64,11 +64,23 @@ struct StackRollout {
             session.console.line("\(file.kind.rawValue) \(file.spec.name) created")
         }
         var updated: Set<String> = []
-        for change in changes.services {
+        // The services that have given up ports, as the managers show them since.
+        var released: [String: Service] = [:]
+        for var change in changes.services {
             try await DependencyWait.run(for: change.service, in: stack, updated: updated, arguments, session)
-            try await waitForPorts(of: change, from: changes.services.filter { updated.contains($0.spec.name ?? "") })
+            for release in change.releases {
+                guard let holder = release.existing else { continue }
+                released[holder.id] = try await unlessOvertaken {
+                    try await update(released[holder.id] ?? holder, to: release.spec)
+                    return try await session.engine.fetch(Service.self, ["services", holder.id])
+                }
+                session.console.line(StackChangesView.text(ofRelease: release))
+            }
+            let earlier = changes.services.filter { updated.contains($0.spec.name ?? "") }
+            try await waitForPorts(of: change, from: earlier + change.releases)
+            change.existing = change.existing.map { released[$0.id] ?? $0 }
             do { try await applyWithFiles(change) } catch let error as EngineError where error.isAboutSettings {
-                throw Failure(StackCheck.Objection(service: change.spec, error).text(in: stack))
+                throw Failure(DeploymentObjection(service: change.spec, error).text(in: stack))
             }
             if change.existing != nil, let name = change.spec.name { updated.insert(name) }
         }
@@ -117,8 +129,8 @@ struct StackRollout {
         var spec = change.spec
         try await spec.findFiles(session)
         let name = spec.name ?? ""
-        let headers = await spec.imageLogin(session)
         guard let existing = change.existing else {
+            let headers = await spec.imageLogin(session)
             let made = try await session.engine.fetch(
                 Created.self, ["services", "create"], method: .post, json: spec, headers: headers)
             session.console.line("service \(name) created")
@@ -127,17 +139,21 @@ struct StackRollout {
             session.console.warn(of: made.warnings?.filter { !isEarly || !$0.hasPrefix(bytes: "there is no service ") })
             return
         }
-        let wanted = spec
+        try await update(existing, to: spec)
+        session.console.line("service \(name) updated")
+    }
+
+    private func update(_ existing: Service, to spec: ServiceSpec) async throws {
+        let headers = await spec.imageLogin(session)
         try await Retry.outOfSequence {
             // An update that is under way writes its status, and so changes the version.
             let current = try await session.engine.fetch(Service.self, ["services", existing.id])
             guard current.spec == existing.spec else {
                 throw Overtaken(
-                    cause: Failure("\(name) was changed in the meantime", hint: "Run the command again."))
+                    cause: Failure("\(spec.name ?? "") was changed in the meantime", hint: "Run the command again."))
             }
-            try await current.update(to: wanted, session, headers: headers)
+            try await current.update(to: spec, session, headers: headers)
         }
-        session.console.line("service \(name) updated")
     }
 
     /// Removes former versions of secrets and configs. One that is needed until an update is complete goes the next time.
