@@ -53,9 +53,11 @@ enum JobOrchestrator {
             var current = draft.snapshot.get(Service.self, service.id)
         else { return }
         let isBeside = current.isRequested(number)
+        // Slots that were given up keep their ended tasks, which say nothing about the result.
+        let total = service.spec.completions?.total ?? .max
         let slots = Slot.group(
             draft.snapshot.tasks(ofService: service.id).filter {
-                $0.jobIteration?.index == number && ($0.runsBeside == true) == isBeside
+                $0.jobIteration?.index == number && ($0.runsBeside == true) == isBeside && $0.slot ?? 0 <= total
             })
         let isOver = !slots.contains(where: \.hasActive) && slots.count >= service.spec.completions?.total ?? 1
         current.conclude(number, isOver: isOver, slots, at: draft.now)
