@@ -16,6 +16,8 @@ enum GroupOrchestrator {
         for task in own where task.desiredState <= .running && !present.contains(task.mainTask?.id ?? "") {
             draft.desire(.shutdown, of: task)
         }
+        // The next service of that name counts its versions from the beginning, and must not find that they had their run.
+        if main == nil, member.isOnce { for task in own { draft.desire(.remove, of: task) } }
         guard member.role == .beside, let main else { return }
         let followed = follow(main, service, &draft)
         let byMain = Dictionary(grouping: own) { $0.mainTask?.id ?? "" }
