@@ -19,7 +19,16 @@ struct FormerVersion {
                 && TaskFactory.isDirty(task, in: service, draft.snapshot)
         }
         // Among them may be canaries of a version that was given up.
-        model = present.min { ($0.specVersion ?? .init(), $0.id) < ($1.specVersion ?? .init(), $1.id) }
+        let oldest = present.min { ($0.specVersion ?? .init(), $0.id) < ($1.specVersion ?? .init(), $1.id) }
+        model = oldest ?? Self.lastEnded(of: service, draft)
+    }
+
+    /// All tasks beside the canaries may end at once. Their slots still wait for the promotion.
+    private static func lastEnded(of service: Service, _ draft: Draft) -> ClusterTask? {
+        guard service.openCanaries != nil else { return nil }
+        return Slot.group(draft.snapshot.tasks(ofService: service.id)).compactMap(\.newest)
+            .filter { TaskFactory.isDirty($0, in: service, draft.snapshot) }
+            .max { ($0.specVersion ?? .init(), $0.id) < ($1.specVersion ?? .init(), $1.id) }
     }
 
     /// The task after which the next one of a slot is made; nil: the present service.

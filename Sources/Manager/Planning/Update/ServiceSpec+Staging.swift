@@ -80,6 +80,6 @@ extension Service {
 
     /// Whether tasks of the former version may be replaced by the same, because an update leaves them up for now.
     var isStaged: Bool {
-        openCanaries != nil || serving?.until != nil || spec.isBlueGreen && serving == nil
+        openCanaries != nil || serving?.until != nil || spec.isBlueGreen
     }
 }
