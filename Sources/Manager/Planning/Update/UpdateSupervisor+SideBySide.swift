@@ -149,7 +149,10 @@ extension UpdateSupervisor {
 
     private func finish(_ sides: Sides, _ slots: [Slot], _ draft: inout Draft) {
         if let end = service.serving?.othersStopAt, end > draft.now, end - draft.now <= UpdateLabel.longestKeep {
-            draft.wake(service.id, at: end)
+            // A later end is from a leader whose clock ran ahead.
+            let limited = min(end, draft.now + service.spec.keepsFormerTasks)
+            write(&draft) { $0.serving?.othersStopAt = limited }
+            draft.wake(service.id, at: limited)
         } else {
             for task in sides.spare { draft.desire(.shutdown, of: task) }
             // One write later, so that none of them gets requests again.
