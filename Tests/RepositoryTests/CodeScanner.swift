@@ -52,7 +52,8 @@ struct CodeScanner {
             blankOne()
         }
         let fence = String(repeating: "#", count: pounds)
-        let long = starts(with: "\"\"\"")
+        // With the line break: a raw string on one line may begin with quotation marks.
+        let long = starts(with: "\"\"\"\n")
         let close = (long ? "\"\"\"" : "\"") + fence
         for _ in 0..<(long ? 3 : 1) { blankOne() }
         while position < bytes.count, !starts(with: close) {
