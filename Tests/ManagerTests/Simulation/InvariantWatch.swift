@@ -12,8 +12,8 @@ struct InvariantWatch {
     private var held: [String: String] = [:]
     /// Services that ever were updated so: two tasks in a slot are right for them, for a while.
     private var startFirst: Set<String> = []
-    /// Services that ever had two versions side by side. Each of the two tasks in a slot has members of its own.
-    private var sideBySide: Set<String> = []
+    /// Members whose main service ever had two tasks in a slot. Each of the two has members of its own.
+    private var twoMains: Set<String> = []
     /// Tasks whose node was lost while they had a container: the managers do not wait for those.
     private var strays: Set<String> = []
     /// Since when nodes take no tasks.
@@ -124,15 +124,19 @@ struct InvariantWatch {
                 if isLost { strays.insert(task.id) } else if task.desiredState <= .running { strays.remove(task.id) }
             }
         }
-        sideBySide.formUnion(after.all(Service.self).filter { $0.serving != nil }.map(\.id))
-        for service in after.all(Service.self) {
+        let services = after.all(Service.self)
+        let groups = ServiceGroups(services)
+        for service in services {
             if service.spec.updateConfig?.order == "start-first" || service.spec.isBlueGreen || service.serving != nil {
                 startFirst.insert(service.id)
             }
+        }
+        for service in services {
             let startsFirst = startFirst.contains(service.id) || after.get(Rebalance.self, Rebalance.onlyID) != nil
             let tasks = after.tasks(ofService: service.id)
-            let main = service.spec.group.flatMap { _ in ServiceGroups(after.all(Service.self)).main(of: service.id) }
-            let hasTwoMains = main.map(sideBySide.contains) ?? false
+            if groups.main(of: service.id).map(startFirst.contains) == true { twoMains.insert(service.id) }
+            // What runs once for each version has its node as its slot, where two versions may meet.
+            let hasTwoMains = twoMains.contains(service.id) || service.spec.group?.isOnce == true
             for part in hasTwoMains ? Array(Dictionary(grouping: tasks, by: \.mainTask?.id).values) : [tasks] {
                 checkSlots(of: service, part, most: startsFirst ? 2 : 1)
             }

@@ -8,24 +8,23 @@ struct ContainerWatch {
     struct Running {
         let taskID: String
         let nodeID: String
-        let since: UInt64
     }
 
     private unowned let simulation: ControlPlaneSimulation
     private(set) var running: [String: Running] = [:]
-    /// When the managers last took a node for anything but ready.
-    private var doubted: [String: UInt64] = [:]
+    /// Tasks whose node was down before they had ended. The managers do not wait for those.
+    private(set) var lost: Set<String> = []
     private var stopping: [String: UInt64] = [:]
     private(set) var starts = 0
 
     init(_ simulation: ControlPlaneSimulation) { self.simulation = simulation }
 
-    mutating func look(at nodes: [Node]) {
-        for node in nodes where node.status.state != .ready { doubted[node.id] = simulation.time.now }
+    mutating func look(at state: Snapshot) {
+        for node in state.all(Node.self) where node.status.state == .down {
+            lost.formUnion(state.tasks(onNode: node.id).filter { !$0.status.state.isTerminal }.map(\.id))
+        }
     }
 
-    /// A slot has one container at a time, or two where its service starts new tasks first. What runs on a node that the managers have
-    /// lost is not known to them.
     mutating func began(_ taskID: String, on nodeID: String) {
         starts += 1
         simulation.note("\(taskID) runs on \(nodeID)")
@@ -33,23 +32,32 @@ struct ContainerWatch {
         guard let task = state.get(ClusterTask.self, taskID) else {
             return simulation.fail("\(taskID) runs on \(nodeID), and the managers know no such task")
         }
-        let key = Slot.key(of: task)
-        let others = running.values.filter { other in
-            guard let found = state.get(ClusterTask.self, other.taskID) else { return false }
-            return found.serviceID == task.serviceID && Slot.key(of: found) == key && !isLost(other)
-        }
-        if others.count > (simulation.startFirst.contains(task.serviceID) ? 1 : 0) {
-            let names = others.map { "\($0.taskID) on \($0.nodeID)" }.sorted().joined(separator: ", ")
-            simulation.fail("\(taskID) runs on \(nodeID) beside \(names)")
-        }
-        running[taskID] = Running(taskID: taskID, nodeID: nodeID, since: simulation.time.now)
+        simulation.groups.began(task)
+        if !lost.contains(taskID) { checkRoom(for: task, state) }
+        running[taskID] = Running(taskID: taskID, nodeID: nodeID)
     }
 
-    private func isLost(_ container: Running) -> Bool {
-        if let doubt = doubted[container.nodeID], doubt >= container.since { return true }
+    /// A slot has one container at a time, or two where its service starts new tasks first. A member of a group has so many for each
+    /// main task. A job has no more than may run at once, those of the run before included.
+    private func checkRoom(for task: ClusterTask, _ state: Snapshot) {
+        func check(_ others: [ClusterTask], most: Int) {
+            guard others.count >= most else { return }
+            let names = others.map { "\($0.id) on \($0.nodeID ?? "-")" }.joined(separator: ", ")
+            simulation.fail("\(task.id) of \(task.serviceID) runs on \(task.nodeID ?? "-") beside \(names)")
+        }
+        let key = Slot.key(of: task)
+        let others = state.tasks(ofService: task.serviceID).filter { running[$0.id] != nil && !isLost($0.id) }
+        check(
+            others.filter { Slot.key(of: $0) == key && $0.mainTask?.id == task.mainTask?.id },
+            most: simulation.startFirst.contains(task.serviceID) ? 2 : 1)
+        guard let atOnce = state.get(Service.self, task.serviceID)?.spec.completions?.atOnce else { return }
+        check(others.filter { Slot.key(of: $0)?.run == key?.run }, most: atOnce)
+    }
+
+    private func isLost(_ taskID: String) -> Bool {
+        if lost.contains(taskID) { return true }
         // The grace period, and a minute: see `StartGate`.
-        if let stop = stopping[container.taskID] { return simulation.time.now - stop > 60_000_000_000 }
-        return false
+        return stopping[taskID].map { simulation.time.now - $0 > 60_000_000_000 } ?? false
     }
 
     /// A worker stops what the managers want stopped, and nothing else.

@@ -12,19 +12,27 @@ extension ControlPlaneSimulation {
         managers.filter { $0.life?.leading != nil }.max { ($0.life?.leading ?? 0) < ($1.life?.leading ?? 0) }
     }
 
-    /// Makes a cluster, disturbs it for so long, and judges what is left once everything works again.
-    func run(chaos: Duration) throws {
+    /// Makes a cluster, and disturbs it for 20, 30 or 40 s.
+    func disturb() throws {
         for manager in managers { try manager.start() }
         try found()
         for node in nodes { try node.start() }
-        let end = elapsed + chaos
+        note("the workload has \(kinds.map { "\($0)" }.joined(separator: ", "))")
+        try deployWorkload()
+        let end = elapsed + .seconds(20 + (seed &+ 1) / 2 % 3 * 10)
         while elapsed < end {
             if random.below(3) > 0 { command() } else { try befall() }
+            if random.below(3) == 0 { try workloadCommand() }
             try run(for: .milliseconds(Int64(random.below(1_500))))
         }
+    }
+
+    /// Ends the faults, and judges what is left.
+    func recover() throws {
         try heal()
         checkDrainedNodes()
         try mend()
+        try endSchedules()
         try waitForServices()
         try loseNode()
         try judge()
@@ -100,40 +108,24 @@ extension ControlPlaneSimulation {
     /// Users mend what they broke.
     private func mend() throws {
         for _ in 0..<2 {
-            write("all nodes are active, all services as they should be") { transaction in
+            write("all nodes are active") { transaction in
                 for var node in transaction.snapshot.all(Node.self) where node.spec.availability != .active {
                     node.spec.availability = .active
                     try transaction.put(node)
                 }
-                for service in transaction.snapshot.all(Service.self) {
-                    var spec = service.spec
-                    spec.taskTemplate.containerSpec?.image = PretendImage.steady.rawValue
-                    if service.updateStatus?.state.hasSuffix("paused") == true {
-                        spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) + 1
-                    }
-                    if spec != service.spec { try Self.change(service, to: spec, in: &transaction) }
+            }
+            createMissingServices()
+            for service in state.snapshot.all(Service.self) where Self.mended(service) != service.spec {
+                apply(to: service, "as it should be") { rules, service, _ in
+                    try rules.change(service, to: Self.mended(service))
                 }
             }
             try run(for: .seconds(15))
         }
     }
 
-    /// As the API does it.
-    static func change(_ service: Service, to spec: ServiceSpec, in transaction: inout Transaction) throws {
-        let rules = ServiceRules(view: try AccessView(transaction.snapshot, tokenID: nil))
-        let changed = try rules.change(service, to: spec)
-        try transaction.put(changed)
-        try VersionHistory.note(
-            changed, after: service, by: "user", "updated", formerWorked: rules.hasSettled(service), in: &transaction)
-    }
-
     /// Waits until all is as it should be; the time is for updates that are under way.
-    private func waitForServices() throws {
-        let deadline = elapsed + .seconds(600)
-        while difference != nil, elapsed < deadline { try run(for: .seconds(2)) }
-        if let difference { fail(difference) }
-        try run(for: .zero)
-    }
+    private func waitForServices() throws { try wait(atMost: .seconds(600)) { difference() } }
 
     /// A machine breaks down. Others take its tasks, and it gives up what it had once it is back.
     private func loseNode() throws {
@@ -143,11 +135,11 @@ extension ControlPlaneSimulation {
         lost.stop(byPowerLoss: true)
         try run(for: .seconds(20))
         for service in state.snapshot.all(Service.self) {
-            guard let replicas = service.spec.replicas else { continue }
+            let wanted = wantedTasks(of: service, nodes: nodes.count - 1)
             let running = state.snapshot.tasks(ofService: service.id).count {
                 $0.desiredState == .running && $0.nodeID != lost.id && containers.running[$0.id] != nil
             }
-            if running != replicas { fail("\(running) tasks of \(service.id) run without \(lost.id), not \(replicas)") }
+            if running != wanted { fail("\(running) tasks of \(service.id) run without \(lost.id), not \(wanted)") }
         }
         lost.endTrouble()
         try lost.start()
@@ -161,36 +153,14 @@ extension ControlPlaneSimulation {
         let deadline = elapsed + .seconds(120)
         while time.now - lastChange < quiet, elapsed < deadline { try run(for: .seconds(5)) }
         if time.now - lastChange < quiet { fail("planning does not settle") }
-        if let difference { fail(difference) }
+        if let difference = difference() { fail(difference) }
+        for milestone in kinds.flatMap(\.milestones) where milestones[milestone] == nil {
+            fail("\(milestone) has not happened")
+        }
         for host in nodes {
             let left = host.containers.taskIDs.subtracting(state.snapshot.tasks(onNode: host.id).map(\.id)).sorted()
             if !left.isEmpty { fail("\(host.id) keeps containers of removed tasks: \(left.joined(separator: " "))") }
         }
         try run(for: .zero)
-    }
-
-    /// Between what the services ask for and what there is; nil for none.
-    private var difference: String? {
-        let snapshot = state.snapshot
-        var wanted: Set<String> = []
-        for service in snapshot.all(Service.self) {
-            let tasks = snapshot.tasks(ofService: service.id).filter {
-                $0.status.state == .running && $0.desiredState == .running
-            }
-            wanted.formUnion(tasks.map(\.id))
-            let number = service.spec.replicas.map(Int.init) ?? nodes.count
-            guard tasks.count == number else {
-                let update = service.updateStatus?.state ?? "no update"
-                return "\(tasks.count) tasks of \(service.id) run, not \(number) (\(update))"
-            }
-            for task in tasks where TaskFactory.isDirty(task, in: service, snapshot) {
-                return "\(task.id) was not updated"
-            }
-            if UpdateState.isUnderWay(service.updateStatus?.state) { return "the update of \(service.id) does not end" }
-        }
-        let others = wanted.symmetricDifference(containers.running.keys)
-        if !others.isEmpty { return "these containers run, or should: \(others.sorted().joined(separator: " "))" }
-        let left = snapshot.all(ClusterTask.self).filter { !$0.status.state.isTerminal && !wanted.contains($0.id) }
-        return left.isEmpty ? nil : "these tasks do not end: \(left.map(\.id).joined(separator: " "))"
     }
 }

@@ -1,4 +1,5 @@
 import Model
+import Platform
 import Raft
 import RaftSimulation
 import Store
@@ -7,20 +8,20 @@ import Store
 
 /// What users and the world do.
 extension ControlPlaneSimulation {
-    private func pick<Element>(_ elements: [Element]) -> Element? {
+    func pick<Element>(_ elements: [Element]) -> Element? {
         elements.isEmpty ? nil : elements[Int(random.below(UInt64(elements.count)))]
     }
 
     // MARK: Users
 
     func command() {
-        let services = state.snapshot.all(Service.self)
+        let services = state.snapshot.all(Service.self).filter { WorkloadService($0) == nil }
         switch random.below(10) {
         case 0, 1: if services.count < 4 { create() }
         case 2, 3, 4:
             let replicas = random.below(7)
-            change("\(replicas) replicas") { if !$0.isGlobal { $0.mode = .replicated(replicas) } }
-        case 5, 6: update()
+            change(pick(services), "\(replicas) replicas") { if !$0.isGlobal { $0.mode = .replicated(replicas) } }
+        case 5, 6: update(pick(services))
         case 7:
             guard services.count > 2, let id = pick(services)?.id else { return }
             write("remove \(id)") { if let service = $0.get(Service.self, id) { try $0.remove(service) } }
@@ -35,22 +36,37 @@ extension ControlPlaneSimulation {
         }
     }
 
-    private func change(_ what: String, _ body: @escaping @Sendable (inout ServiceSpec) -> Void) {
-        guard let id = pick(state.snapshot.all(Service.self))?.id else { return }
+    /// Changes a service as the API does it.
+    func apply(
+        to service: Service?, _ what: String,
+        _ body: @escaping @Sendable (ServiceRules, Service, Timestamp) throws -> Service
+    ) {
+        guard let id = service?.id else { return }
         write("\(id): \(what)") { transaction in
             guard let service = transaction.get(Service.self, id) else { return }
-            var spec = service.spec
-            body(&spec)
-            try Self.change(service, to: spec, in: &transaction)
+            let rules = ServiceRules(view: try AccessView(transaction.snapshot, tokenID: nil))
+            let changed = try body(rules, service, transaction.now)
+            try transaction.put(changed)
+            try VersionHistory.note(
+                changed, after: service, by: "user", "updated", formerWorked: rules.hasSettled(service),
+                in: &transaction)
         }
     }
 
-    private func update() {
+    func change(_ service: Service?, _ what: String, _ body: @escaping @Sendable (inout ServiceSpec) -> Void) {
+        apply(to: service, what) { rules, service, _ in
+            var spec = service.spec
+            body(&spec)
+            return try rules.change(service, to: spec)
+        }
+    }
+
+    func update(_ service: Service?) {
         let image = pick([.steady, .steady, .steady, .brief, .faulty, .broken] as [PretendImage]) ?? .steady
         let (step, wide) = (random.below(1_000), random.below(3))
         let order = pick(["start-first", "stop-first", "stop-first"])
         let action = pick(["rollback", "pause", "continue"])
-        change("\(image) \(step), \(order ?? "")") { spec in
+        change(service, "\(image) \(step), \(order ?? "")") { spec in
             spec.taskTemplate.containerSpec?.image = image.rawValue
             spec.taskTemplate.containerSpec?.env = ["STEP=\(step)"]
             spec.updateConfig = UpdateConfig(

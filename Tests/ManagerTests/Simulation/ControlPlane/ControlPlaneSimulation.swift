@@ -29,7 +29,14 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
     var network = SimulatedNetwork()
     private(set) var managers: [ManagerHost] = []
     private(set) var nodes: [AgentHost] = []
+    /// What users run besides ordinary services, and its services as they are created.
+    let kinds: [WorkloadKind]
+    let workload: [ServiceSpec]
     var containers: ContainerWatch!
+    var jobs: JobWatch!
+    var groups: GroupWatch!
+    /// How often each has happened.
+    private(set) var milestones: [Milestone: Int] = [:]
     /// What the group has committed, applied once.
     let state = Store()
     /// When that last changed.
@@ -47,7 +54,10 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
     init(seed: UInt64, nodes count: Int = 4, folder: String, isTold: Bool = false) throws {
         self.seed = seed
         self.isTold = isTold
-        random = SeededGenerator(seed: seed)
+        var random = SeededGenerator(seed: seed)
+        kinds = WorkloadKind.kinds(of: seed)
+        workload = kinds.flatMap { $0.services(&random) }
+        self.random = random
         identifiers = SeededIdentifiers(seed: seed)
         var settings = RaftSettings()
         settings.segmentBytes = 1 << 16
@@ -56,6 +66,8 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         settings.checkpointInterval = nil
         self.settings = settings
         containers = ContainerWatch(self)
+        jobs = JobWatch(self)
+        groups = GroupWatch(self)
         watch = InvariantWatch(delay: .seconds(10)) { [unowned self] in fail($0) }
         for number in 1...3 as ClosedRange<UInt64> { managers.append(ManagerHost(self, number: number)) }
         let configuration = Configuration(
@@ -63,7 +75,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         for manager in managers {
             try RaftDriver.bootstrap(
                 id: manager.place, configuration: configuration, settings: settings, disk: manager.disk,
-                seed: random.next())
+                seed: self.random.next())
         }
         for number in 1...count { nodes.append(AgentHost(self, number: number, folder: folder)) }
     }
@@ -74,6 +86,8 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         if problem == nil { note("WRONG: \(text)") }
         problem = problem ?? "\(text) (after \(elapsed))"
     }
+
+    func reach(_ milestone: Milestone) { milestones[milestone, default: 0] += 1 }
 
     func note(_ text: @autoclosure () -> String) { if isTold { print("\(elapsed) \(text())") } }
 
@@ -89,17 +103,23 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
             guard state.revision != before.revision else { continue }
             lastChange = time.now
             let after = state.snapshot
-            for service in after.all(Service.self) where service.spec.updateConfig?.order == "start-first" {
+            tell(before, after)
+            for service in after.all(Service.self)
+            where service.spec.updateConfig?.order == "start-first" || service.spec.isBlueGreen {
                 startFirst.insert(service.id)
             }
-            if managers.contains(where: { $0.clock.error != .zero }) { watch.checksRest = false }
+            if time.leap != .zero || managers.contains(where: { $0.clock.error != .zero }) { watch.checksRest = false }
             look(at: before, after)
             watch.check(before, after, at: elapsed)
+            jobs.check(before, after)
+            groups.check(before, after)
+            StagedUpdateWatch(simulation: self).check(before, after)
+            CapacityWatch(simulation: self).check(before, after)
         }
     }
 
     private func look(at before: Snapshot, _ after: Snapshot) {
-        containers.look(at: after.all(Node.self))
+        containers.look(at: after)
         for node in after.all(Node.self) where node.status.state == .down {
             guard before.get(Node.self, node.id)?.status.state != .down,
                 let host = nodes.first(where: { $0.id == node.id })

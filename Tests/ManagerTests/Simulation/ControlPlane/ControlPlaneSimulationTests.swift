@@ -15,11 +15,14 @@ struct ControlPlaneSimulationTests {
     /// The order of sets and dictionaries is part of a history. It is the same only in a process that was started with this variable.
     private static let fixedOrder = "SWIFT_DETERMINISTIC_HASHING"
 
-    private struct Course: Equatable {
+    private struct Course {
+        var seed: UInt64
+        /// When the faults end.
         var fingerprint: UInt64
         var changes: UInt64
         var starts: Int
         var elapsed: Duration
+        var milestones: [Milestone: Int]
     }
 
     @Test func seedsEndWell() async throws {
@@ -27,29 +30,38 @@ struct ControlPlaneSimulationTests {
         Logger.level = .error
         func number(_ name: String) -> UInt64? { Self.environment[name].flatMap(UInt64.init) }
         if let seed = number("CLUSTER_SEED") { return print(try await Self.run(seed, isTold: true)) }
-        // Seed 17 once found three containers in a slot, 18 one that began beside another that still stopped.
+        // An odd seed and the next one have all kinds of workload.
         let first = number("CLUSTER_FROM") ?? 17
         let count = number("CLUSTER_SEEDS") ?? 2
         var courses: [Course] = []
         for seed in first..<first + count {
-            do { courses.append(try await Self.run(seed)) } catch { Issue.record("\(error)") }
+            do { courses.append(try await Self.run(seed)) } catch { Issue.record("seed \(seed): \(error)") }
         }
         let (changes, starts) = (courses.map(\.changes).reduce(0, +), courses.map(\.starts).reduce(0, +))
         print("\(courses.count) of \(count) seeds end well: \(changes) changes, \(starts) containers started")
+        let seen = courses.reduce(into: [Milestone: Int]()) { $0.merge($1.milestones, uniquingKeysWith: +) }
+        print(Milestone.allCases.map { "\($0) \(seen[$0] ?? 0)" }.joined(separator: ", "))
         #expect(starts > 10 * courses.count, "it looks at little")
-        #expect(try await Self.run(first) == courses.first, "one seed is one history")
+        if count > 2 || count == 2 && first % 2 == 1 {
+            #expect(WorkloadKind.allCases.flatMap(\.milestones).filter { seen[$0] == nil } == [], "never seen")
+        }
+        guard let shortest = courses.min(by: { $0.changes < $1.changes }) else { return }
+        let again = try await Self.run(shortest.seed, recovers: false)
+        #expect(again.fingerprint == shortest.fingerprint, "one seed is one history")
     }
 
-    private static func run(_ seed: UInt64, isTold: Bool = false) async throws -> Course {
+    private static func run(_ seed: UInt64, isTold: Bool = false, recovers: Bool = true) async throws -> Course {
         try await runOnThread(named: "simulation") {
             let folder = try TemporaryDirectory("cluster")
             try #require(TakenJobs.begin(), "the Swift runtime gives no jobs away")
             defer { TakenJobs.end() }
             let simulation = try ControlPlaneSimulation(seed: seed, folder: folder.path, isTold: isTold)
-            try simulation.run(chaos: .seconds(30))
+            try simulation.disturb()
+            let fingerprint = simulation.fingerprint
+            if recovers { try simulation.recover() }
             return Course(
-                fingerprint: simulation.fingerprint, changes: simulation.state.revision,
-                starts: simulation.containers.starts, elapsed: simulation.elapsed)
+                seed: seed, fingerprint: fingerprint, changes: simulation.state.revision,
+                starts: simulation.containers.starts, elapsed: simulation.elapsed, milestones: simulation.milestones)
         }
     }
 

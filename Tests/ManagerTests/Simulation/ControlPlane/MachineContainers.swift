@@ -1,4 +1,5 @@
 import Agent
+import DockerAPI
 import Images
 import Model
 import Platform
@@ -12,6 +13,10 @@ enum PretendImage: String, CaseIterable {
     case steady
     /// Runs for some seconds, and ends well.
     case brief
+    /// The same, but every third one fails.
+    case flaky
+    /// Runs for 5 to 20 s, and ends well.
+    case lengthy
     /// Runs for a while, and fails.
     case faulty
     /// Does not start.
@@ -59,7 +64,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
 
     func losePower() {
         boot += 1
-        for id in containers.keys.sorted() where containers[id]?.record.isAlive == true { end(id, code: 137) }
+        for id in containers.keys.sorted() where containers[id]?.record.isAlive == true {
+            end(id, code: 137, error: LostContainer.byReboot)
+        }
     }
 
     /// Takes up to so long.
@@ -69,9 +76,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         if boot != begun { await withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in } }
     }
 
-    private func end(_ id: String, code: Int32) {
+    private func end(_ id: String, code: Int32, error: String? = nil) {
         guard var container = containers[id], container.record.isAlive else { return }
-        let exit = ContainerExit(code: code, wasOutOfMemory: false, at: clock.wall)
+        let exit = ContainerExit(code: code, wasOutOfMemory: false, at: clock.wall, error: error)
         container.record.state = .exited
         container.record.exit = exit
         let waiters = container.waiters
@@ -113,15 +120,18 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         simulation.containers.began(Self.task(of: container.record), on: nodeID)
         switch image {
         case .steady, .broken: break
-        case .brief: end(id, code: 0, within: 5_000)
-        case .faulty: end(id, code: 1, within: 20_000)
+        case .brief: end(id, code: 0, within: 0..<5_000)
+        case .flaky: end(id, code: simulation.random.below(3) == 0 ? 1 : 0, within: 0..<5_000)
+        case .lengthy: end(id, code: 0, within: 5_000..<20_000)
+        case .faulty: end(id, code: 1, within: 0..<20_000)
         }
         return nextProcess
     }
 
-    private func end(_ id: String, code: Int32, within milliseconds: UInt64) {
+    private func end(_ id: String, code: Int32, within milliseconds: Range<UInt64>) {
         let begun = boot
-        simulation.time.after(.milliseconds(Int64(simulation.random.below(milliseconds)))) { [self] in
+        let life = milliseconds.lowerBound + simulation.random.below(UInt64(milliseconds.count))
+        simulation.time.after(.milliseconds(life)) { [self] in
             if boot == begun { end(id, code: code) }
         }
     }

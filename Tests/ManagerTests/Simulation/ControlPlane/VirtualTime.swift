@@ -11,6 +11,8 @@ final class VirtualTime: @unchecked Sendable {
 
     /// Nanoseconds.
     private(set) var now: UInt64 = 1_000_000_000_000
+    /// How far all times of day were set forward.
+    var leap: Duration = .zero
     /// The soonest last, so that taking is cheap.
     private var events: [Event] = []
     private var order: UInt64 = 0
@@ -77,7 +79,7 @@ final class MachineClock: TimeSource, @unchecked Sendable {
     init(_ time: VirtualTime) { self.time = time }
 
     var nanoseconds: Int64 { Int64(time.now) }
-    var wall: Timestamp { Timestamp(seconds: 1_800_000_000) + monotonic + error }
+    var wall: Timestamp { Timestamp(seconds: 1_800_000_000) + monotonic + time.leap + error }
     func sleep(for duration: Duration) async throws { try await time.sleep(for: duration) }
     func pause(for duration: Duration) async throws { try await time.sleep(for: duration) }
 }

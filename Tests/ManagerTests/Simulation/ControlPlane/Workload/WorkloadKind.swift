@@ -1,0 +1,105 @@
+import Model
+import Raft
+
+@testable import Manager
+
+/// What a simulated cluster runs besides the replicated and global services that all of them have.
+enum WorkloadKind: CaseIterable {
+    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling
+
+    /// About half of the kinds: one that is always present hides what others show. An odd seed and the next one have all of them
+    /// together.
+    static func kinds(of seed: UInt64) -> [WorkloadKind] {
+        var random = SeededGenerator(seed: (seed &+ 1) / 2)
+        return allCases.filter { _ in random.below(2) == seed % 2 }
+    }
+
+    /// What each run with this kind must have seen. Otherwise its checks had nothing to look at.
+    var milestones: [Milestone] {
+        switch self {
+        case .jobs: [.replicatedRunCompleted, .globalRunCompleted]
+        case .scheduledJobs: [.scheduledRunBegan, .scheduledRunSkipped, .scheduledRunReplaced]
+        case .group: [.initTaskCompleted, .sidecarStarted]
+        case .canaries: [.canariesPromoted]
+        case .blueGreen: [.requestsMoved]
+        case .priorities: [.taskDisplaced]
+        case .autoscaling: [.scaledBySchedule]
+        }
+    }
+
+    /// Its services, in the order in which they are created.
+    func services(_ random: inout SeededGenerator) -> [ServiceSpec] {
+        switch self {
+        case .jobs:
+            return [
+                Self.spec(.job, .flaky, .replicatedJob(total: 4, atOnce: 1 + random.below(3))),
+                Self.spec(.globalJob, .flaky, .globalJob),
+            ]
+        case .scheduledJobs:
+            return [(WorkloadService.skippingJob, "skip"), (.replacingJob, "replace")].map { name, overlap in
+                Self.spec(
+                    name, .lengthy, random.below(4) == 0 ? .globalJob : .replicatedJob(total: 2, atOnce: 1),
+                    [ScheduleLabel.schedule: "* * * * *", ScheduleLabel.overlap: overlap])
+            }
+        case .group:
+            let main = WorkloadService.main.rawValue
+            let isOnce = random.below(2) == 0
+            let strategies: [[String: String]] = [[:], [:], [UpdateLabel.canary: "1"], Self.blueGreenLabels]
+            let strategy = strategies[Int(random.below(4))]
+            // Members first, so that no main task starts without them.
+            return [
+                Self.spec(.initTask, .brief, nil, [GroupLabels.beforeLabel: main, GroupLabels.onceLabel: "\(isOnce)"]),
+                Self.spec(.sidecar, .steady, nil, [GroupLabels.besideLabel: main]),
+                Self.spec(.main, .steady, random.below(4) == 0 ? .global : .replicated(2), strategy),
+            ]
+        case .canaries:
+            return [Self.spec(.canary, .steady, .replicated(3), [UpdateLabel.canary: "\(1 + random.below(2))"])]
+        case .blueGreen: return [Self.spec(.blueGreen, .steady, .replicated(2), Self.blueGreenLabels)]
+        case .priorities:
+            return [(WorkloadService.low, "20", UInt64(8)), (.high, "80", 0)].map { name, priority, replicas in
+                var spec = Self.spec(name, .steady, .replicated(replicas), [PlacementLabels.priority: priority])
+                spec.taskTemplate.resources = ResourceRequirements(reservations: Resources(memoryBytes: 3 << 30))
+                return spec
+            }
+        case .autoscaling:
+            let labels = [
+                ScaleLabel.min: "\(Self.scaleBounds.lowerBound)", ScaleLabel.max: "\(Self.scaleBounds.upperBound)",
+                ScaleLabel.schedule: "*/2 * * * * = 6; 1-59/2 * * * * = 0",
+            ]
+            return [Self.spec(.scaled, .steady, .replicated(2), labels)]
+        }
+    }
+
+    /// The schedule asks for more than that in even minutes, and for fewer in odd ones.
+    static let scaleBounds: ClosedRange<UInt64> = 1...4
+    /// Tasks of the services with priorities that a node has memory for.
+    static let reservingTasksPerNode = 2
+
+    private static let blueGreenLabels = [UpdateLabel.strategy: "blue-green", UpdateLabel.keep: "10s"]
+
+    private static func spec(
+        _ name: WorkloadService, _ image: PretendImage, _ mode: ServiceMode?, _ labels: [String: String] = [:]
+    ) -> ServiceSpec {
+        ServiceSpec(
+            name: name.rawValue, labels: labels,
+            taskTemplate: TaskSpec(
+                containerSpec: ContainerSpec(image: image.rawValue),
+                restartPolicy: RestartPolicy(condition: .any, delay: 1_000_000_000)), mode: mode)
+    }
+}
+
+/// The names of the services that the kinds of workload consist of.
+enum WorkloadService: String {
+    case job, globalJob, skippingJob, replacingJob, main, sidecar, initTask, canary, blueGreen, low, high, scaled
+
+    /// Nil for an ordinary service.
+    init?(_ service: Service) { self.init(rawValue: service.name ?? "") }
+}
+
+/// Something that has happened in a simulated cluster and was checked.
+enum Milestone: CaseIterable {
+    case replicatedRunCompleted, globalRunCompleted, requestedRunCompleted
+    case scheduledRunBegan, scheduledRunSkipped, scheduledRunReplaced
+    case initTaskCompleted, sidecarStarted
+    case canariesPromoted, requestsMoved, taskDisplaced, scaledBySchedule
+}
