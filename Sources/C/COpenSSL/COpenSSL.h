@@ -91,6 +91,9 @@ static inline int cossl_harden(SSL_CTX *context, long certificateBytes) {
 // Has an end send its own certificate and those that were added. Else libssl looks for more among the roots in every handshake.
 static inline void cossl_send_only_added(SSL_CTX *context) { SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN); }
 
+// Has one connection send its own certificate alone.
+static inline void cossl_send_no_chain(SSL *connection) { SSL_clear_chain_certs(connection); }
+
 // Names the server that a connection is for (RFC 6066, 3): libssl takes the name for one connection only, not for a context.
 static inline void cossl_name_server(const SSL *connection, int event, int value) {
     (void)value;

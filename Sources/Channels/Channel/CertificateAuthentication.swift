@@ -6,6 +6,8 @@ public struct CertificateAuthentication: ChannelAuthentication {
     /// Says why a node whose certificate is good may not connect for this after all; nil if it may.
     public typealias Objection = @Sendable (_ peer: PeerIdentity, _ purpose: ChannelPurpose) async -> String?
 
+    /// Asked for each connection that is accepted: whether an agent's handshake ends with `TLSError.turnedAway`.
+    public var turnsAgentsAway: @Sendable () -> Bool = { false }
     private let credentials: CurrentCredentials
     private let objection: Objection
 
@@ -24,13 +26,15 @@ public struct CertificateAuthentication: ChannelAuthentication {
     ) async throws -> AuthenticatedStream {
         let cluster = credentials.value.node.clusterID
         return try await ChannelClient.greet(
-            stream, credentials.client, purpose: purpose, expecting: nodeID, of: cluster)
+            stream, credentials.client, hint: CallerHint(for: purpose), purpose: purpose, expecting: nodeID, of: cluster
+        )
     }
 
     /// The side that was connected to.
     public nonisolated(nonsending) func accept(_ stream: any ByteStream) async throws -> AuthenticatedStream {
         let cluster = credentials.value.node.clusterID
-        let secured = try await TLSStream.handshake(over: stream, TLSSession(credentials.server))
+        let secured = try await TLSStream.handshake(
+            over: stream, TLSSession(credentials.server, turnsAgentsAway: turnsAgentsAway()))
         let greeting = try await secured.read(exactly: Greeting.clientLength)
         do {
             let (purpose, minor) = try Greeting.readClient(greeting)
@@ -70,7 +74,7 @@ public struct StrangerAuthentication: ChannelAuthentication {
     public nonisolated(nonsending) func initiate(
         _ stream: any ByteStream, purpose: ChannelPurpose, expecting nodeID: String?
     ) async throws -> AuthenticatedStream {
-        try await ChannelClient.greet(stream, context, purpose: purpose, expecting: nodeID, of: nil)
+        try await ChannelClient.greet(stream, context, hint: nil, purpose: purpose, expecting: nodeID, of: nil)
     }
 
     /// Always throws: a node without a certificate accepts no connections.
@@ -82,10 +86,11 @@ public struct StrangerAuthentication: ChannelAuthentication {
 /// The connecting end, with or without a certificate.
 private enum ChannelClient {
     static nonisolated(nonsending) func greet(
-        _ stream: any ByteStream, _ context: TLSContext, purpose: ChannelPurpose, expecting nodeID: String?,
+        _ stream: any ByteStream, _ context: TLSContext, hint: CallerHint?, purpose: ChannelPurpose,
+        expecting nodeID: String?,
         of cluster: String?
     ) async throws -> AuthenticatedStream {
-        let secured = try await TLSStream.handshake(over: stream, TLSSession(context))
+        let secured = try await TLSStream.handshake(over: stream, TLSSession(context, hint: hint))
         guard let peer = secured.peer?.node else { throw ChannelError.notAuthentic }
         guard purpose.isServed(by: peer.role) else { throw ChannelError.worker }
         if let nodeID, nodeID != peer.nodeID {

@@ -34,7 +34,9 @@ public final class ChannelListener: Sendable {
             await onAccept(channel)
             channel.close()
         }
-        listener = try SocketListener(on: address, loop: loop) { handshakes.add($0) }
+        // All nodes come at once after an election. One that finds the kernel's queue full waits a second or more.
+        let backlog = HandshakeQueue<SocketStream>.Limits.waiting
+        listener = try SocketListener(on: address, loop: loop, backlog: backlog) { handshakes.add($0) }
     }
 
     /// Stops listening; channels that were accepted stay.

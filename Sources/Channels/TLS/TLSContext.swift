@@ -43,7 +43,7 @@ public final class TLSContext: Sendable {
     }
 
     /// The end that is connected to. A certificate that is shown must be of a root that is trusted; one that shows none is
-    /// let in, and has no `TLSStream.peer`. The issuing root is sent along, for those who pin it.
+    /// let in, and has no `TLSStream.peer`. The issuing root is sent along for callers that pin it, unless a `CallerHint` comes.
     public static func server(_ credentials: NodeCredentials) -> TLSContext {
         server(
             unchecked: credentials.key, credentials.certificate, roots: credentials.roots, sending: credentials.issuer)
@@ -56,6 +56,7 @@ public final class TLSContext: Sendable {
         let context = TLSContext(isServer: true)
         context.use(key, certificate, roots)
         precondition(cossl_add_chain(context.pointer, root.pointer) == 1, "libssl rejected the root certificate")
+        CallerHint.heed(in: context.pointer)
         return context
     }
 

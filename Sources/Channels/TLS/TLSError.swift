@@ -6,6 +6,8 @@ public enum TLSError: Error, Sendable, Hashable, CustomStringConvertible {
     case untrusted(String)
     /// The other end ended it, with this alert (RFC 8446, 6.2).
     case refused(String)
+    /// The other end is a manager that does not lead, and too many agents ask it (`CallerHint`).
+    case turnedAway
     /// Not TLS 1.3, or damaged on the way: what OpenSSL says of it.
     case malformed(String)
     /// The connection ended without saying so: what was read may not be all.
@@ -22,6 +24,7 @@ public enum TLSError: Error, Sendable, Hashable, CustomStringConvertible {
         case .untrusted(let reason):
             "tls: the certificate of the other side is not trusted: \(reason)\(Self.clock(reason))"
         case .refused(let alert): "tls: rejected by the other side: \(alert)\(Self.clock(alert))"
+        case .turnedAway: "tls: the other side is busy, and is not the leader"
         case .malformed(let reason): "tls: \(reason)"
         case .truncated: "tls: the connection ended without a close_notify"
         case .timedOut: "tls: the handshake took too long"

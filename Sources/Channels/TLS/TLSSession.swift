@@ -51,6 +51,18 @@ struct TLSSession: ~Copyable, Sendable {
         if context.isServer { SSL_set_accept_state(ssl) } else { SSL_set_connect_state(ssl) }
     }
 
+    /// A client that is a member of the cluster.
+    init(_ context: TLSContext, hint: CallerHint?) {
+        self.init(context)
+        hint?.offer(on: ssl)
+    }
+
+    /// A server that may end the handshake of an agent at once.
+    init(_ context: TLSContext, turnsAgentsAway: Bool) {
+        self.init(context)
+        if turnsAgentsAway { CallerHint.turnAgentsAway(on: ssl) }
+    }
+
     deinit { SSL_free(ssl) }
 
     /// Bytes from the other end; none: it has ended.
@@ -184,7 +196,9 @@ struct TLSSession: ~Copyable, Sendable {
         let code = ERR_peek_error()
         let number = ERR_GET_REASON(code)
         if code != 0, ERR_GET_LIB(code) == ERR_LIB_SSL, number >= SSL_AD_REASON_OFFSET {
-            return .refused(String(cString: SSL_alert_desc_string_long(number - SSL_AD_REASON_OFFSET)))
+            let alert = number - SSL_AD_REASON_OFFSET
+            if alert == TLS1_AD_NO_APPLICATION_PROTOCOL { return .turnedAway }
+            return .refused(String(cString: SSL_alert_desc_string_long(alert)))
         }
         if pipe.isEnded { return .truncated }
         guard code != 0, let text = ERR_reason_error_string(code) else { return .malformed("the connection failed") }
