@@ -29,6 +29,7 @@ public final class Manager: Sendable {
     private let identifiers: any IdentifierSource
     private let logs = LogBroker()
     private let term = Mutex<Term?>(nil)
+    private let redirects = Mutex(RedirectRate())
     private let admission: Admission
 
     public init(
@@ -93,12 +94,19 @@ public final class Manager: Sendable {
             if let dispatcher {
                 try await dispatcher.serve(connection, nodeID: nodeID, first: first)
             } else {
+                redirects.withLock { $0.note(at: clock.monotonic) }
                 try await connection.send(.redirect(await members.managers()))
             }
         } catch {
             Logger("manager").debug("an agent's connection ended", ["node": nodeID, "error": "\(error)"])
         }
         connection.close()
+    }
+
+    /// Whether this manager follows another one and has redirected many agents just now. Further agents are turned away before
+    /// their handshake, and ask the next manager that they know.
+    public var turnsAgentsAway: Bool {
+        redirects.withLock { $0.isExceeded(at: clock.monotonic) } && members.knowsLeader && !members.isLeading
     }
 
     /// Between two leaders an agent waits here: sent away, it would come back again and again to hear the same. Thousands of them would

@@ -5,7 +5,7 @@ import Platform
 
 /// Connections between this node and managers, each end proved by its certificate.
 struct ClusterLinks: Sendable {
-    let authentication: any ChannelAuthentication
+    let authentication: CertificateAuthentication
     let loop: EventLoop
     private let own: OwnPort?
 

@@ -72,6 +72,11 @@ final class RaftLink: Sendable {
     func send(_ bytes: [UInt8]) {
         let channel = state.withLock { $0.messages == 0 ? $0.channel : nil }
         if let channel, channel.trySend(bytes: bytes) { return }
+        enqueue(bytes)
+    }
+
+    /// - Parameter bytes: none to open the channel only.
+    private func enqueue(_ bytes: [UInt8]) {
         let hasRoom = state.withLock { state in
             guard state.messages == 0 || state.bytes + bytes.count <= Limits.queueBytes else { return false }
             state.messages += 1
@@ -81,6 +86,11 @@ final class RaftLink: Sendable {
         guard hasRoom else { return }
         if case .enqueued = queue.yield(bytes) { return }
         done(bytes)
+    }
+
+    /// Opens the channel if the link is idle and has none.
+    func prepare() {
+        if state.withLock({ $0.messages == 0 && $0.channel == nil }) { enqueue([]) }
     }
 
     /// Ends the link. What waits is lost.
@@ -101,7 +111,8 @@ final class RaftLink: Sendable {
             let attempts = state.withLock { $0.channel == nil } ? 1 : 2
             for attempt in 1...attempts {
                 do {
-                    try await channel().send(bytes: bytes)
+                    let channel = try await channel()
+                    if !bytes.isEmpty { try await channel.send(bytes: bytes) }
                     break
                 } catch {
                     drop(state.withLock { $0.channel })

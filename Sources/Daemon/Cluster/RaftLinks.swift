@@ -6,6 +6,9 @@ import Synchronization
 /// Raft's transport: a link to each other member. Raft repeats what is lost, so a full link drops the newest message instead of
 /// waiting.
 final class RaftLinks: Transport, Sendable {
+    /// Between two attempts to connect to a voter that nothing is sent to.
+    private static let openInterval: Duration = .seconds(2)
+
     private let links: ClusterLinks
     /// Where members are whom this one's configuration does not name yet: a new member's is empty when it first answers.
     private let known: [ManagerEndpoint]
@@ -25,7 +28,24 @@ final class RaftLinks: Transport, Sendable {
     func onRefusal(_ body: @escaping @Sendable (NodeID) -> Void) { whenRefused.withLock { $0 = body } }
 
     func send(_ message: Message, to peer: NodeID, address: String?) {
-        let link = state.withLock { state -> RaftLink? in
+        link(to: peer, address: address)?.send(message.encoded())
+    }
+
+    /// Opens a channel to a member, unless there is one.
+    func prepare(_ peer: NodeID, address: String) { link(to: peer, address: address)?.prepare() }
+
+    /// Keeps channels to all other voters, until the task is cancelled. Followers send each other nothing before an election, and
+    /// then a new channel would wait among the handshakes of all agents.
+    func keepOpen(between raft: RaftNode) async {
+        while (try? await Task.sleep(for: Self.openInterval)) != nil {
+            for voter in raft.status.configuration.voters where voter.id != raft.id {
+                prepare(voter.id, address: voter.address)
+            }
+        }
+    }
+
+    private func link(to peer: NodeID, address: String?) -> RaftLink? {
+        state.withLock { state in
             guard
                 let address = address ?? state[peer]?.address ?? known(peer) ?? whereabouts.addresses(of: peer).first
             else { return nil }
@@ -38,7 +58,6 @@ final class RaftLinks: Transport, Sendable {
             state[peer] = link
             return link
         }
-        link?.send(message.encoded())
     }
 
     private func known(_ peer: NodeID) -> String? {

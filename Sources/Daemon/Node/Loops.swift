@@ -11,6 +11,8 @@ struct Loops: Sendable {
     let discoveryWorkers: LoopPool
     /// Connections between nodes.
     let cluster: EventLoop
+    /// Opens connections to the other managers, and sends what Raft's own thread could not. Work for agents must not delay this.
+    let peers: EventLoop
     /// Containers and their monitors.
     let agent: EventLoop
 
@@ -30,6 +32,7 @@ struct Loops: Sendable {
             try [discovery] + (1..<workers).map { try EventLoop(name: "discovery-\($0)") }, steady: workers / 2,
             crowd: Limits.discoveryCrowd)
         cluster = try EventLoop(name: "cluster")
+        peers = try EventLoop(name: "peers")
         agent = try EventLoop(name: "agent")
     }
 }

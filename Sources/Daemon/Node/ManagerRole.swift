@@ -28,7 +28,7 @@ actor ManagerRole {
     private(set) var discovery: DiscoveryMember?
     /// Live until `stop` cancels them.
     private var loops: [Task<Void, Never>] = []
-    /// The same; `stop` waits for their end, because they use the state and the keys.
+    /// The same; `stop` waits for their end, because they use the state, the keys or the links.
     private var awaitedLoops: [Task<Void, Never>] = []
     /// The term in which this manager plans and answers; nil while it leads none, or does not know yet what is committed.
     private var leadingTerm: Term?
@@ -69,7 +69,8 @@ actor ManagerRole {
             Self.objection(to: peer, for: purpose, store)
         }
         let raftLinks = RaftLinks(
-            links: links, known: identity.managers, whereabouts: environment.whereabouts)
+            links: ClusterLinks(credentials, loop: environment.loops.peers, own: environment.ownPort(credentials)),
+            known: identity.managers, whereabouts: environment.whereabouts)
         let options = try Self.raftOptions(of: identity, environment, isFounder: isFounder, keys: keys)
         let former = try FormerManagers.load(from: folder.path)
         let raft = try await folder.opening {
@@ -156,6 +157,8 @@ actor ManagerRole {
             },
             // Keeps the node's keys as the state says.
             Task { [weak self] in await self?.keepKeysSealed() },
+            // Connects the voters before an election needs it.
+            Task { [raft, raftLinks] in await raftLinks.keepOpen(between: raft) },
             // Forgets data keys that nothing needs.
             Task { [weak self] in await self?.keepDataKeysFew() },
         ]
@@ -177,8 +180,10 @@ actor ManagerRole {
         discovery = member
         environment.discovery.serve(member)
         let listen = environment.configuration.listenAddress
+        var authentication = links.authentication
+        authentication.turnsAgentsAway = { [manager] in manager.turnsAgentsAway }
         port = try ChannelListener(
-            on: listen, authentication: links.authentication, loop: environment.loops.cluster
+            on: listen, authentication: authentication, loop: environment.loops.cluster
         ) { [weak self] channel in
             await self?.serve(channel)
         }

@@ -49,6 +49,29 @@ import Testing
         #expect((5...6).contains(channels.withLock { $0.count }))
     }
 
+    /// An election took 4 s when the channel between the followers had to wait among the handshakes of 4,000 agents.
+    @Test func aPreparedChannelCarriesTheFirstMessage() async throws {
+        let loop = try EventLoop(name: "links", time: HandClock())
+        defer { loop.stop() }
+        let (channels, received) = (Mutex(0), Mutex<[[UInt8]]>([]))
+        let listener = try ChannelListener(
+            on: .ipv4(.loopback, 0), authentication: try Self.links("m1", loop).authentication, loop: loop
+        ) { channel in
+            channels.withLock { $0 += 1 }
+            while let bytes = try? await channel.receiveBytes() { received.withLock { $0.append(bytes) } }
+        }
+        let links = RaftLinks(links: try Self.links("m2", loop), known: [])
+        defer { links.close() }
+        let (there, address) = (NodeID(of: "m1"), "\(listener.address)")
+        for _ in 1...3 { links.prepare(there, address: address) }
+        try #require(try await eventually { channels.withLock { $0 } > 0 })
+        listener.close()
+        let message = Message(from: NodeID(of: "m2"), to: there, term: 1, body: .timeoutNow)
+        links.send(message, to: there, address: address)
+        #expect(try await eventually { received.withLock { $0 } == [message.encoded()] })
+        #expect(channels.withLock { $0 } == 1)
+    }
+
     /// A member whose process has ended is told of: the others need not wait until they miss it.
     @Test func aRefusalIsTold() async throws {
         let loop = try EventLoop(name: "links", time: HandClock())

@@ -156,5 +156,5 @@ struct TestManager: Sendable {
 }
 
 extension Loops {
-    func stop() { for loop in [api, cluster, agent] + discoveryWorkers.loops { loop.stop() } }
+    func stop() { for loop in [api, cluster, peers, agent] + discoveryWorkers.loops { loop.stop() } }
 }

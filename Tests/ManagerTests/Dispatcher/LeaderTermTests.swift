@@ -20,6 +20,29 @@ import Testing
         #expect(await link.hear() == nil)
     }
 
+    @Test func aFollowerThatManyAskTurnsAgentsAwayForASecond() async throws {
+        let cluster = try await TestCluster()
+        let manager = Manager(
+            store: cluster.store, proposer: cluster.proposer, members: cluster.members, clock: cluster.time)
+        for _ in 1...RedirectRate.limit {
+            #expect(!manager.turnsAgentsAway)
+            let link = TestLink()
+            link.register("n1")
+            await manager.serve(link, nodeID: "n1")
+        }
+        #expect(manager.turnsAgentsAway)
+        // It may be the next leader.
+        cluster.members.set(knowsLeader: false)
+        #expect(!manager.turnsAgentsAway)
+        cluster.members.set(knowsLeader: true)
+        cluster.members.set(isLeading: true)
+        #expect(!manager.turnsAgentsAway)
+        cluster.members.set(isLeading: false)
+        #expect(manager.turnsAgentsAway)
+        cluster.time.advance(by: .seconds(1))
+        #expect(!manager.turnsAgentsAway)
+    }
+
     /// Sent away at once, agents came back when the new leader had placed what waited.
     @Test func aManagerThatKnowsNoLeaderKeepsTheAgentUntilItDoes() async throws {
         let cluster = try await TestCluster()
