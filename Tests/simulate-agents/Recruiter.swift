@@ -4,9 +4,10 @@ import FoundationEssentials
 import HTTP
 import Model
 import Platform
+import Synchronization
 
 /// Has simulated nodes join as real ones do: by a token, with a certificate for a key of their own.
-struct Recruiter: Sendable {
+final class Recruiter: Sendable {
     struct Member: Sendable {
         let credentials: NodeCredentials
         let registration: Registration
@@ -14,7 +15,8 @@ struct Recruiter: Sendable {
     }
 
     private let token: JoinToken
-    private let manager: SocketAddress
+    /// The leader, as far as known.
+    private let manager: Mutex<SocketAddress>
     private let loop: EventLoop
 
     init(token: String, manager: String, loop: EventLoop) throws {
@@ -22,11 +24,11 @@ struct Recruiter: Sendable {
             throw HTTPError(.badRequest, "no join token, or no manager's address")
         }
         self.token = token
-        self.manager = manager
+        self.manager = Mutex(manager)
         self.loop = loop
     }
 
-    /// The manager must lead.
+    /// Throws if the manager does not lead. The next attempt goes to the leader.
     func join(as number: Int) async throws -> Member {
         let key = PrivateKey.generate()
         // Of the networks for benchmarks (RFC 2544): nobody is there.
@@ -41,11 +43,16 @@ struct Recruiter: Sendable {
             availability: .active)
         let digest = token.clusterDigest
         let channel = try await Channel.connect(
-            to: manager, purpose: .join, authentication: StrangerAuthentication { Digest.base36($0) == digest },
+            to: manager.withLock { $0 }, purpose: .join,
+            authentication: StrangerAuthentication { Digest.base36($0) == digest },
             loop: loop, timeout: .seconds(30))
         defer { channel.close() }
         try await channel.send(json: JoinerMessage.request(request))
-        guard case .admitted(let answer)? = try await channel.receive(json: JoinHostMessage.self) else {
+        let reply = try await channel.receive(json: JoinHostMessage.self)
+        if case .redirect(let leader)? = reply, let address = SocketAddress.parse(leader.address) {
+            manager.withLock { $0 = address }
+        }
+        guard case .admitted(let answer)? = reply else {
             throw HTTPError(.forbidden, "the manager did not let agent \(number + 1) in")
         }
         try await channel.send(json: JoinerMessage.ready)

@@ -1,12 +1,12 @@
-import Agent
-import Channels
+package import Agent
+package import Channels
 import HTTP
-import Model
-import Platform
+package import Model
+package import Platform
 import Synchronization
 
 /// How this node's agent reaches a manager: a dispatch channel to one that answers, the first ones preferred.
-struct ManagerConnector: DispatcherConnector {
+package struct ManagerConnector: DispatcherConnector {
     let links: ClusterLinks
     /// Answers managers that ask about containers of this node; nil if none may.
     var containers: HTTPServer?
@@ -22,21 +22,25 @@ struct ManagerConnector: DispatcherConnector {
         /// How long a manager is alone with the question before the next one is asked beside it: one whose host is gone does
         /// not refuse, it is silent until `ClusterLinks.Limits.connect` (RFC 8305, section 5, does so with addresses).
         static let headStart: Duration = .milliseconds(250)
-        /// The same for the first one whose host has answered, in a cluster with the usual heartbeat period.
-        static let turn = DispatchLimits.turn(heartbeat: DispatchLimits.heartbeatPeriod)
-        /// How long such a manager may take.
+        /// How long a manager whose host has answered may take.
         static let patience: Duration = .seconds(25)
     }
 
     /// One address may have had several managers. Whoever answers there is good, if it is a manager of this cluster: a host may
     /// have been made anew, from a backup.
-    func connect(to managers: [ManagerEndpoint], turn: Duration = Limits.turn) async throws -> any DispatcherConnection
-    {
+    ///
+    /// - Parameter turn: the head start of the first manager whose host has answered.
+    package func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
         var seen: Set<String> = []
         let addresses = whereabouts.corrected(managers + known() + whereabouts.found).map(\.address)
             .filter { seen.insert($0).inserted }
         let answer: Answer
         do { answer = try await first(of: addresses, turn: turn) } catch let error as NoManager {
+            guard !error.isCrowded else {
+                // Thousands of nodes that came again at once would take the time that the leader needs for the others.
+                try await links.loop.time.sleep(for: turn / 2 * Double.random(in: 0.5...1.5))
+                throw error
+            }
             let others = await search?.run(besides: addresses) ?? []
             guard !others.isEmpty else { throw error }
             answer = try await first(of: others, turn: turn)
@@ -49,7 +53,7 @@ struct ManagerConnector: DispatcherConnector {
 
     private enum Event: Sendable {
         case connected(Answer)
-        case failed(String)
+        case failed(String, isTurnedAway: Bool)
         /// The head start of the address at this place is over.
         case overtaken(Int)
         /// Those that have refused may be back by now.
@@ -59,6 +63,8 @@ struct ManagerConnector: DispatcherConnector {
     /// The places of the managers whose hosts have answered.
     private final class Reached: Sendable {
         private let places = Mutex<Set<Int>>([])
+
+        var count: Int { places.withLock { $0.count } }
 
         func add(_ place: Int) { places.withLock { _ = $0.insert(place) } }
         func contains(_ place: Int) -> Bool { places.withLock { $0.contains(place) } }
@@ -71,6 +77,8 @@ struct ManagerConnector: DispatcherConnector {
             var begun = 0
             let reached = Reached()
             var hasHadTurn = false
+            var turnedAway = 0
+            var isCrowded: Bool { turnedAway > 0 && reached.count > turnedAway }
             func askNext() {
                 guard begun < addresses.count else { return }
                 let place = begun
@@ -85,8 +93,9 @@ struct ManagerConnector: DispatcherConnector {
             while reasons.count < addresses.count, let event = try await group.next() {
                 switch event {
                 case .connected(let answer): return answer
-                case .failed(let reason):
+                case .failed(let reason, let isTurnedAway):
                     reasons.append(reason)
+                    if isTurnedAway { turnedAway += 1 }
                     askNext()
                     // The last one is silent.
                     guard reasons.count == addresses.count - 1 else { continue }
@@ -94,7 +103,8 @@ struct ManagerConnector: DispatcherConnector {
                         try? await links.loop.time.sleep(for: turn)
                         return .refusalsAreOld
                     }
-                case .refusalsAreOld: throw NoManager(reasons: reasons + ["one accepts connections and is silent"])
+                case .refusalsAreOld:
+                    throw NoManager(reasons: reasons + ["one accepts connections and is silent"], isCrowded: isCrowded)
                 case .overtaken(let place) where place < begun - 1: break
                 case .overtaken(let place) where !hasHadTurn && reached.contains(place):
                     hasHadTurn = true
@@ -105,7 +115,7 @@ struct ManagerConnector: DispatcherConnector {
                 case .overtaken: askNext()
                 }
             }
-            throw NoManager(reasons: reasons)
+            throw NoManager(reasons: reasons, isCrowded: isCrowded)
         }
     }
 
@@ -115,14 +125,24 @@ struct ManagerConnector: DispatcherConnector {
                 .dispatch, to: address, patience: Limits.patience, onReached: onReached)
             return .connected((channel, address))
         } catch {
-            return .failed("\(address): \(error)")
+            return .failed("\(address): \(error)", isTurnedAway: error as? TLSError == .turnedAway)
         }
+    }
+}
+
+extension ManagerConnector {
+    /// For a simulated node, which has no containers and knows only the managers that it is told of.
+    package init(_ credentials: CurrentCredentials, loop: EventLoop) {
+        self.init(links: ClusterLinks(credentials, loop: loop), known: { [] })
     }
 }
 
 /// No manager answers; what each said.
 struct NoManager: Error, CustomStringConvertible {
     let reasons: [String]
+    /// A follower turned the node away, and another manager took the connection without answering: many agents look for the
+    /// leader. A search for other managers would only add handshakes.
+    var isCrowded = false
 
     var description: String {
         reasons.isEmpty ? "no manager is known" : "no manager responds (\(reasons.joined(separator: "; ")))"

@@ -16,9 +16,11 @@ import Testing
         return ClusterLinks(CurrentCredentials(credentials), loop: loop) { _, _ in nil }
     }
 
-    private static func manager(_ nodeID: String, _ loop: EventLoop) throws -> ChannelListener {
-        try ChannelListener(
-            on: .ipv4(.loopback, 0), authentication: links(nodeID, .manager, loop).authentication, loop: loop
+    private static func manager(_ nodeID: String, _ loop: EventLoop, isBusy: Bool = false) throws -> ChannelListener {
+        var authentication = try links(nodeID, .manager, loop).authentication
+        authentication.turnsAgentsAway = { isBusy }
+        return try ChannelListener(
+            on: .ipv4(.loopback, 0), authentication: authentication, loop: loop
         ) { channel in while (try? await channel.receiveBytes()) ?? nil != nil {} }
     }
 
@@ -56,7 +58,7 @@ import Testing
             guard asked == 1 else { continue }
             try #require(try await eventually { clock.sleeping == 1 })
             #expect(gone.heard == 1)
-            clock.advance(by: ManagerConnector.Limits.turn)
+            clock.advance(by: ManagerConnector.usualTurn)
         }
     }
 
@@ -93,7 +95,7 @@ import Testing
         defer { loop.stop() }
         let busy = try Silent(2, loop)
         let turn = DispatchLimits.turn(heartbeat: .seconds(10))
-        #expect(turn == .seconds(20) && ManagerConnector.Limits.turn == .seconds(5))
+        #expect(turn == .seconds(20) && ManagerConnector.usualTurn == .seconds(5))
         let connector = ManagerConnector(links: try Self.links("w1", .worker, loop)) { [] }
         let managers = busy.addresses.map { ManagerEndpoint(nodeID: "m", address: "\($0)") }
         let connecting = Task { try await connector.connect(to: managers, turn: turn) }
@@ -134,5 +136,50 @@ import Testing
         defer { loop.stop() }
         let error = await #expect(throws: NoManager.self) { try await connect(loop, to: []) }
         #expect(error.map { "\($0)" } == "no manager is known")
+    }
+
+    @Test func anAgentThatIsTurnedAwayAsksTheNextManagerAtOnce() async throws {
+        let loop = try EventLoop(name: "connector", time: HandClock())
+        defer { loop.stop() }
+        let (follower, leader) = (try Self.manager("m1", loop, isBusy: true), try Self.manager("m2", loop))
+        defer { for manager in [follower, leader] { manager.close() } }
+        try await connect(loop, to: [follower.address, leader.address])
+        // No manager is slow, so the leader may be one that the node has to search for.
+        let error = await #expect(throws: NoManager.self) { try await connect(loop, to: [follower.address]) }
+        #expect(error?.isCrowded == false && error?.reasons == ["\(follower.address): \(TLSError.turnedAway)"])
+    }
+
+    @Test func anAgentPausesIfTheLeaderIsCrowded() async throws {
+        let clock = HandClock()
+        let loop = try EventLoop(name: "connector", time: clock)
+        defer { loop.stop() }
+        let (follower, leader) = (try Self.manager("m1", loop, isBusy: true), try Silent(1, loop))
+        defer { follower.close() }
+        let ended = Mutex<Duration?>(nil)
+        let begin = clock.monotonic
+        let connecting = Task {
+            defer { ended.withLock { $0 = clock.monotonic } }
+            try await connect(loop, to: [follower.address] + leader.addresses)
+        }
+        // Two head starts, and the wait for the last manager.
+        try #require(try await eventually { leader.heard == 1 && clock.sleeping == 3 })
+        let turn = ManagerConnector.usualTurn
+        clock.advance(by: turn)
+        try await eventually {
+            if clock.sleeping == 1 { clock.advance(by: turn) }
+            return ended.withLock { $0 != nil }
+        }
+        let error = await #expect(throws: NoManager.self) { try await connecting.value }
+        #expect(try #require(ended.withLock { $0 }) - begin > turn)
+        #expect(error?.isCrowded == true)
+    }
+}
+
+extension ManagerConnector {
+    /// In a cluster with the usual heartbeat period.
+    static let usualTurn = DispatchLimits.turn(heartbeat: DispatchLimits.heartbeatPeriod)
+
+    func connect(to managers: [ManagerEndpoint]) async throws -> any DispatcherConnection {
+        try await connect(to: managers, turn: Self.usualTurn)
     }
 }
