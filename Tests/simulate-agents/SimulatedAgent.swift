@@ -12,6 +12,10 @@ actor SimulatedAgent {
         static let restart: Duration = .seconds(60)
         /// Between two attempts to read the catalog, from the first to the longest: those of `CatalogCopy`.
         static let catalogPauses: ClosedRange<Duration> = .milliseconds(100)...(.seconds(5))
+        /// As real agents wait between two attempts.
+        static let retries: [Duration] =
+            [.milliseconds(50), .milliseconds(100)]
+            + Array(repeating: .milliseconds(250), count: 6) + [.milliseconds(500), .milliseconds(500), .seconds(1)]
     }
 
     private let number: Int
@@ -41,20 +45,19 @@ actor SimulatedAgent {
     func run() async {
         var attempt = 0
         while !isSilent {
-            var wasRegistered = false
-            try? await serve { wasRegistered = true }
-            var delay = Duration.zero
-            if wasRegistered {
+            do {
+                try await serve { attempt = 0 }
+            } catch {
                 // The leader was lost.
-                if managers.count > 1 { managers.append(managers.removeFirst()) }
-                attempt = 0
-                delay = ReconnectDelay.spread(heartbeat: heartbeat) * Double.random(in: 0...1)
+                if attempt == 0, managers.count > 1, !(error is Redirected) { managers.append(managers.removeFirst()) }
             }
-            delay += ReconnectDelay.after(attempts: attempt) * Double.random(in: 1...1.1)
+            let delay = Limits.retries[min(attempt, Limits.retries.count - 1)]
             attempt += 1
-            try? await loop.sleep(for: delay)
+            try? await Task.sleep(for: delay * Double.random(in: 1...1.1))
         }
     }
+
+    private struct Redirected: Error {}
 
     private func serve(_ onRegistered: () -> Void) async throws {
         let channel = try await connector.connect(to: managers, turn: DispatchLimits.turn(heartbeat: heartbeat))
@@ -78,7 +81,9 @@ actor SimulatedAgent {
                 board.register(number)
                 beats = Task(executorPreference: loop) { await self.beat(session.id, channel) }
                 take(session.managers)
-            case .redirect(let endpoints): return take(endpoints)
+            case .redirect(let endpoints):
+                take(endpoints)
+                throw Redirected()
             case .heartbeat(let period): heartbeat = .nanoseconds(period)
             case .managers(let endpoints): take(endpoints)
             case .assignments(let set): try await report(tasks.replace(set, at: WallClock.now()), channel)

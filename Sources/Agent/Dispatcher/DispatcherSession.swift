@@ -5,6 +5,11 @@ public import Platform
 /// An agent's talk with its managers: registers, takes assignments, reports statuses, sends logs; and does it again with
 /// another manager whenever one is lost. Tasks go on meanwhile.
 public actor DispatcherSession {
+    /// Waits between two attempts to find a manager. While another leader may be elected, shorter than a new leader waits for the
+    /// next agent before it places (docs/design/planning.md).
+    private static let retryDelays: [Duration] =
+        [.milliseconds(50), .milliseconds(100)] + Array(repeating: .milliseconds(250), count: 6)
+        + [.milliseconds(500), .milliseconds(500), .seconds(1)]
     /// Between two looks whether the tasks of a host that shuts down have ended.
     private static let handoverLook: Duration = .milliseconds(50)
     /// Connections for managers' requests about containers. Their number is also bounded on the managers.
@@ -94,7 +99,6 @@ public actor DispatcherSession {
     public func run() async {
         var attempt = 0
         while !Task.isCancelled {
-            var spread = Duration.zero
             do {
                 let connection = try await connector.connect(
                     to: managers, turn: DispatchLimits.turn(heartbeat: heartbeatPeriod))
@@ -109,13 +113,12 @@ public actor DispatcherSession {
                 if Task.isCancelled { break }
                 log.info("not connected to a manager", ["error": String(describing: error)])
                 if isConnected, !Self.isRedirect(error) { known.tryFirstLast() }
-                if isConnected, Self.isClosed(error) { spread = ReconnectDelay.spread(heartbeat: heartbeatPeriod) }
             }
             isConnected = false
             await logs.endAll()
-            let delay = ReconnectDelay.after(attempts: attempt) * jitter() + spread * Double.random(in: 0...1)
+            let delay = Self.retryDelays[min(attempt, Self.retryDelays.count - 1)]
             attempt += 1
-            try? await time.pause(for: delay)
+            try? await time.pause(for: delay * jitter())
         }
         isConnected = false
         await logs.endAll()
@@ -279,11 +282,6 @@ public actor DispatcherSession {
         case End.redirected, End.moved: true
         default: false
         }
-    }
-
-    /// Whether the connection ended by itself, and this node did not give it up.
-    private static func isClosed(_ error: any Error) -> Bool {
-        if case End.closed = error { true } else { !(error is End) }
     }
 
     private func remember(_ endpoints: [ManagerEndpoint]) async {
