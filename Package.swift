@@ -168,7 +168,7 @@ let package = Package(
             ]),
         // Nodes without hosts, for `make bench-scale`.
         .executableTarget(
-            name: "simulate-agents", dependencies: ["Daemon", "Agent", "HTTP", "Model", "Channels", "Platform"],
+            name: "simulate-agents", dependencies: ["Daemon", "HTTP", "Model", "Channels", "Platform"],
             path: "Tests/simulate-agents", swiftSettings: strict),
         tests("RepositoryTests", of: []),
         // The built programs on hosts of their own.

@@ -1,6 +1,6 @@
-import Agent
 import Channels
 import Daemon
+import Glibc
 import HTTP
 import Model
 import Platform
@@ -8,6 +8,7 @@ import Platform
 /// One simulated node: registers with the leader, takes assignments, reports, and sends heartbeats.
 actor SimulatedAgent {
     enum Limits {
+        static let connect: Duration = .seconds(3)
         /// To connect when all begin at once.
         static let restart: Duration = .seconds(60)
         /// Between two attempts to read the catalog, from the first to the longest: those of `CatalogCopy`.
@@ -21,7 +22,6 @@ actor SimulatedAgent {
     private let number: Int
     private let member: Recruiter.Member
     private let authentication: CertificateAuthentication
-    private let connector: ManagerConnector
     private let loop: EventLoop
     private let board: TaskBoard
     private var managers: [ManagerEndpoint]
@@ -29,7 +29,7 @@ actor SimulatedAgent {
     private var heartbeat = DispatchLimits.heartbeatPeriod
     private var isSilent = false
     /// To the manager that has the node registered.
-    private var dispatch: (any DispatcherConnection)?
+    private var dispatch: Channel?
 
     init(_ number: Int, _ member: Recruiter.Member, loop: EventLoop, board: TaskBoard) {
         self.number = number
@@ -37,19 +37,24 @@ actor SimulatedAgent {
         self.loop = loop
         self.board = board
         managers = member.managers
-        let credentials = CurrentCredentials(member.credentials)
-        authentication = CertificateAuthentication(credentials)
-        connector = ManagerConnector(credentials, loop: loop)
+        authentication = CertificateAuthentication(CurrentCredentials(member.credentials))
     }
 
     func run() async {
         var attempt = 0
+        var wasTurnedAway = false
         while !isSilent {
             do {
-                try await serve { attempt = 0 }
+                try await serve { (attempt, wasTurnedAway) = (0, false) }
             } catch {
-                // The leader was lost.
-                if attempt == 0, managers.count > 1, !(error is Redirected) { managers.append(managers.removeFirst()) }
+                // As `ManagerConnector` pauses if a follower turns the node away, and the next manager has no time.
+                if wasTurnedAway, error as? TLSError != .turnedAway, (error as? SystemError)?.errno != ECONNREFUSED {
+                    let turn = DispatchLimits.turn(heartbeat: heartbeat)
+                    try? await loop.sleep(for: turn / 2 * Double.random(in: 0.5...1.5))
+                }
+                wasTurnedAway = error as? TLSError == .turnedAway
+                // Another manager may be the leader by now.
+                if managers.count > 1, !(error is Redirected) { managers.append(managers.removeFirst()) }
             }
             let delay = Limits.retries[min(attempt, Limits.retries.count - 1)]
             attempt += 1
@@ -60,18 +65,22 @@ actor SimulatedAgent {
     private struct Redirected: Error {}
 
     private func serve(_ onRegistered: () -> Void) async throws {
-        let channel = try await connector.connect(to: managers, turn: DispatchLimits.turn(heartbeat: heartbeat))
+        guard let address = managers.first.flatMap({ SocketAddress.parse($0.address) }) else { return }
+        // After the turn, real agents ask the next manager, which sends them back to the leader.
+        let channel = try await Channel.connect(
+            to: address, purpose: .dispatch, authentication: authentication, loop: loop, timeout: Limits.connect,
+            patience: DispatchLimits.turn(heartbeat: heartbeat))
         dispatch = channel
         defer { channel.close() }
         var registration = member.registration
         registration.statuses = tasks.statuses
-        try await channel.send(.register(registration))
+        try await channel.send(json: AgentMessage.register(registration))
         var beats: Task<Void, Never>?
         defer {
             if beats != nil { board.disconnect(number) }
             beats?.cancel()
         }
-        while let message = try await channel.receive() {
+        while let message = try await channel.receive(json: ManagerMessage.self) {
             // Of a host that is lost nothing is heard, but its connection stays.
             if isSilent { continue }
             switch message {
@@ -97,19 +106,19 @@ actor SimulatedAgent {
 
     private func take(_ endpoints: [ManagerEndpoint]) { if !endpoints.isEmpty { managers = endpoints } }
 
-    private func report(_ outcome: SimulatedTasks.Outcome, _ channel: any DispatcherConnection) async throws {
+    private func report(_ outcome: SimulatedTasks.Outcome, _ channel: Channel) async throws {
         for service in outcome.began { board.count(1, of: service) }
         for service in outcome.ended { board.count(-1, of: service) }
         guard !outcome.reports.isEmpty else { return }
-        try await channel.send(.taskStatuses(outcome.reports))
+        try await channel.send(json: AgentMessage.taskStatuses(outcome.reports))
     }
 
-    private func beat(_ session: String, _ channel: any DispatcherConnection) async {
+    private func beat(_ session: String, _ channel: Channel) async {
         while !Task.isCancelled {
             // By the loop's own timer: thousands of others would take a thread each time.
             try? await loop.sleep(for: heartbeat * Double.random(in: 1...1.1))
             guard !isSilent, !Task.isCancelled else { return }
-            try? await channel.send(.heartbeat(sessionID: session, clock: WallClock.now()))
+            try? await channel.send(json: AgentMessage.heartbeat(sessionID: session, clock: WallClock.now()))
         }
     }
 

@@ -1,12 +1,12 @@
-package import Agent
-package import Channels
+import Agent
+import Channels
 import HTTP
-package import Model
-package import Platform
+import Model
+import Platform
 import Synchronization
 
 /// How this node's agent reaches a manager: a dispatch channel to one that answers, the first ones preferred.
-package struct ManagerConnector: DispatcherConnector {
+struct ManagerConnector: DispatcherConnector {
     let links: ClusterLinks
     /// Answers managers that ask about containers of this node; nil if none may.
     var containers: HTTPServer?
@@ -30,7 +30,7 @@ package struct ManagerConnector: DispatcherConnector {
     /// have been made anew, from a backup.
     ///
     /// - Parameter turn: the head start of the first manager whose host has answered.
-    package func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
+    func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
         var seen: Set<String> = []
         let addresses = whereabouts.corrected(managers + known() + whereabouts.found).map(\.address)
             .filter { seen.insert($0).inserted }
@@ -53,7 +53,7 @@ package struct ManagerConnector: DispatcherConnector {
 
     private enum Event: Sendable {
         case connected(Answer)
-        case failed(String, isTurnedAway: Bool)
+        case failed(Int, any Error)
         /// The head start of the address at this place is over.
         case overtaken(Int)
         /// Those that have refused may be back by now.
@@ -77,13 +77,15 @@ package struct ManagerConnector: DispatcherConnector {
             var begun = 0
             let reached = Reached()
             var hasHadTurn = false
-            var turnedAway = 0
-            var isCrowded: Bool { turnedAway > 0 && reached.count > turnedAway }
+            var wasTurnedAway = false
+            /// The places of the managers that answered with a refusal.
+            var refusing: Set<Int> = []
+            var isCrowded: Bool { wasTurnedAway && reached.count > refusing.count }
             func askNext() {
                 guard begun < addresses.count else { return }
                 let place = begun
                 begun += 1
-                group.addTask { await ask(addresses[place]) { reached.add(place) } }
+                group.addTask { await ask(addresses[place], at: place) { reached.add(place) } }
                 group.addTask {
                     try? await links.loop.time.sleep(for: Limits.headStart)
                     return .overtaken(place)
@@ -93,9 +95,10 @@ package struct ManagerConnector: DispatcherConnector {
             while reasons.count < addresses.count, let event = try await group.next() {
                 switch event {
                 case .connected(let answer): return answer
-                case .failed(let reason, let isTurnedAway):
-                    reasons.append(reason)
-                    if isTurnedAway { turnedAway += 1 }
+                case .failed(let place, let error):
+                    reasons.append("\(addresses[place]): \(error)")
+                    if Self.isRefusal(error) { refusing.insert(place) }
+                    if case TLSError.turnedAway = error { wasTurnedAway = true }
                     askNext()
                     // The last one is silent.
                     guard reasons.count == addresses.count - 1 else { continue }
@@ -119,21 +122,22 @@ package struct ManagerConnector: DispatcherConnector {
         }
     }
 
-    private func ask(_ address: String, onReached: () -> Void) async -> Event {
+    private func ask(_ address: String, at place: Int, onReached: () -> Void) async -> Event {
         do {
             let channel = try await links.open(
                 .dispatch, to: address, patience: Limits.patience, onReached: onReached)
             return .connected((channel, address))
         } catch {
-            return .failed("\(address): \(error)", isTurnedAway: error as? TLSError == .turnedAway)
+            return .failed(place, error)
         }
     }
-}
 
-extension ManagerConnector {
-    /// For a simulated node, which has no containers and knows only the managers that it is told of.
-    package init(_ credentials: CurrentCredentials, loop: EventLoop) {
-        self.init(links: ClusterLinks(credentials, loop: loop), known: { [] })
+    /// Whether the other end answered. A leader without time is silent, or closes the connection.
+    private static func isRefusal(_ error: any Error) -> Bool {
+        switch error {
+        case TLSError.truncated, ChannelError.truncated, ChannelError.timedOut: false
+        default: error is TLSError || error is ChannelError
+        }
     }
 }
 

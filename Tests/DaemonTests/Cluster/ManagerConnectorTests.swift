@@ -144,6 +144,14 @@ import Testing
         let (follower, leader) = (try Self.manager("m1", loop, isBusy: true), try Self.manager("m2", loop))
         defer { for manager in [follower, leader] { manager.close() } }
         try await connect(loop, to: [follower.address, leader.address])
+        let worker = try ChannelListener(
+            on: .ipv4(.loopback, 0), authentication: Self.links("w2", .worker, loop).authentication, loop: loop
+        ) { _ in }
+        defer { worker.close() }
+        let refused = await #expect(throws: NoManager.self) {
+            try await connect(loop, to: [follower.address, worker.address])
+        }
+        #expect(refused?.isCrowded == false)
         // No manager is slow, so the leader may be one that the node has to search for.
         let error = await #expect(throws: NoManager.self) { try await connect(loop, to: [follower.address]) }
         #expect(error?.isCrowded == false && error?.reasons == ["\(follower.address): \(TLSError.turnedAway)"])
@@ -155,22 +163,23 @@ import Testing
         defer { loop.stop() }
         let (follower, leader) = (try Self.manager("m1", loop, isBusy: true), try Silent(1, loop))
         defer { follower.close() }
-        let ended = Mutex<Duration?>(nil)
-        let begin = clock.monotonic
-        let connecting = Task {
-            defer { ended.withLock { $0 = clock.monotonic } }
-            try await connect(loop, to: [follower.address] + leader.addresses)
-        }
-        // Two head starts, and the wait for the last manager.
+        let connecting = Task { try await connect(loop, to: [follower.address] + leader.addresses) }
+        let (headStart, turn) = (ManagerConnector.Limits.headStart, ManagerConnector.usualTurn)
+        // Two head starts and the wait for the last manager, then that wait and the leader's turn.
         try #require(try await eventually { leader.heard == 1 && clock.sleeping == 3 })
-        let turn = ManagerConnector.usualTurn
-        clock.advance(by: turn)
-        try await eventually {
-            if clock.sleeping == 1 { clock.advance(by: turn) }
-            return ended.withLock { $0 != nil }
+        clock.advance(by: headStart)
+        try #require(try await eventually { clock.sleeping == 2 })
+        clock.advance(by: turn - headStart)
+        let ended = clock.monotonic
+        let result = Mutex<Duration?>(nil)
+        let waiting = Task {
+            _ = await connecting.result
+            result.withLock { $0 = clock.monotonic }
         }
+        try await clock.advance(by: turn / 100) { result.withLock { $0 != nil } }
+        await waiting.value
+        #expect(try #require(result.withLock { $0 }) - ended >= turn / 4)
         let error = await #expect(throws: NoManager.self) { try await connecting.value }
-        #expect(try #require(ended.withLock { $0 }) - begin > turn)
         #expect(error?.isCrowded == true)
     }
 }

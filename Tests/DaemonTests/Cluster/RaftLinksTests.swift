@@ -53,7 +53,8 @@ import Testing
     @Test func aPreparedChannelCarriesTheFirstMessage() async throws {
         let loop = try EventLoop(name: "links", time: HandClock())
         defer { loop.stop() }
-        let (channels, received) = (Mutex(0), Mutex<[[UInt8]]>([]))
+        let channels = Mutex(0)
+        let received = Mutex<[[UInt8]]>([])
         let listener = try ChannelListener(
             on: .ipv4(.loopback, 0), authentication: try Self.links("m1", loop).authentication, loop: loop
         ) { channel in
