@@ -1,6 +1,6 @@
-import Agent
 import Channels
 import Daemon
+import Glibc
 import HTTP
 import Model
 import Platform
@@ -8,16 +8,20 @@ import Platform
 /// One simulated node: registers with the leader, takes assignments, reports, and sends heartbeats.
 actor SimulatedAgent {
     enum Limits {
+        static let connect: Duration = .seconds(3)
         /// To connect when all begin at once.
         static let restart: Duration = .seconds(60)
         /// Between two attempts to read the catalog, from the first to the longest: those of `CatalogCopy`.
         static let catalogPauses: ClosedRange<Duration> = .milliseconds(100)...(.seconds(5))
+        /// As real agents wait between two attempts.
+        static let retries: [Duration] =
+            [.milliseconds(50), .milliseconds(100)]
+            + Array(repeating: .milliseconds(250), count: 6) + [.milliseconds(500), .milliseconds(500), .seconds(1)]
     }
 
     private let number: Int
     private let member: Recruiter.Member
     private let authentication: CertificateAuthentication
-    private let connector: ManagerConnector
     private let loop: EventLoop
     private let board: TaskBoard
     private var managers: [ManagerEndpoint]
@@ -25,7 +29,7 @@ actor SimulatedAgent {
     private var heartbeat = DispatchLimits.heartbeatPeriod
     private var isSilent = false
     /// To the manager that has the node registered.
-    private var dispatch: (any DispatcherConnection)?
+    private var dispatch: Channel?
 
     init(_ number: Int, _ member: Recruiter.Member, loop: EventLoop, board: TaskBoard) {
         self.number = number
@@ -33,42 +37,50 @@ actor SimulatedAgent {
         self.loop = loop
         self.board = board
         managers = member.managers
-        let credentials = CurrentCredentials(member.credentials)
-        authentication = CertificateAuthentication(credentials)
-        connector = ManagerConnector(credentials, loop: loop)
+        authentication = CertificateAuthentication(CurrentCredentials(member.credentials))
     }
 
     func run() async {
         var attempt = 0
+        var wasTurnedAway = false
         while !isSilent {
-            var wasRegistered = false
-            try? await serve { wasRegistered = true }
-            var delay = Duration.zero
-            if wasRegistered {
-                // The leader was lost.
-                if managers.count > 1 { managers.append(managers.removeFirst()) }
-                attempt = 0
-                delay = ReconnectDelay.spread(heartbeat: heartbeat) * Double.random(in: 0...1)
+            do {
+                try await serve { (attempt, wasTurnedAway) = (0, false) }
+            } catch {
+                // As `ManagerConnector` pauses if a follower turns the node away, and the next manager has no time.
+                if wasTurnedAway, error as? TLSError != .turnedAway, (error as? SystemError)?.errno != ECONNREFUSED {
+                    let turn = DispatchLimits.turn(heartbeat: heartbeat)
+                    try? await loop.sleep(for: turn / 2 * Double.random(in: 0.5...1.5))
+                }
+                wasTurnedAway = error as? TLSError == .turnedAway
+                // Another manager may be the leader by now.
+                if managers.count > 1, !(error is Redirected) { managers.append(managers.removeFirst()) }
             }
-            delay += ReconnectDelay.after(attempts: attempt) * Double.random(in: 1...1.1)
+            let delay = Limits.retries[min(attempt, Limits.retries.count - 1)]
             attempt += 1
-            try? await loop.sleep(for: delay)
+            try? await Task.sleep(for: delay * Double.random(in: 1...1.1))
         }
     }
 
+    private struct Redirected: Error {}
+
     private func serve(_ onRegistered: () -> Void) async throws {
-        let channel = try await connector.connect(to: managers, turn: DispatchLimits.turn(heartbeat: heartbeat))
+        guard let address = managers.first.flatMap({ SocketAddress.parse($0.address) }) else { return }
+        // After the turn, real agents ask the next manager, which sends them back to the leader.
+        let channel = try await Channel.connect(
+            to: address, purpose: .dispatch, authentication: authentication, loop: loop, timeout: Limits.connect,
+            patience: DispatchLimits.turn(heartbeat: heartbeat))
         dispatch = channel
         defer { channel.close() }
         var registration = member.registration
         registration.statuses = tasks.statuses
-        try await channel.send(.register(registration))
+        try await channel.send(json: AgentMessage.register(registration))
         var beats: Task<Void, Never>?
         defer {
             if beats != nil { board.disconnect(number) }
             beats?.cancel()
         }
-        while let message = try await channel.receive() {
+        while let message = try await channel.receive(json: ManagerMessage.self) {
             // Of a host that is lost nothing is heard, but its connection stays.
             if isSilent { continue }
             switch message {
@@ -78,7 +90,9 @@ actor SimulatedAgent {
                 board.register(number)
                 beats = Task(executorPreference: loop) { await self.beat(session.id, channel) }
                 take(session.managers)
-            case .redirect(let endpoints): return take(endpoints)
+            case .redirect(let endpoints):
+                take(endpoints)
+                throw Redirected()
             case .heartbeat(let period): heartbeat = .nanoseconds(period)
             case .managers(let endpoints): take(endpoints)
             case .assignments(let set): try await report(tasks.replace(set, at: WallClock.now()), channel)
@@ -92,19 +106,19 @@ actor SimulatedAgent {
 
     private func take(_ endpoints: [ManagerEndpoint]) { if !endpoints.isEmpty { managers = endpoints } }
 
-    private func report(_ outcome: SimulatedTasks.Outcome, _ channel: any DispatcherConnection) async throws {
+    private func report(_ outcome: SimulatedTasks.Outcome, _ channel: Channel) async throws {
         for service in outcome.began { board.count(1, of: service) }
         for service in outcome.ended { board.count(-1, of: service) }
         guard !outcome.reports.isEmpty else { return }
-        try await channel.send(.taskStatuses(outcome.reports))
+        try await channel.send(json: AgentMessage.taskStatuses(outcome.reports))
     }
 
-    private func beat(_ session: String, _ channel: any DispatcherConnection) async {
+    private func beat(_ session: String, _ channel: Channel) async {
         while !Task.isCancelled {
             // By the loop's own timer: thousands of others would take a thread each time.
             try? await loop.sleep(for: heartbeat * Double.random(in: 1...1.1))
             guard !isSilent, !Task.isCancelled else { return }
-            try? await channel.send(.heartbeat(sessionID: session, clock: WallClock.now()))
+            try? await channel.send(json: AgentMessage.heartbeat(sessionID: session, clock: WallClock.now()))
         }
     }
 
