@@ -7,6 +7,8 @@ struct FormerVersion {
     private let service: Service
     /// A task of that version.
     private let model: ClusterTask?
+    /// Whether no task of that version is left, and `model` has ended.
+    private var hasEnded: Bool { model.map { $0.desiredState > .running } ?? false }
 
     init(of service: Service, _ draft: Draft) {
         self.service = service
@@ -35,9 +37,9 @@ struct FormerVersion {
     ///
     /// - Parameter previous: the last task of the slot, if there was one.
     func model(after previous: ClusterTask?, _ draft: Draft) -> ClusterTask? {
-        // The task that ended may have been the only one beside the canaries.
-        guard let model = model ?? (service.updateStatus?.awaitsPromotion == true ? previous : nil) else { return nil }
+        guard let model else { return nil }
         if let previous, !TaskFactory.isDirty(previous, in: service, draft.snapshot) { return nil }
-        return model
+        // Another slot may have ended with a canary that was given up.
+        return hasEnded ? previous ?? model : model
     }
 }

@@ -61,7 +61,6 @@ import Testing
         #expect(web.images == ["bb:1", "bb:1", "bb:2"])
     }
 
-    /// scenarios-services.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
     @Test(arguments: [ServiceMode.replicated(2), .global])
     func theOnlyTaskBesideACanaryIsFollowedByItsOwnVersion(mode: ServiceMode) throws {
         var web = try UpdatedService(mode, labels: [UpdateLabel.canary: "1"], nodes: 2)
@@ -70,8 +69,12 @@ import Testing
         try web.fail(web.tasks("bb:1").first)
         try web.world.settle()
         #expect(web.images == ["bb:1", "bb:2"])
+        try web.promote()
+        try web.world.settle()
+        #expect(web.images == ["bb:2", "bb:2"])
     }
 
+    /// scenarios-services.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
     @Test func canariesThatDiedAreNotPromoted() throws {
         var web = try web(2, replicas: 4)
         try web.deploy("bb:2")

@@ -6,18 +6,6 @@ import Testing
 
 /// Which version a new task has while a staged update leaves the former one up.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct FormerVersionTests {
-    @Test func theLastTaskBesideACanaryIsReplacedByItsOwnVersion() throws {
-        var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.canary: "1"])
-        try web.deploy("bb:2")
-        try web.world.settle()
-        try web.fail(web.tasks("bb:1").first)
-        try web.world.settle()
-        #expect(web.images == ["bb:1", "bb:2"])
-        try web.promote()
-        try web.world.settle()
-        #expect(web.images == ["bb:2", "bb:2"])
-    }
-
     @Test func aBlueGreenUpdateWithMoreReplicasDuringStandbyMovesRequestsAtOnce() throws {
         var web = try UpdatedService(.replicated(2), labels: [UpdateLabel.strategy: "blue-green"])
         try web.deploy("bb:2")
