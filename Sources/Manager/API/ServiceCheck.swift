@@ -8,33 +8,35 @@ enum ServiceCheck {
     enum Limits {
         static let bytes = 16 << 20
         static let changes = 2_000
+        /// Each planned service takes many rounds of the planners.
+        static let plannedChanges = 200
     }
 
     /// Handles `POST /cluster/services/check`.
     ///
     /// - Returns: the refused changes; none if the deployment can be made.
     static func objections(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [DeploymentObjection] {
-        try await trial(request, api).objections
+        try await trial(request, api, upTo: Limits.changes).objections
     }
 
     /// Handles `POST /cluster/services/plans`.
     ///
     /// - Returns: the effects on tasks, by the names of the services. Refused services have no plan.
     static func plans(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [String: ServicePlan] {
-        let trial = try await trial(request, api)
+        let trial = try await trial(request, api, upTo: Limits.plannedChanges)
         return try await runOnThread(named: "service-plan") {
             UpdateRehearsal.plans(of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now)
         }
     }
 
-    private static func trial(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> Trial {
+    private static func trial(_ request: HTTPRequest, _ api: ClusterAPI, upTo limit: Int) async throws -> Trial {
         let deployment = try await request.decode(Deployment<NetworkRequest>.self, upTo: Limits.bytes)
         let counts: [Int?] = [
             deployment.removals?.count, deployment.networks?.count, deployment.secrets?.count,
             deployment.configs?.count, deployment.services?.count,
         ]
-        guard counts.compactMap(\.self).reduce(0, +) <= Limits.changes else {
-            throw HTTPError(.contentTooLarge, "at most \(Limits.changes) changes can be checked at once")
+        guard counts.compactMap(\.self).reduce(0, +) <= limit else {
+            throw HTTPError(.contentTooLarge, "at most \(limit) changes can be checked at once")
         }
         let snapshot = api.snapshot
         let empty = Trial(

@@ -50,6 +50,15 @@ import Testing
         }
     }
 
+    @Test func tooManyServicesAreNotPlannedTogether() async throws {
+        try await run { api in
+            let services = (0...ServiceCheck.Limits.plannedChanges).map { TestAPI.service("s\($0)") }
+            let body = #"{"Services":[\#(services.joined(separator: ","))]}"#
+            let answer = try await api.call(.post, "/cluster/services/plans", body)
+            #expect(answer.status == 413)
+        }
+    }
+
     @Test func aServiceGetsTheRoomThatOthersGiveUp() async throws {
         try await run { api in
             try await api.cluster.addService("old")

@@ -44,7 +44,7 @@ struct StackCheck {
         do {
             return try await session.engine.fetch(
                 [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
-        } catch let error as EngineError where [403, 404, 405].contains(error.status) {
+        } catch let error as EngineError where [403, 404, 405, 413].contains(error.status) {
             return [:]
         }
     }
