@@ -180,3 +180,8 @@ let package = Package(
 if Context.environment["MARTLET_BUILD"] == "programs" {
     package.targets.removeAll { $0.isTest || $0.path?.hasPrefix("Tests/") == true }
 }
+
+// Only the test targets named, for a quick build while working on one module: MARTLET_TESTS='RaftTests StoreTests'.
+if let names = Context.environment["MARTLET_TESTS"]?.split(separator: " ") {
+    package.targets.removeAll { $0.isTest && !names.contains($0.name[...]) }
+}
