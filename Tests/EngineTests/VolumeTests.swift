@@ -173,6 +173,28 @@ struct VolumeTests {
         await node.close()
     }
 
+    @Test("files, sockets, devices and files of volumes can be mounted read-only", arguments: ["crun", "runc"])
+    func readOnlyFiles(runtime: String) async throws {
+        let node = try await TestNode.open(try TestFolder(), runtime: runtime)
+        let folder = node.folder.path
+        try Files.write(folder + "/file", Array("host\n".utf8))
+        symlink("file", folder + "/link")
+        let socket = try SocketListener(on: .unix(folder + "/socket"), loop: node.loop) { $0.close() }
+        _ = try await run(node, "echo volume >/data/file", [try mount("data:/data")])
+        var part = try mount("data:/part:ro")
+        part.volume = VolumeUse()
+        part.volume?.subpath = "file"
+        let binds = ["file", "link", "socket"].map { "\(folder)/\($0):/\($0):ro" } + ["/dev/null:/device:ro"]
+        let script = """
+            cat /file /link /part; test -S /socket && test -c /device && echo special
+            for file in /file /link /part; do (echo changed >$file) 2>/dev/null || echo refused; done
+            """
+        let lines = try await run(node, script, try binds.map(mount) + [part])
+        #expect(lines == ["host", "host", "volume", "special", "refused", "refused", "refused"])
+        socket.close()
+        await node.close()
+    }
+
     @Test("a volume that is mounted stays so for others when one container ends, also after a restart of the daemon")
     func mountedVolumes() async throws {
         let node = try await TestNode.open(try TestFolder())

@@ -73,11 +73,18 @@ extension RuntimeConfigurationBuilder {
         var options = [mount.isNonRecursive == true ? "bind" : "rbind", mount.propagation ?? "rprivate"]
         if mount.isReadOnly {
             options.append("ro")
-            if hasRecursiveReadOnly, mount.keepsSubmountsWritable != true, mount.isNonRecursive != true {
+            if hasRecursiveReadOnly, mount.keepsSubmountsWritable != true, mayHaveSubmounts(mount, source) {
                 options.append("rro")
             }
         }
         return Mount(destination: mount.target, type: "bind", source: source, options: options)
+    }
+
+    /// Whether other mounts can lie below this one. Only then `rro` is needed, and crun refuses it for anything but a directory.
+    private func mayHaveSubmounts(_ mount: ContainerMount, _ source: String) -> Bool {
+        guard mount.isNonRecursive != true, mount.volume?.subpath == nil else { return false }
+        // A missing source becomes a directory when the container starts.
+        return Files.isDirectory(source) || !Files.exists(source)
     }
 
     private func temporary(_ mount: ContainerMount) -> Mount {
