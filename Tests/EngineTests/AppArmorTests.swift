@@ -23,4 +23,10 @@ import Testing
         let profiles = "martlet-default (enforce)\nweb (complain)\nmodprobe (enforce)\nmodprobe//kmod (enforce)\n"
         #expect(AppArmor.isLoaded(name, in: profiles) == isLoaded)
     }
+
+    @Test(arguments: ["martlet-default", "crun//&martlet-default", "martlet-default//&crun", "martlet-default//&runc"])
+    func processesOfAContainerMaySignalAndTraceEachOther(label: String) {
+        #expect(AppArmor.profile.contains("  signal (send,receive) peer=\(label),\n"))
+        #expect(AppArmor.profile.contains("  ptrace (trace,read,tracedby,readby) peer=\(label),\n"))
+    }
 }

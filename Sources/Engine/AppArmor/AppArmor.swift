@@ -60,7 +60,16 @@ public struct AppArmor: Sendable, Equatable {
         if isLoaded(usualProfile, in: loadedProfiles) { try Files.writeControl("\(kernelFiles)/.remove", usualProfile) }
     }
 
-    private static let profile = """
+    /// The labels that processes of a container have. With `no-new-privileges`, AppArmor 4 stacks its profile of the runtime on ours.
+    private static let containerLabels =
+        [usualProfile] + ["crun", "runc"].flatMap { ["\($0)//&\(usualProfile)", "\(usualProfile)//&\($0)"] }
+
+    private static let peerRules = containerLabels.flatMap {
+        ["signal (send,receive) peer=\($0),", "ptrace (trace,read,tracedby,readby) peer=\($0),"]
+    }
+
+    /// The text of the usual profile.
+    static let profile = """
         #include <tunables/global>
 
         profile \(usualProfile) flags=(attach_disconnected,mediate_deleted) {
@@ -73,8 +82,7 @@ public struct AppArmor: Sendable, Equatable {
           signal (receive) peer=unconfined,
           signal (receive) peer=runc,
           signal (receive) peer=crun,
-          signal (send,receive) peer=\(usualProfile),
-          ptrace (trace,read,tracedby,readby) peer=\(usualProfile),
+          \(peerRules.joined(separator: "\n  "))
 
           deny mount,
 
