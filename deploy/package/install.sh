@@ -13,6 +13,12 @@ case "${1:-}" in
         echo "install.sh: the Debian package martlet is installed here: update that, or remove it first" >&2
         exit 1
     fi
+    # Before anything is replaced: the new daemon would refuse to start.
+    conmon=$(conmon --version 2>/dev/null | sed -n 's/^conmon version //p')
+    if [ -z "$root" ] && [ -n "$conmon" ] && ! printf '%s\n' 2.0.31 "$conmon" | sort -CV; then
+        echo "install.sh: conmon $conmon is too old. Install conmon 2.0.31 or newer first" >&2
+        exit 1
+    fi
     # A running program cannot be overwritten, only replaced. Settings of yours stay.
     find . -type d | while read -r folder; do mkdir -p "$root/$folder"; done
     find . \( -type f -o -type l \) | while read -r file; do

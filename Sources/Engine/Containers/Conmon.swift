@@ -13,6 +13,9 @@ struct Conmon: Sendable {
     /// Once on its way, a monitor has this long to make its container.
     static let creationTimeout: Duration = .seconds(60)
 
+    /// The first version with `-l passthrough`. Earlier ones take the word for a file name, and the output of `exec` is lost.
+    private static let oldestVersion = [2, 0, 31]
+
     private struct Report: Decodable {
         var pid: Int32?
         var message: String?
@@ -23,13 +26,31 @@ struct Conmon: Sendable {
     let cgroups: Cgroups
     let loop: EventLoop
 
+    /// Finds the program (a name on PATH, or a path).
+    ///
+    /// - Throws: `EngineError.unsupported` if it is missing or too old.
     init(
         _ name: String, directories: ContainerDirectories, cgroups: Cgroups, loop: EventLoop
-    ) throws {
+    ) async throws {
         path = try findProgram(name, neededFor: "watching containers")
         self.directories = directories
         self.cgroups = cgroups
         self.loop = loop
+        let output = try await ChildProcess.run(.init(path, ["--version"]), timeout: .seconds(10), loop: loop)
+        try Self.checkVersion(output.stdoutText, of: path)
+    }
+
+    /// Refuses a conmon that is too old, by the output of `--version`. A version in an unknown form is accepted.
+    static func checkVersion(_ output: String, of path: String) throws(EngineError) {
+        guard let version = output.cut(bytes: "conmon version ").after?.cut(byte: "\n").before else { return }
+        let numbers = version.utf8.split { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+            .compactMap { Int(String(decoding: $0, as: UTF8.self)) }
+        guard numbers.count >= oldestVersion.count, numbers.lexicographicallyPrecedes(oldestVersion) else { return }
+        let oldest = oldestVersion.map(String.init).joined(separator: ".")
+        throw EngineError(
+            .unsupported,
+            "\(path) has version \(version.prefix(40)), which loses the output of exec and of health checks. "
+                + "Install conmon \(oldest) or newer")
     }
 
     /// Makes the container of the bundle at `paths`; answers the process that waits to become its first one.

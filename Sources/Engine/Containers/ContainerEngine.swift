@@ -139,7 +139,7 @@ public actor ContainerEngine {
         starts = Gate(width: configuration.startsAtOnce)
         settlements = Gate(width: configuration.startsAtOnce)
         cgroups = .system
-        conmon = try Conmon(
+        conmon = try await Conmon(
             configuration.conmon, directories: directories, cgroups: cgroups, loop: loop)
         store = try ContainerStore.open(configuration.dataDirectory + "/containers.db")
         volumes = try VolumeStore(
