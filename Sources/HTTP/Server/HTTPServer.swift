@@ -124,7 +124,8 @@ public final class HTTPServer: Sendable {
         for connection in connections where isUnwanted(connection.peer) { connection.abort() }
     }
 
-    /// Stops accepting, closes idle connections, lets answers under way finish within `limit`, then cancels what is left.
+    /// Stops accepting, and closes idle connections and streams without a known end. Other answers may finish within `limit`; what is
+    /// left then is cancelled.
     public nonisolated(nonsending) func shutdown(within limit: Duration) async {
         let (listeners, connections) = state.withLock { state in
             defer { state.listeners = [] }

@@ -31,6 +31,8 @@ final class ServerConnection: Sendable {
         var owesContinue = false
         var headSent = false
         var isStopping = false
+        /// True if the present answer has no known end: a stream without a length, or a connection that was taken over.
+        var isStreaming = false
         var task: Task<Void, Never>?
     }
 
@@ -69,18 +71,23 @@ final class ServerConnection: Sendable {
         }
     }
 
-    /// Closes after the answer under way, at once if there is none.
+    /// Closes after the answer under way; at once if there is none, or if it has no known end.
     func finish() {
-        let isIdle = state.withLock { state in
+        let (isIdle, isStreaming) = state.withLock { state in
             state.isStopping = true
-            return state.phase == .idle
+            return (state.phase == .idle, state.isStreaming)
         }
-        if isIdle { stream.close() }
+        if isIdle { stream.close() } else if isStreaming { cancel() }
     }
 
-    /// Cancels the handler and closes, with time to say so.
+    /// Closes whatever is under way.
     func abort() {
         finish()
+        cancel()
+    }
+
+    /// Cancels the handler, and closes after a moment in which it can still answer.
+    private func cancel() {
         let task = state.withLock { $0.task }
         task?.cancel()
         loop.schedule(after: Self.abortGrace) { [stream] in stream.close() }
@@ -168,7 +175,7 @@ final class ServerConnection: Sendable {
     private func begin(_ head: RequestParser.Head, _ state: inout State) throws(HTTPError) {
         enter(.handling, Self.watchDelay, &state)
         state.serial &+= 1
-        (state.headSent, state.bodyFailed) = (false, false)
+        (state.headSent, state.bodyFailed, state.isStreaming) = (false, false, false)
         state.owesContinue = head.expectsContinue && head.hasBody
         state.bodyEnded = !head.hasBody
         if !head.hasBody { _ = try state.parser.next() }
@@ -184,13 +191,16 @@ final class ServerConnection: Sendable {
             response = settings.render(HTTPError(describing: error))
         }
         await keepPromise(response)
+        let isStreaming = response.takeover != nil || response.body.length == nil
         let (isOver, isStopping, mayDrain) = state.withLock { state in
-            (state.phase == .closing, state.isStopping, canDrain(state))
+            state.isStreaming = isStreaming
+            return (state.phase == .closing, state.isStopping, canDrain(state))
         }
         if isOver {
             stream.close()
             return false
         }
+        if isStreaming, isStopping { cancel() }
         let keepAlive = head.keepAlive && !isLast && !isStopping && mayDrain && !Task.isCancelled
         let writer = ResponseWriter(connection: self, head: head)
         var failure: (any Error)?

@@ -223,6 +223,35 @@ import Testing
         }
     }
 
+    @Test(arguments: ["/stream", "/hijack"], [false, true])
+    func shutdownDoesNotWaitForStreams(path: String, beginsLate: Bool) async throws {
+        let clock = HandClock()
+        let (released, release) = AsyncStream.makeStream(of: Void.self)
+        let isHandling = Atomic(false)
+        try await TestServer.run(clock: clock) { request in
+            isHandling.store(true, ordering: .releasing)
+            if beginsLate { for await _ in released { break } }
+            if request.path == "/hijack" { return .hijack(request) { _ = try await $0.read(upTo: 1) } }
+            return HTTPResponse(body: .stream { _ in await untilCancelled() })
+        } using: { test in
+            let stream = try await test.connect()
+            try await stream.write(Array("GET \(path) HTTP/1.1\r\nHost: a\r\n\r\n".utf8))
+            try await eventually { isHandling.load(ordering: .acquiring) }
+            if !beginsLate { _ = try await stream.text(until: "\r\n\r\n") }
+            let begin = clock.monotonic
+            async let stopped: Void = test.server.shutdown(within: .seconds(1_000_000))
+            try await eventually { (try? await test.connect()) == nil }
+            release.yield()
+            try await eventually {
+                clock.advance(by: .milliseconds(100))
+                return test.server.connectionCount == 0
+            }
+            await stopped
+            #expect(clock.monotonic - begin < .seconds(1_000_000))
+            stream.close()
+        }
+    }
+
     @Test func shutdownLetsAnswersFinishAndCancelsTheRest() async throws {
         let clock = HandClock()
         let (started, start) = AsyncStream.makeStream(of: Void.self)
