@@ -19,6 +19,8 @@ public struct NodeEngine: Sendable {
         /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
         public var runtime: String?
         public var conmon = "conmon"
+        /// The paths of the daemon's own sockets, which containers may mount.
+        public var apiSockets: [String] = []
         /// The cgroup above all of the node's containers.
         public var cgroupParent: String
         /// Bytes that one image may unpack to.
@@ -74,6 +76,7 @@ public struct NodeEngine: Sendable {
             cgroupParent: configuration.cgroupParent)
         engine.runtime = configuration.runtime
         engine.conmon = configuration.conmon
+        engine.apiSockets = configuration.apiSockets
         engine.deviceDirectories = configuration.deviceDirectories
         let resolver = ResolverClient(runDirectory: configuration.runDirectory, loop: loop)
         let networks = try networks(configuration, resolver, loop)

@@ -85,6 +85,7 @@ package struct TestNode: Sendable {
         var configuration = ContainerEngine.Configuration(
             dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run", cgroupParent: cgroupParent)
         configuration.runtime = runtime
+        configuration.apiSockets = [folder.path + "/run/api.sock"]
         configuration.pluginDirectories = pluginDirectories
         configuration.deviceDirectories = deviceDirectories
         let engine = try await ContainerEngine.open(

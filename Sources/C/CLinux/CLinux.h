@@ -190,6 +190,12 @@ static inline int cl_mount(const char *source, const char *target, const char *t
 static inline int cl_has_mount_setattr(void) {
     return syscall(SYS_mount_setattr, -1, NULL, 0, NULL, 0) == -1 && errno != ENOSYS;
 }
+// A bind mount that is attached nowhere yet, as a descriptor: open_tree(2) with OPEN_TREE_CLONE. Older C libraries lack the names.
+static inline int cl_clone_mount(const char *path) { return (int)syscall(SYS_open_tree, AT_FDCWD, path, 1 | O_CLOEXEC); }
+// Attaches such a mount: move_mount(2) with MOVE_MOUNT_F_EMPTY_PATH and MOVE_MOUNT_T_SYMLINKS.
+static inline int cl_attach_mount(int mount, const char *target) {
+    return (int)syscall(SYS_move_mount, mount, "", AT_FDCWD, target, 0x04 | 0x10);
+}
 static inline int cl_umount2(const char *target, int flags) { return umount2(target, flags); }
 
 // Several datagrams with one call: recvmmsg(2) and sendmmsg(2), whose struct mmsghdr is behind _GNU_SOURCE.

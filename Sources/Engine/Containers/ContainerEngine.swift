@@ -15,6 +15,8 @@ public actor ContainerEngine {
         /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
         public var runtime: String?
         public var conmon = "conmon"
+        /// The paths of the daemon's own sockets, which containers may mount.
+        public var apiSockets: [String] = []
         /// The cgroup above all of the node's, from the hierarchy's root: carries the node's id.
         public var cgroupParent: String
         /// Containers that are made at the same time.

@@ -45,7 +45,7 @@ extension ContainerEngine {
     /// Makes the volumes of a new container that do not exist, and refuses binds of what is not there.
     func makeVolumes(_ id: String) async throws {
         let mounts = try record(id).specification.mounts
-        try await Self.checkSources(mounts, isStarting: false)
+        try await checkSources(mounts, isStarting: false)
         for mount in mounts { try await ensureVolume(mount) }
     }
 
@@ -110,7 +110,7 @@ extension ContainerEngine {
     func openVolumes(_ id: String) async throws -> Bool {
         let record = try record(id)
         var mounts = record.specification.mounts
-        try await Self.checkSources(mounts, isStarting: true)
+        try await checkSources(mounts, isStarting: true)
         for (place, mount) in mounts.enumerated() {
             guard let name = mount.volumeName else { continue }
             // The daemon may have ended before it made them.
@@ -174,13 +174,15 @@ extension ContainerEngine {
     }
 
     /// Looks at the sources of binds; at a start those of `--volume` are made where they are missing.
-    private static func checkSources(_ mounts: [ContainerMount], isStarting: Bool) async throws {
+    private func checkSources(_ mounts: [ContainerMount], isStarting: Bool) async throws {
         let binds = mounts.filter { $0.type == "bind" }
         if binds.isEmpty { return }
+        let sockets = APISockets(paths: configuration.apiSockets)
         try await runOnThread(named: "binds") {
             for mount in binds {
                 guard let source = mount.source, access(source, F_OK) != 0 else { continue }
-                guard mount.createsSource == true else {
+                // A directory in the place of a socket would keep the daemon from listening there.
+                guard mount.createsSource == true, !sockets.contains(source) else {
                     throw EngineError(
                         .invalid,
                         "invalid mount config for type \"bind\": bind source path does not exist: \(source.prefix(500))"
