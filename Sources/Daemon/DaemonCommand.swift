@@ -1,4 +1,6 @@
+import Agent
 import Discovery
+import Engine
 import Glibc
 import HTTP
 import Model
@@ -25,6 +27,8 @@ public enum DaemonCommand {
     private enum Limits {
         /// Time for open requests when the daemon stops.
         static let shutdown: Duration = .seconds(5)
+        /// The same for the Consul API. Its open requests are blocking queries, and a node that has stopped has no news for them.
+        static let discoveryShutdown: Duration = .milliseconds(100)
         /// The whole stop: beyond it something hangs (a disk), and the process ends all the same.
         static let stop: Duration = .seconds(15)
         /// From the signal on, with what is left of the start and with the containers that end with the host. systemd waits 5 s longer.
@@ -74,6 +78,7 @@ public enum DaemonCommand {
         }
         let docker = configuration.dockerLink
         await docker?.take(loop: loops.api)
+        await node.agent.engine.containers.remountAPISockets()
         do { try manager.tellReady() } catch {
             log.warning("systemd does not hear of this start", ["error": "\(error)"])
         }
@@ -111,6 +116,7 @@ public enum DaemonCommand {
                 await node.endWithHost()
             } else {
                 log.info("stopping, containers keep running", ["signal": number])
+                await node.announceStop()
             }
         case .failure(let reason): log.error("stopping, containers keep running", ["reason": reason])
         }
@@ -119,7 +125,7 @@ public enum DaemonCommand {
         await node.stop()
         await server.shutdown(within: Limits.shutdown)
         await registry?.shutdown(within: Limits.shutdown)
-        await discovery?.shutdown(within: Limits.shutdown)
+        await discovery?.shutdown(within: Limits.discoveryShutdown)
         await metrics?.stop()
         await audit?.flush()
         withExtendedLifetime(instance) {}

@@ -187,6 +187,32 @@ struct DispatcherSessionTests {
         await node.close()
     }
 
+    @Test(
+        "a stop is announced, and confirmed only by a manager that knows it", arguments: [true, false], [true, false])
+    func plannedStop(isKnown: Bool, isConnected: Bool) async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (worker, _) = try await openWorker(node)
+        let session = Session(
+            id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [], features: isKnown ? .current : nil)
+        let manager = FakeManager { if case .register = $0 { [.registered(session)] } else { [] } }
+        let description = NodeDescription(
+            hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
+            engine: EngineDescription(engineVersion: "1"))
+        let agent = DispatcherSession(
+            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
+        let running = Task {
+            if !isConnected { try await eventually { await agent.ending != nil } }
+            await agent.run()
+        }
+        if isConnected { try await eventually { await agent.isConnected } }
+        #expect(await agent.announceStop(within: .seconds(600)) == isKnown)
+        if isKnown { #expect(manager.registrations.map(\.isStopping) == (isConnected ? [nil, true] : [true])) }
+        running.cancel()
+        try await running.value
+        await node.close()
+    }
+
     @Test("a node says which network state it holds, and gets the whole one where changes build on another")
     func networkChanges() async throws {
         let node = try await TestNode.open(try TestFolder())

@@ -10,8 +10,6 @@ public actor DispatcherSession {
     private static let retryDelays: [Duration] =
         [.milliseconds(50), .milliseconds(100)] + Array(repeating: .milliseconds(250), count: 6)
         + [.milliseconds(500), .milliseconds(500), .seconds(1)]
-    /// Between two looks whether the tasks of a host that shuts down have ended.
-    private static let handoverLook: Duration = .milliseconds(50)
     /// Connections for managers' requests about containers. Their number is also bounded on the managers.
     private static let maximumContainerCalls = 256
 
@@ -27,8 +25,8 @@ public actor DispatcherSession {
         case moved
     }
 
-    private let worker: Worker
-    private nonisolated var time: any TimeSource { worker.loop.time }
+    let worker: Worker
+    nonisolated var time: any TimeSource { worker.loop.time }
     private let connector: any DispatcherConnector
     private let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
@@ -53,11 +51,11 @@ public actor DispatcherSession {
     /// Ends the present connection so that the node registers anew.
     private var moves = Signal()
     /// Wakes the loop that registers again over the present connection.
-    private var changes = Signal()
-    /// Whether the node's host shuts down or reboots.
-    private var isShuttingDown = false
+    private(set) var changes = Signal()
+    /// Why the session is about to end; nil while it is not.
+    var ending: Ending?
     /// Statuses have been taken from the worker and may not have been sent yet.
-    private var isReporting = false
+    private(set) var isReporting = false
     private let logs: LogSubscriptions
     /// Connections that are open for managers' requests about containers.
     private var containerCalls = 0
@@ -142,6 +140,7 @@ public actor DispatcherSession {
         isConnected = true
         self.connection = connection
         features = session.features ?? []
+        if words.isStopping == true { confirmStop() }
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)
         log.info("connected to a manager", ["session": session.id])
@@ -212,7 +211,9 @@ public actor DispatcherSession {
 
     private func handle(_ message: ManagerMessage, _ connection: any DispatcherConnection) async throws {
         switch message {
-        case .registered(let session): await remember(session.managers)
+        case .registered(let session):
+            confirmStop()
+            await remember(session.managers)
         case .redirect(let endpoints):
             await remember(endpoints)
             throw End.redirected
@@ -363,34 +364,8 @@ public actor DispatcherSession {
         var features = words.features ?? .current
         if worker.images == nil { features.remove(.images) }
         words.features = features
-        if isShuttingDown {
-            words.isShuttingDown = true
-            words.problem = "its host was told to shut down"
-        }
+        ending?.add(to: &words)
         return words
-    }
-
-    // MARK: Shutdown of the host
-
-    /// Has the managers move the node's tasks, because its host shuts down. The tasks leave names and load balancing before they
-    /// are told to stop. Returns whether all have ended within `limit`.
-    public func handOverTasks(within limit: Duration) async -> Bool {
-        isShuttingDown = true
-        changes.wake()
-        let deadline = time.monotonic + limit
-        while await runsTasks() {
-            // A manager of an earlier version leaves them here.
-            if isConnected, !features.contains(.hostShutdown) { return false }
-            guard time.monotonic < deadline else { return false }
-            try? await time.pause(for: Self.handoverLook)
-        }
-        return true
-    }
-
-    /// Whether a task has not ended, as far as the managers were told.
-    private func runsTasks() async -> Bool {
-        if await worker.runsTasks { return true }
-        return isReporting
     }
 }
 

@@ -65,6 +65,13 @@ struct DockerSocket: Sendable {
 }
 
 extension DaemonConfiguration {
+    /// The paths at which this daemon serves the Engine API.
+    var apiSockets: [String] {
+        var paths = dockerSocket.map { [$0] } ?? []
+        for case .unix(let path) in hosts + [controlSocket] { paths.append(path) }
+        return paths
+    }
+
     /// Nil if this daemon has no unix socket to lead to, or is to leave Docker's alone.
     var dockerLink: DockerSocket? {
         guard let dockerSocket else { return nil }

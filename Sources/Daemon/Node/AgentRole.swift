@@ -26,6 +26,8 @@ actor AgentRole {
         static let leave: Duration = .seconds(20)
         /// How long a shutdown of the host waits for them. Then they are stopped here.
         static let handover: Duration = .seconds(20)
+        /// How long a stop of the daemon waits for the managers to note it. An election fits into it.
+        static let stopNotice: Duration = .seconds(2)
     }
 
     /// Takes up what an earlier daemon left running, then speaks to the managers.
@@ -176,6 +178,12 @@ actor AgentRole {
         } else {
             Self.log.warning("the host shuts down with tasks of this node")
         }
+    }
+
+    /// Asks the managers not to replace the tasks of this node while its daemon restarts.
+    func announceStop() async {
+        guard !isRemoved, await !session.announceStop(within: Limits.stopNotice) else { return }
+        Self.log.warning("the managers have not confirmed this stop, they may replace the tasks of this node soon")
     }
 
     /// Ends the session; containers, networks and names go on.

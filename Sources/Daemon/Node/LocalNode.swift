@@ -37,6 +37,7 @@ actor LocalNode {
             engineID: try EngineID.of(configuration.dataDirectory), dataDirectory: configuration.dataDirectory,
             runDirectory: configuration.runDirectory)
         settings.runtime = configuration.runtime
+        settings.apiSockets = configuration.apiSockets
         settings.registries = configuration.registries
         if let directories = configuration.deviceDirectories { settings.deviceDirectories = directories }
         settings.resolver = try AgentRole.resolverLaunch(below: settings.cgroupParent)
@@ -116,6 +117,9 @@ actor LocalNode {
         await containers.stopAll(within: Limits.taskGrace) { !$0.isStandalone }
         await others
     }
+
+    /// Tells the managers that only the daemon stops, so that they wait for it.
+    func announceStop() async { await membership?.agent?.announceStop() }
 
     /// Stops taking part; containers and the resolver go on.
     func stop() async {

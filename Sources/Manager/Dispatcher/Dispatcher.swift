@@ -110,11 +110,7 @@ actor Dispatcher {
         let session = AgentSession(nodeID: nodeID, arrival: arrivals, connection: connection)
         try await register(nodeID, registration)
         // Nothing else may reach the agent before this.
-        try await connection.send(
-            .registered(
-                Session(
-                    id: session.id, heartbeatPeriodNanoseconds: liveness.period.inNanoseconds,
-                    managers: await members.managers(), features: .current)))
+        try await confirmRegistration(to: session)
         guard !isOver, enter(session, registration.features ?? []) else { return }
         defer { end(session) }
         await reports.add(registration.statuses, from: nodeID)
@@ -127,6 +123,14 @@ actor Dispatcher {
             }
             try await group.next()
         }
+    }
+
+    private func confirmRegistration(to session: AgentSession) async throws {
+        try await session.connection.send(
+            .registered(
+                Session(
+                    id: session.id, heartbeatPeriodNanoseconds: liveness.period.inNanoseconds,
+                    managers: await members.managers(), features: .current)))
     }
 
     /// Takes the place of the node's earlier session, if there is one; false if a later one is here already.
@@ -169,6 +173,7 @@ actor Dispatcher {
         case .register(let registration):
             try await register(session.nodeID, registration)
             await reports.add(registration.statuses, from: session.nodeID)
+            if registration.isStopping == true { try await confirmRegistration(to: session) }
         case .heartbeat(let id, let time):
             guard id == session.id else { return session.connection.close() }
             liveness.told(session.nodeID)
@@ -202,7 +207,7 @@ actor Dispatcher {
     /// The connection of a node's agent, if it is here.
     func connection(of nodeID: String) -> (any DispatchConnection)? { sessions[nodeID]?.connection }
 
-    /// Writes the node's description of itself into its object; it is ready from now on.
+    /// Writes the node's description of itself into its object.
     private func register(_ nodeID: String, _ registration: Registration) async throws {
         try await registrations.write(registration, of: nodeID)
         clocks[nodeID] = nil

@@ -24,6 +24,7 @@ struct Liveness {
     private struct Look: Equatable {
         let state: NodeState
         let hasLeft: Bool
+        let isStopped: Bool
     }
 
     private let begin: Duration
@@ -31,7 +32,9 @@ struct Liveness {
     private var awaited: Set<String>
     private var lastReturn: Duration?
     private var words: [String: Word] = [:]
-    private var nodes = Projection<Node, Look> { Look(state: $0.status.state, hasLeft: $0.status.hasLeft) }
+    private var nodes = Projection<Node, Look> {
+        Look(state: $0.status.state, hasLeft: $0.status.hasLeft, isStopped: $0.status.isStopped)
+    }
     /// How often nodes are to speak, as of the last look.
     private(set) var period: Duration
 
@@ -58,7 +61,7 @@ struct Liveness {
     func hasHeard(of nodeID: String) -> Bool { words[nodeID]?.isHeard == true }
 
     /// The nodes that were silent for the whole grace, and those that are heard after all, say because they registered while they were
-    /// being marked down, or unknown.
+    /// being marked down, or unknown. A node that has announced its stop has a longer grace, and returns only by registering.
     ///
     /// - Parameter isConnected: whether the node has a session.
     mutating func look(
@@ -73,12 +76,13 @@ struct Liveness {
         var (silent, back): ([Node], [Node]) = ([], [])
         for node in nodes.entries {
             let (id, state) = (node.id, node.value.state)
+            if node.value.isStopped, now - (words[id]?.time ?? begin) <= DispatchLimits.plannedStopGrace { continue }
             if state != .down, words[id] == nil, !awaited.contains(id) {
                 // It was let in during the term, and has yet to register.
                 words[id] = Word(time: now, period: period, next: period, isHeard: false)
             } else if isSilent(id, at: now) {
                 if state != .down, let node = snapshot.get(Node.self, id) { silent.append(node) }
-            } else if state != .ready, !node.value.hasLeft, isConnected(id) {
+            } else if state != .ready, !node.value.hasLeft, !node.value.isStopped, isConnected(id) {
                 if let node = snapshot.get(Node.self, id) { back.append(node) }
             }
         }

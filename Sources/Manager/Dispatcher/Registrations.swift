@@ -33,7 +33,7 @@ actor Registrations {
     /// How many wait for their turn to be written.
     var waitingCount: Int { waiting.count }
 
-    /// Returns when the node's object says it; the node is ready from then on.
+    /// Returns once the registration is stored. The node is ready from then on, unless its daemon stops.
     func write(_ registration: Registration, of nodeID: String) async throws {
         try await withCheckedThrowingContinuation { done in
             waiting.append(Entry(nodeID: nodeID, registration: registration, done: done))
@@ -80,8 +80,8 @@ actor Registrations {
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         node.features = registration.features
-        node.status.state = .ready
-        node.status.message = nil
+        (node.status.state, node.status.message) =
+            registration.isStopping == true ? (.unknown, NodeStatus.daemonStopped) : (.ready, nil)
         try transaction.put(node)
     }
 }

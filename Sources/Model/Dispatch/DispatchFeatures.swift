@@ -45,11 +45,14 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     /// An agent gives containers IPv6 addresses on the networks that have them. One whose host has no IPv6 leaves it out. Others are told of
     /// no such network.
     public static let ipv6 = DispatchFeatures(rawValue: 1 << 21)
+    /// A manager waits for a node whose registration has `isStopping`, and confirms that with `registered`.
+    public static let plannedStop = DispatchFeatures(rawValue: 1 << 22)
     /// A manager takes `usage`.
     public static let usage = DispatchFeatures(rawValue: 1 << 10)
 
     /// All that this version takes.
     public static let current: DispatchFeatures = [
+        .plannedStop,
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6,

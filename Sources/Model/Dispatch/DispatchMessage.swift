@@ -71,6 +71,8 @@ public enum DispatchLimits {
     public static let heartbeatPeriod: Duration = .seconds(2)
     /// Periods without a heartbeat until a node counts as down.
     public static let heartbeatGrace = 3
+    /// Silence after a daemon has announced its stop, until its node counts as down.
+    public static let plannedStopGrace: Duration = .seconds(60)
     /// How long an agent may take to find a leader that is there, past managers that are silent: a connection that leads
     /// nowhere, and the pause before it tries again.
     public static let leaderSearch: Duration = .seconds(6)
@@ -114,6 +116,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var problem: String?
     /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
     public var isShuttingDown: Bool?
+    /// True if the node's daemon is about to stop while its tasks keep running. Managers that take `.plannedStop` wait for it.
+    public var isStopping: Bool?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,

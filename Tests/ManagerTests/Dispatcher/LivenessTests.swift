@@ -30,6 +30,19 @@ import Testing
         #expect(liveness.look(cluster.snapshot, at: later) { _ in false }.back.isEmpty)
     }
 
+    @Test(arguments: [false, true])
+    func aNodeThatAnnouncedItsStopIsAwaitedForAMinute(isNewLeader: Bool) async throws {
+        let cluster = try await cluster(nodes: 1)
+        try await cluster.change(Node.self, "n1") {
+            ($0.status.state, $0.status.message) = (.unknown, NodeStatus.daemonStopped)
+        }
+        var liveness = Liveness(cluster.snapshot, begin: isNewLeader ? .seconds(100) : .zero)
+        if !isNewLeader { liveness.heard("n1", at: .seconds(100)) }
+        #expect(liveness.look(cluster.snapshot, at: .seconds(100)) { _ in !isNewLeader }.back.isEmpty)
+        #expect(liveness.look(cluster.snapshot, at: .seconds(160)) { _ in false }.silent.isEmpty)
+        #expect(liveness.look(cluster.snapshot, at: .seconds(161)) { _ in false }.silent.map(\.id) == ["n1"])
+    }
+
     /// Ten thousand nodes would take all of a processor by that.
     @Test func manyNodesSpeakLessOftenAndAreWaitedForLonger() async throws {
         let cluster = try await cluster(nodes: 10)

@@ -31,6 +31,33 @@ import Testing
         }
     }
 
+    @Test func anAnnouncedStopIsStoredBeforeItIsConfirmedAndEndsWithTheNextRegistration() async throws {
+        try await withDispatcher { cluster, dispatcher in
+            let status = { (id: String) in cluster.snapshot.get(Node.self, id)?.status }
+            let link = connect(dispatcher, "n1")
+            link.register("n1")
+            #expect(await link.session()?.features?.contains(.plannedStop) == true)
+            var last = Registration(
+                description: TestCluster.description("n1"), dataPathAddress: "192.0.2.1", statuses: [])
+            last.isStopping = true
+            link.say(.register(last))
+            _ = try #require(await link.session())
+            #expect(status("n1")?.isStopped == true)
+            link.close()
+            await dispatcher.markUnheardNodesUnknown()
+            cluster.time.advance(by: .seconds(59))
+            try await eventually { status("n2")?.state == .down }
+            #expect(status("n1")?.isStopped == true)
+
+            let next = connect(dispatcher, "n1")
+            next.register("n1")
+            _ = try #require(await next.session())
+            #expect(status("n1")?.state == .ready && status("n1")?.message == nil)
+            cluster.time.advance(by: .seconds(2))
+            try await eventually { status("n1")?.state == .down }
+        }
+    }
+
     @Test func aNewLeaderKnowsNothingOfThoseItHasNotHeard() async throws {
         try await withDispatcher { cluster, dispatcher in
             try await cluster.addNode("n3", state: .down)
