@@ -12,19 +12,32 @@ struct YAMLComposer {
         var key: YAMLNode?
         /// Mappings that `<<` named, to be merged at the end.
         var merged: [YAMLNode] = []
-        /// Nodes in it so far, itself and expanded ones among them.
-        var size = 1
+        /// The size of the text before this collection.
+        var start = Size()
+        /// Levels of collections below it so far.
+        var depth = 0
+    }
+
+    /// An amount of content, with aliases expanded.
+    private struct Size {
+        var nodes = 0
+        /// Of scalars.
+        var bytes = 0
     }
 
     private struct Anchored {
         var node: YAMLNode
-        var size: Int
+        var size: Size
+        /// Levels of collections; 0 for a scalar.
+        var depth: Int
     }
 
     private let limits: YAMLDocument.Limits
     private var stack: [Open] = []
     private var anchors: [String: Anchored] = [:]
     private var root: YAMLNode?
+    /// Of all documents so far.
+    private var total = Size()
 
     init(limits: YAMLDocument.Limits) {
         self.limits = limits
@@ -43,8 +56,10 @@ struct YAMLComposer {
         switch event {
         case .scalar(let text, let anchor, let tag, let isPlain):
             let node = try scalar(text, tag: tag, isPlain: isPlain, at: mark)
-            remember(anchor, node, size: 1)
-            try add(node, size: 1, at: mark)
+            let size = Size(nodes: 1, bytes: text.utf8.count)
+            try count(size, depth: 0, at: mark)
+            if let anchor { anchors[anchor] = Anchored(node: node, size: size, depth: 0) }
+            try add(node, depth: 0, at: mark)
         case .alias(let name):
             guard let anchored = anchors[name] else {
                 if stack.contains(where: { $0.anchor == name }) {
@@ -52,7 +67,8 @@ struct YAMLComposer {
                 }
                 throw YAMLError(.unknownAlias, "the alias *\(name) has no anchor &\(name) before it", at: mark)
             }
-            try add(anchored.node, size: anchored.size, at: mark)
+            try count(anchored.size, depth: anchored.depth, at: mark)
+            try add(anchored.node, depth: anchored.depth, at: mark)
         case .sequenceStart(let anchor, let tag):
             try open(Open(anchor: anchor, tag: tag, mark: mark, isMapping: false))
         case .mappingStart(let anchor, let tag):
@@ -74,16 +90,25 @@ struct YAMLComposer {
         return YAMLNode(.scalar(scalar), tag: tag, at: mark)
     }
 
-    private mutating func remember(_ anchor: String?, _ node: YAMLNode, size: Int) {
-        if let anchor {
-            anchors[anchor] = Anchored(node: node, size: size)
+    /// Checks the limits for new content at the present position.
+    private mutating func count(_ size: Size, depth: Int, at mark: YAMLMark) throws(YAMLError) {
+        total.nodes += size.nodes
+        total.bytes += size.bytes
+        guard stack.count + depth <= limits.depth else {
+            throw YAMLError(.limit, "nested deeper than \(limits.depth)", at: mark)
+        }
+        guard total.nodes <= limits.nodes else {
+            throw YAMLError(.limit, "more than \(limits.nodes) nodes, with aliases expanded", at: mark)
+        }
+        guard total.bytes <= limits.expandedBytes else {
+            throw YAMLError(.limit, "longer than \(limits.expandedBytes) bytes, with aliases expanded", at: mark)
         }
     }
 
     private mutating func open(_ collection: Open) throws(YAMLError) {
-        guard stack.count < limits.depth else {
-            throw YAMLError(.limit, "nested deeper than \(limits.depth)", at: collection.mark)
-        }
+        var collection = collection
+        collection.start = total
+        try count(Size(nodes: 1), depth: 1, at: collection.mark)
         // From here on its anchor names it, and no longer one before.
         if let anchor = collection.anchor {
             anchors[anchor] = nil
@@ -105,21 +130,21 @@ struct YAMLComposer {
             content = .sequence(collection.items)
         }
         let node = YAMLNode(content, tag: collection.tag, at: collection.mark)
-        remember(collection.anchor, node, size: collection.size)
-        try add(node, size: collection.size, at: mark)
+        if let anchor = collection.anchor {
+            let size = Size(nodes: total.nodes - collection.start.nodes, bytes: total.bytes - collection.start.bytes)
+            anchors[anchor] = Anchored(node: node, size: size, depth: collection.depth + 1)
+        }
+        try add(node, depth: collection.depth + 1, at: mark)
     }
 
     /// Puts a finished node where it belongs.
-    private mutating func add(_ node: YAMLNode, size: Int, at mark: YAMLMark) throws(YAMLError) {
+    private mutating func add(_ node: YAMLNode, depth: Int, at mark: YAMLMark) throws(YAMLError) {
         guard !stack.isEmpty else {
             root = node
             return
         }
         let last = stack.count - 1
-        stack[last].size += size
-        guard stack[last].size <= limits.nodes else {
-            throw YAMLError(.limit, "more than \(limits.nodes) nodes, with aliases expanded", at: mark)
-        }
+        stack[last].depth = max(stack[last].depth, depth)
         guard stack[last].isMapping else {
             stack[last].items.append(node)
             return

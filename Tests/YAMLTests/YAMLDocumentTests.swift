@@ -67,7 +67,7 @@ struct YAMLDocumentTests {
     @Test(arguments: [
         ("a: 1\na: 2", YAMLError.Code.duplicateKey, 2, 1), ("a: *b", .unknownAlias, 1, 4),
         ("a: &a [*a]", .recursiveAlias, 1, 8), ("<<: 5", .badMerge, 1, 5), ("<<: [{a: 1}, 5]", .badMerge, 1, 5),
-        ("a: 1\n---\nb: 2", .severalDocuments, 2, 1), ("a: [1, 2", .syntax, 2, 1), ("a:\n\t- b", .syntax, 2, 1),
+        ("a: 1\n---\nb: 2", .severalDocuments, 3, 1), ("a: [1, 2", .syntax, 2, 1), ("a:\n\t- b", .syntax, 2, 1),
         ("a: !!int x", .badScalar, 1, 4), ("a: 'b", .syntax, 1, 6), ("- a\nb: c", .syntax, 2, 1),
     ])
     func errorsSayWhere(text: String, code: YAMLError.Code, line: Int, column: Int) throws {
@@ -104,6 +104,25 @@ struct YAMLDocumentTests {
             merges += "m\(level): &m\(level)\n  <<: [*m\(level - 1), *m\(level - 1)]\n"
         }
         #expect(Self.failure(merges)?.code == .limit)
+    }
+
+    @Test func aliasesOfLongTextsAreLimitedByBytes() {
+        let anchor = "a: &a \(String(repeating: "x", count: 200_000))\n"
+        func text(aliases: Int) -> String { anchor + "b: [\(String(repeating: "*a, ", count: aliases))]\n" }
+        #expect(Self.failure(text(aliases: 50)) == nil)
+        #expect(Self.failure(text(aliases: 5_000))?.message == "longer than 16777216 bytes, with aliases expanded")
+        #expect(Self.failure(text(aliases: 50) + "---\n" + text(aliases: 50))?.code == .limit)
+    }
+
+    @Test func depthIsLimitedWithAliasesExpanded() {
+        let (open, close) = (String(repeating: "[", count: 60), String(repeating: "]", count: 60))
+        #expect(Self.failure("a: &a \(open)\(close)\nb: [*a]") == nil)
+        #expect(Self.failure("a: &a \(open)\(close)\nb: \(open)*a\(close)")?.code == .limit)
+    }
+
+    @Test func severalDocumentsAreReadInOrder() throws {
+        let documents = try YAMLDocument.all(in: Array("a: 1\n---\na: 2\n---\n".utf8))
+        #expect(documents.map { $0.root["a"]?.integer } == [1, 2, nil])
     }
 
     @Test func lengthIsLimited() {
