@@ -28,4 +28,14 @@ import Testing
     func unknownOnesAreRefused(text: String) {
         #expect(throws: TaskPlaceholders.Unknown.self) { try placeholders.expand(text) }
     }
+
+    @Test(arguments: [
+        ("backup.{{ .Extension }}", "backup.{{ .Extension }}"), ("{{", "{{"), ("}}{{}}", "}}{{}}"),
+        ("{{ .Name }}-{{.Task.Slot}}-{{end}}", "{{ .Name }}-3-{{end}}"), ("{.Task.Slot}}", "{.Task.Slot}}"),
+        (#"{"a":{"b":{{.Task.Slot}}}}"#, #"{"a":{"b":3}}"#), ("{{ {{{.Task.Slot}}\u{301}", "{{ {3\u{301}"),
+    ])
+    func otherTemplatesStayInVariables(text: String, expected: String) throws {
+        let container = ContainerSpec(image: "a", env: ["A=\(text)"])
+        #expect(try container.expanded(for: placeholders).env == ["A=\(expected)"])
+    }
 }

@@ -53,7 +53,7 @@ extension AccessView {
         }
         // `web.1` has one task at a time that counts; those before it are its history.
         let places = Dictionary(
-            grouping: tasks.filter { $0.containerName.hasPrefix(name + ".") && $0.serviceName != name }
+            grouping: tasks.filter { $0.containerName.hasPrefix(name + ".") && name.hasPrefix($0.serviceName + ".") }
         ) { task in
             task.containerName.dropLast(task.id.count)
         }

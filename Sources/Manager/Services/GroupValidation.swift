@@ -82,7 +82,7 @@ struct GroupValidation: Sendable {
         of member: GroupLabels, _ spec: ServiceSpec, _ serviceID: String, _ refuse: (String) -> Refusal
     ) throws -> Service? {
         let name = member.service
-        try ServiceValidation.checkName(name)
+        try ServiceValidation.checkServiceName(name)
         let found = member.mainNames(spec.labels).lazy
             .compactMap { view.snapshot.named(Service.self, $0).first }.first
         guard let found else {

@@ -26,7 +26,7 @@ struct ServiceValidation: Sendable {
     /// - Throws: `Refusal` that names the field.
     func checked(_ given: ServiceSpec, serviceID: String) throws -> ServiceSpec {
         var spec = given
-        try Self.checkName(spec.name)
+        try Self.checkServiceName(spec.name)
         try Self.checkMode(spec.mode)
         // Clients that wait for a service's tasks look for their number in its spec.
         if let (total, atOnce) = spec.completions {
@@ -54,6 +54,7 @@ struct ServiceValidation: Sendable {
         if spec.taskTemplate.networks != nil { spec.networks = nil }
         spec.taskTemplate.networks = try spec.taskTemplate.networks.map(resolve)
         spec.networks = try spec.networks.map(resolve)
+        try Self.checkNameClashes(spec, in: snapshot)
         try Refusal.naming(.ports) { try checkPorts(spec, serviceID) }
         return try GroupValidation(view).checked(spec, serviceID: serviceID)
     }

@@ -8,7 +8,7 @@ public struct TaskPlaceholders: Sendable {
     public struct Unknown: Error, CustomStringConvertible {
         public let text: String
         public var description: String {
-            "unknown placeholder '\(text.prefix(80))': there are .Service.ID, .Service.Name, .Service.Labels, .Node.ID, "
+            "unknown placeholder in '\(text.prefix(80))': there are .Service.ID, .Service.Name, .Service.Labels, .Node.ID, "
                 + ".Node.Hostname, .Node.Platform.OS, .Node.Platform.Architecture, .Task.ID, .Task.Name and .Task.Slot"
         }
     }
@@ -35,20 +35,43 @@ public struct TaskPlaceholders: Sendable {
         }
     }
 
-    /// The text with everything in it that stands for something else.
+    /// A host name or a path with its placeholders replaced.
+    ///
+    /// - Throws: `Unknown` for any other `{{`. A mistyped placeholder would give all tasks the same name or folder.
     public func expand(_ text: String) throws(Unknown) -> String {
-        var result = ""
-        var rest = text[...]
-        while let begin = Self.find("{{", in: rest) {
-            guard let end = Self.find("}}", in: rest[begin.upperBound...]) else { throw Unknown(text: String(rest)) }
-            result += rest[..<begin.lowerBound]
-            result += try value(String(rest[begin.upperBound..<end.lowerBound]))
-            rest = rest[end.upperBound...]
-        }
-        return result + rest
+        let (result, isComplete) = replace(in: text)
+        guard isComplete else { throw Unknown(text: text) }
+        return result
     }
 
-    private func value(_ expression: String) throws(Unknown) -> String {
+    /// An environment variable with its placeholders replaced. Any other `{{` stays: many programs take templates of their own.
+    public func expand(variable: String) -> String { replace(in: variable).text }
+
+    /// - Returns: the new text, and whether each `{{` began a placeholder.
+    private func replace(in text: String) -> (text: String, isComplete: Bool) {
+        guard text.contains(byte: "{") else { return (text, true) }
+        var (result, isComplete) = ("", true)
+        var rest = text[...]
+        while !rest.isEmpty {
+            let (before, after) = rest.cut(bytes: "}}")
+            var literal = rest[..<(after?.startIndex ?? rest.endIndex)]
+            var replacement = ""
+            if after != nil, let brace = before.lastIndex(byte: "{"),
+                before.utf8[..<brace].last == UInt8(ascii: "{"),
+                let value = value(before[before.utf8.index(after: brace)...])
+            {
+                literal = before[..<before.utf8.index(before: brace)]
+                replacement = value
+            }
+            if literal.cut(bytes: "{{").after != nil { isComplete = false }
+            result += literal
+            result += replacement
+            rest = after ?? ""
+        }
+        return (result, isComplete)
+    }
+
+    private func value(_ expression: Substring) -> String? {
         let words = expression.split(whereSeparator: \.isWhitespace).map(String.init)
         if words.count == 1, let value = values[words[0]] { return value }
         let prefix = ".Service.Labels."
@@ -61,15 +84,6 @@ public struct TaskPlaceholders: Sendable {
         {
             return labels[String(words[2].dropFirst().dropLast())] ?? ""
         }
-        throw Unknown(text: "{{\(expression)}}")
-    }
-
-    private static func find(_ mark: String, in text: Substring) -> Range<Substring.Index>? {
-        var index = text.startIndex
-        while index < text.endIndex {
-            if text[index...].hasPrefix(bytes: mark) { return index..<text.utf8.index(index, offsetBy: 2) }
-            index = text.utf8.index(after: index)
-        }
         return nil
     }
 }
@@ -80,7 +94,7 @@ extension ContainerSpec {
         var result = self
         if let hostname { result.hostname = try placeholders.expand(hostname) }
         if !placeholders.resourceVariables.isEmpty { result.env = (env ?? []) + placeholders.resourceVariables }
-        for index in (env ?? []).indices { result.env?[index] = try placeholders.expand(env?[index] ?? "") }
+        for index in (env ?? []).indices { result.env?[index] = placeholders.expand(variable: env?[index] ?? "") }
         for index in (mounts ?? []).indices {
             result.mounts?[index].target = try placeholders.expand(mounts?[index].target ?? "")
             if let source = mounts?[index].source { result.mounts?[index].source = try placeholders.expand(source) }

@@ -101,7 +101,7 @@ struct TaskRegistration {
 
     private func expanded(_ variable: String) -> String {
         guard variable.contains(byte: "{"), let nodeID = task.nodeID else { return variable }
-        return (try? TaskPlaceholders(task, nodeID: nodeID, node: node).expand(variable)) ?? variable
+        return TaskPlaceholders(task, nodeID: nodeID, node: node).expand(variable: variable)
     }
 
     /// The service's labels, and all settings that have no meaning here.

@@ -32,10 +32,10 @@ struct PlacementExplanation {
     }
 
     private static func task(_ reference: String, _ view: AccessView) throws -> ClusterTask {
-        // Names of services have no dots, those of nodes may.
-        if let dot = reference.utf8.firstIndex(of: UInt8(ascii: ".")),
-            let service = try? view.find(Service.self, String(reference[..<dot]))
-        {
+        // Names of both services and nodes may have dots.
+        let start = reference.utf8.prefix(ServiceValidation.Limits.nameBytes + 1)
+        for dot in start.indices where start[dot] == UInt8(ascii: ".") {
+            guard let service = try? view.find(Service.self, String(reference[..<dot])) else { continue }
             let place = String(reference[dot...].dropFirst())
             let tasks = view.snapshot.tasks(ofService: service.id).filter { task in
                 if let slot = task.slot { return slot == Int(place) }
