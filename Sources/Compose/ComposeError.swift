@@ -47,4 +47,21 @@ public struct Notice: Sendable, Hashable, CustomStringConvertible {
         let words = [subject, key].filter { !$0.isEmpty }.joined(separator: ", ")
         return (place.map { "\($0): " } ?? "") + (words.isEmpty ? "" : "\(words): ") + message
     }
+
+    /// One line for all notices with the same key and message: the first one, and where else it applies.
+    public static func summary(of notices: [Notice]) -> [String] {
+        let groups = Dictionary(grouping: notices) { [$0.key, $0.message] }
+        var seen: Set<[String]> = []
+        return notices.filter { seen.insert([$0.key, $0.message]).inserted }.map { first in
+            var named: Set = [first.origin]
+            let others = (groups[[first.key, first.message]] ?? []).map(\.origin).filter { named.insert($0).inserted }
+            guard !others.isEmpty else { return first.description }
+            let rest = others.count > mostOrigins ? " and \(others.count - mostOrigins) more" : ""
+            return "\(first) (also \(others.prefix(mostOrigins).joined(separator: ", "))\(rest))"
+        }
+    }
+
+    private static let mostOrigins = 3
+
+    private var origin: String { subject.isEmpty ? place?.description ?? "" : subject }
 }

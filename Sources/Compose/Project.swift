@@ -3,20 +3,19 @@ import Platform
 /// A project as its Compose files describe it: merged, with variables replaced, short forms written out, and without services whose
 /// profiles are off.
 public struct Project: Sendable {
-    /// Names that Compose looks for in a folder, the first one wins.
-    public static let fileNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"]
-    /// Files that are merged over it, if they are there.
-    public static let overrideNames = [
-        "compose.override.yaml", "compose.override.yml", "docker-compose.override.yaml", "docker-compose.override.yml",
-    ]
-
     let settings: Setting
+    /// The variables of `.env` files. The environment takes precedence over them.
+    public let variables: [String: String]
+    /// The absolute path of the first file's folder.
+    public let folder: String
+    /// Compose files without any settings, as users are shown them.
+    public let emptyFiles: [String]
     /// Notices for users, such as variables without a value.
     public let notices: [Notice]
 
     /// Which files to read, and how.
     public struct Request: Sendable {
-        /// Each is merged over those before it; `-` is standard input.
+        /// Each is merged over those before it; `-` is standard input. If empty, those of `COMPOSE_FILE` or of the current folder.
         public var files: [String]
         /// The value of `${COMPOSE_PROJECT_NAME}`.
         public var name: String?
@@ -33,22 +32,33 @@ public struct Project: Sendable {
 
     /// - Throws: `ComposeError` that names the file and the line.
     public init(_ request: Request, from sources: ProjectSources) throws(ComposeError) {
-        let home = sources.variable("HOME")
-        let typed = Folders(project: sources.folder, home: home)
-        let paths = request.files.map { $0 == "-" ? $0 : typed.resolve($0) }
-        let folder = paths.first.map { $0 == "-" ? sources.folder : Files.parent(of: $0) } ?? sources.folder
+        var sources = sources
+        if let name = request.name {
+            sources.variable = { [outer = sources.variable] in $0 == "COMPOSE_PROJECT_NAME" ? name : outer($0) }
+        }
+        let typed = Folders(project: sources.folder, home: sources.variable("HOME"))
         var loader = ProjectLoader(sources: sources)
-        var scope = ProjectLoader.Scope(folders: Folders(project: folder, home: home), variables: [:])
-        let isNamed = !request.environmentFiles.isEmpty
-        scope.variables = try loader.variables(
-            of: isNamed ? request.environmentFiles.map(typed.resolve) : [folder + "/.env"], isRequired: isNamed,
-            in: scope)
-        if let name = request.name { scope.variables["COMPOSE_PROJECT_NAME"] = name }
+        var scope = ProjectLoader.Scope(folders: typed, variables: [:])
+        let named = request.environmentFiles.map(typed.resolve)
+        // These files may set COMPOSE_FILE, so they are read first.
+        let early = named.isEmpty && request.files.isEmpty ? [typed.resolve(".env")] : named
+        scope.variables = try loader.variables(of: early, isRequired: !named.isEmpty, in: scope)
+        let files = request.files.isEmpty ? try loader.defaultFiles(in: scope) : request.files
+        let paths = files.map { $0 == "-" ? $0 : typed.resolve($0) }
+        folder = paths[0] == "-" ? sources.folder : Files.parent(of: paths[0])
+        scope.folders.project = folder
+        let own = scope.folders.resolve(".env")
+        if named.isEmpty, early != [own] {
+            let more = try loader.variables(of: [own], isRequired: false, in: scope)
+            scope.variables.merge(more) { first, _ in first }
+        }
+        variables = scope.variables
         let merged = try loader.load(paths, in: scope)
         let listed = loader.lookUp(in: scope)("COMPOSE_PROFILES") ?? ""
         let profiles = Set(request.profiles + listed.split(byte: ",").map { String($0).trimmed })
         let active = try loader.activated(merged, profiles: profiles)
         settings = try loader.withFiles(active, in: scope)
+        emptyFiles = loader.emptyFiles
         var seen: Set<Notice> = []
         notices = loader.notices.filter { seen.insert($0).inserted }
     }

@@ -26,12 +26,16 @@ struct EnvironmentFile {
     private let isRaw: Bool
     private var position = 0
     private var line = 1
+    /// Bytes that variables have expanded to. The limit applies to the whole file.
+    private var interpolated = 0
 
     /// - Parameters:
     ///   - isRaw: values are taken as they are, quotes and dollar signs included.
-    ///   - variable: what is known outside of the file. It counts more than what stands in the file above.
+    ///   - earlier: the variables of the files that were read before this one.
+    ///   - variable: the environment. It takes precedence over earlier lines and files.
     init(
-        _ bytes: [UInt8], file: String, isRaw: Bool = false, variable: @escaping (String) -> String?
+        _ bytes: [UInt8], file: String, isRaw: Bool = false, earlier: [String: String] = [:],
+        variable: @escaping (String) -> String?
     ) throws(ComposeError) {
         self.file = file
         self.isRaw = isRaw
@@ -42,7 +46,7 @@ struct EnvironmentFile {
             guard error != .utf16 else { throw ComposeError("\(error)", at: Place(file: file, line: 1)) }
             isUTF8 = false
         }
-        var known: [String: String] = [:]
+        var known = earlier
         while let name = try nextName() {
             let place = place
             guard isSeparator(current) else {
@@ -80,9 +84,11 @@ struct EnvironmentFile {
     private mutating func expand(
         _ text: String, known: [String: String], _ variable: @escaping (String) -> String?, at place: Place
     ) throws(ComposeError) -> String {
-        var interpolation = Interpolation(isLenient: true) { variable($0) ?? known[$0] }
+        var interpolation = Interpolation { variable($0) ?? known[$0] }
+        interpolation.written = interpolated
         do {
             let value = try interpolation.expand(text)
+            interpolated = interpolation.written
             for name in interpolation.missing {
                 notices.append(
                     Notice(

@@ -1,9 +1,9 @@
 import Platform
 
 /// Replaces variables in text: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:?message}` and `${NAME:+replacement}`, also without
-/// the colon, which stands for "or empty". Words may hold variables themselves.
+/// the colon, which stands for "or empty". Words may hold variables themselves. `$$` is one `$`, and a `$` that begins no variable stays.
 ///
-/// Source: compose-spec, 12-interpolation.md.
+/// Sources: compose-spec, 12-interpolation.md; compose-go, template.
 struct Interpolation {
     /// Why a text cannot be read.
     struct Problem: Error {
@@ -17,17 +17,12 @@ struct Interpolation {
     }
 
     let value: (String) -> String?
-    /// In `.env` files, `$2a` is a variable too, and a `$` before anything else is itself.
-    var isLenient = false
     /// Variables that were needed and have no value, as of the last text.
     private(set) var missing: [String] = []
     /// Bytes that all texts have become so far.
     var written = 0
 
-    init(isLenient: Bool = false, value: @escaping (String) -> String?) {
-        self.value = value
-        self.isLenient = isLenient
-    }
+    init(value: @escaping (String) -> String?) { self.value = value }
 
     mutating func expand(_ text: String) throws(Problem) -> String {
         missing = []
@@ -54,14 +49,8 @@ struct Interpolation {
                 rest = rest[(end + 1)...]
             } else {
                 let name = name(at: rest)
-                if !name.isEmpty {
-                    result += lookUp(name)
-                    rest = rest[name.endIndex...]
-                } else if isLenient {
-                    result.append(UInt8(ascii: "$"))
-                } else {
-                    throw Problem(message: "a $ begins a variable. Write $$ for the character itself")
-                }
+                result += name.isEmpty ? [UInt8(ascii: "$")] : lookUp(name)
+                rest = rest[name.endIndex...]
             }
             try count(result.count - before)
         }
@@ -114,24 +103,19 @@ struct Interpolation {
     /// The name at the beginning of a text; empty if there is none.
     private func name(at text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let name = text.prefix { $0.isAlphanumeric || $0 == 95 }
-        if let first = name.first, first.isDigit, !isLenient { return name.prefix(0) }
+        if let first = name.first, first.isDigit { return name.prefix(0) }
         return name
     }
 
-    /// Where the brace at the beginning is closed; those of variables within count.
+    /// The brace that closes the one at the beginning, or the last one if the braces are not balanced.
     private static func end(of text: ArraySlice<UInt8>) -> Int? {
         var depth = 0
-        var before: UInt8 = UInt8(ascii: "$")
         for index in text.indices {
-            let byte = text[index]
-            if byte == UInt8(ascii: "{"), before == UInt8(ascii: "$") { depth += 1 }
-            if byte == UInt8(ascii: "}") {
-                depth -= 1
-                if depth == 0 { return index }
-            }
-            before = byte
+            if text[index] == UInt8(ascii: "{") { depth += 1 }
+            if text[index] == UInt8(ascii: "}") { depth -= 1 }
+            if depth == 0 { return index }
         }
-        return nil
+        return text.lastIndex(of: UInt8(ascii: "}"))
     }
 
     private static func shown(_ bytes: ArraySlice<UInt8>) -> String {

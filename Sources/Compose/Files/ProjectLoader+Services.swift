@@ -44,6 +44,20 @@ extension ProjectLoader {
         return Setting(.fields(fields), at: project.place)
     }
 
+    /// The project with its folder as the context of each build that names none.
+    static func withBuildContexts(_ project: Setting, _ folder: String) -> Setting {
+        guard var fields = project.fields, var named = fields["services"]?.fields else { return project }
+        for (name, service) in named.entries {
+            guard var settings = service.fields, var build = service["build"]?.fields, build["context"] == nil
+            else { continue }
+            build["context"] = Setting(folder, at: service.place)
+            settings["build"]?.content = .fields(build)
+            named[name]?.content = .fields(settings)
+        }
+        fields["services"]?.content = .fields(named)
+        return Setting(.fields(fields), at: project.place)
+    }
+
     /// The long form of a dependency always has a condition.
     private static func withCondition(_ dependency: Setting) -> Setting {
         guard var fields = dependency.fields, dependency["condition"] == nil else { return dependency }
@@ -60,21 +74,12 @@ extension ProjectLoader {
         let variable = lookUp(in: scope)
         for (name, var service) in named.entries {
             guard var settings = service.fields else { continue }
-            var environment = Fields()
-            for file in service["env_file"]?.list ?? [] {
-                for entry in try entries(of: file, variable) {
-                    environment[entry.name] = Self.setting(entry.value ?? variable(entry.name), at: entry.place)
-                }
+            let own = service["environment"]
+            var environment = try values(of: service["env_file"]) { variable($0) ?? own?[$0]?.text }
+            for (key, value) in own?.fields?.entries ?? [] {
+                environment[key] = value.isNull ? variable(key).map { Setting($0, at: value.place) } ?? value : value
             }
-            for (key, value) in service["environment"]?.fields?.entries ?? [] {
-                environment[key] = value.isNull ? Self.setting(variable(key), at: value.place) : value
-            }
-            var labels = Fields()
-            for file in service["label_file"]?.list ?? [] {
-                for entry in try entries(of: file, variable) {
-                    labels[entry.name] = Setting(entry.value ?? "", at: entry.place)
-                }
-            }
+            var labels = try values(of: service["label_file"], alone: "", variable)
             for (key, value) in service["labels"]?.fields?.entries ?? [] { labels[key] = value }
             if var build = settings["build"], var parts = build.fields, var words = parts["args"]?.fields {
                 for (key, value) in words.entries where value.isNull {
@@ -96,9 +101,29 @@ extension ProjectLoader {
         return Setting(.fields(fields), at: project.place)
     }
 
+    /// The entries of a list of env files. A file can use and replace the variables of those before it.
+    ///
+    /// - Parameter alone: the value of a name without one. By default it is that of the variable, and the name is skipped if there is none.
+    private mutating func values(
+        of files: Setting?, alone: String? = nil, _ variable: @escaping (String) -> String?
+    ) throws(ComposeError) -> Fields {
+        var fields = Fields()
+        var earlier: [String: String] = [:]
+        for file in files?.list ?? [] {
+            for entry in try entries(of: file, earlier: earlier, variable) {
+                guard let value = entry.value ?? alone ?? variable(entry.name) else { continue }
+                let setting = Setting(value, at: entry.place)
+                try count(setting, at: file.place)
+                fields[entry.name] = setting
+                earlier[entry.name] = value
+            }
+        }
+        return fields
+    }
+
     /// - Parameter file: a path, or a mapping with `path`, `required` and `format`.
     private mutating func entries(
-        of file: Setting, _ variable: @escaping (String) -> String?
+        of file: Setting, earlier: [String: String], _ variable: @escaping (String) -> String?
     ) throws(ComposeError) -> [EnvironmentFile.Entry] {
         let path = file.text ?? file["path"]?.text ?? ""
         if let format = file["format"], format.text != "raw" {
@@ -112,12 +137,9 @@ extension ProjectLoader {
             throw ComposeError("the file \(sources.shown(path)) does not exist", at: file.place)
         }
         let parsed = try EnvironmentFile(
-            bytes, file: sources.shown(path), isRaw: file["format"]?.text == "raw", variable: variable)
+            bytes, file: sources.shown(path), isRaw: file["format"]?.text == "raw", earlier: earlier,
+            variable: variable)
         notices += parsed.notices
         return parsed.entries
-    }
-
-    private static func setting(_ text: String?, at place: Place) -> Setting {
-        text.map { Setting($0, at: place) } ?? Setting(.scalar(YAMLScalar("", isPlain: true)), at: place)
     }
 }

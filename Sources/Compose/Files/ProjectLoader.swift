@@ -10,6 +10,8 @@ struct ProjectLoader {
         static let files = 1000
         /// How far files include, or services extend, one another.
         static let depth = 32
+        /// Of all settings, counted as often as aliases, `extends` and `env_file` repeat them. See `Setting.size`.
+        static let size = 64 << 20
     }
 
     /// Settings that hold for the files of one folder.
@@ -23,21 +25,26 @@ struct ProjectLoader {
 
     let sources: ProjectSources
     var notices: [Notice] = []
+    /// Compose files without any settings, as users are shown them.
+    private(set) var emptyFiles: [String] = []
     private var filesRead = 0
+    private var size = 0
     private var interpolated = 0
     /// Files that services extend, by their paths.
     private var extended: [String: Setting] = [:]
 
     init(sources: ProjectSources) { self.sources = sources }
 
-    /// All files, each over those before it.
+    /// Merges all documents of all files, each over those before it.
     mutating func load(_ paths: [String], in scope: Scope) throws(ComposeError) -> Setting {
         var result: Setting?
         for path in paths {
-            result = try file(path, in: scope).merged(over: result, as: .project)
+            for document in try read(path, in: scope) {
+                result = try resolved(document, path, in: scope).merged(over: result, as: .project)
+            }
         }
-        guard let result else { throw ComposeError("no Compose file is given", at: nil) }
-        return result
+        let start = Place(file: sources.shown(paths.first ?? ""), line: 1)
+        return Self.withBuildContexts(result ?? Setting(.fields(Fields()), at: start), scope.folders.project)
     }
 
     /// The variables of files such as `.env`.
@@ -52,9 +59,10 @@ struct ProjectLoader {
                 guard isRequired else { continue }
                 throw ComposeError("the file \(sources.shown(path)) does not exist", at: place)
             }
-            let file = try EnvironmentFile(bytes, file: sources.shown(path), variable: lookUp(in: scope))
+            let file = try EnvironmentFile(
+                bytes, file: sources.shown(path), earlier: result, variable: lookUp(in: scope))
             notices += file.notices
-            for entry in file.entries { result[entry.name] = entry.value }
+            for entry in file.entries where entry.value != nil { result[entry.name] = entry.value }
         }
         return result
     }
@@ -71,13 +79,24 @@ struct ProjectLoader {
         }
     }
 
+    /// - Throws: `ComposeError` where the project becomes too large with this setting.
+    mutating func count(_ setting: Setting, at place: Place) throws(ComposeError) {
+        size += setting.size
+        guard size <= Limits.size else {
+            throw ComposeError(
+                "the project is larger than \(Limits.size >> 20) MiB, with aliases, extends and env files expanded",
+                at: place)
+        }
+    }
+
     // MARK: One file
 
-    /// A file with what it includes below it; tags are kept for the merge with earlier files.
-    private mutating func file(_ path: String, in scope: Scope) throws(ComposeError) -> Setting {
+    /// A document with `extends` and `include` resolved. Tags are kept for the merge with earlier documents.
+    private mutating func resolved(_ document: Setting, _ path: String, in scope: Scope) throws(ComposeError) -> Setting
+    {
         var scope = scope
         scope.including.append(path)
-        let own = try services(of: try read(path, in: scope), path, in: scope)
+        let own = try services(of: document, path, in: scope)
         var result = own
         if let included = try included(by: own, in: scope) {
             result = own.merged(over: included, as: .project, keepsChanges: true) ?? own
@@ -89,24 +108,31 @@ struct ProjectLoader {
         return result
     }
 
-    private mutating func read(_ path: String, in scope: Scope) throws(ComposeError) -> Setting {
+    /// The documents of a file, without empty ones.
+    private mutating func read(_ path: String, in scope: Scope) throws(ComposeError) -> [Setting] {
         try countFile()
         let name = sources.shown(path)
         let bytes = try sources.require(path, limit: Limits.bytes, at: nil)
-        let document: YAMLDocument
-        do { document = try YAMLDocument(bytes) } catch {
+        let documents: [YAMLDocument]
+        do { documents = try YAMLDocument.all(in: bytes) } catch {
             let hint =
                 error.code == .unknownAlias
-                ? ". Anchors of other files are not visible here. Use 'extends' instead" : ""
+                ? ". Anchors of other files and documents are not visible here. Use 'extends' instead" : ""
             throw ComposeError(error.message + hint, at: Place(file: name, line: error.mark.line))
         }
         var interpolation = Interpolation(value: lookUp(in: scope))
         interpolation.written = interpolated
         var reader = SettingReader(file: name, folders: scope.folders, interpolation: interpolation)
-        let setting = try reader.read(document.root, as: .project)
+        var settings: [Setting] = []
+        for document in documents where !document.root.isNull {
+            let setting = try reader.read(document.root, as: .project)
+            try count(setting, at: setting.place)
+            settings.append(setting)
+        }
+        if settings.isEmpty { emptyFiles.append(name) }
         interpolated = reader.interpolation.written
         notices += reader.notices
-        return setting
+        return settings
     }
 
     // MARK: Include
@@ -197,6 +223,7 @@ struct ProjectLoader {
         }
         let base = try service(
             otherName, in: other, otherPath, otherScope, at: extends.place, extending: chain)
+        try count(base, at: extends.place)
         fields["extends"] = nil
         return Setting(.fields(fields), change: own.change, at: own.place)
             .merged(over: base.merged(over: nil, as: .service), as: .service, keepsChanges: true) ?? own
@@ -208,9 +235,12 @@ struct ProjectLoader {
         // What includes a file decides about its variables.
         let key = "\(scope.including.last ?? "")\n\(path)"
         if let known = extended[key] { return known }
-        let file: Setting
-        do { file = try read(path, in: scope) } catch {
+        let documents: [Setting]
+        do { documents = try read(path, in: scope) } catch {
             throw error.place == nil ? ComposeError(error.message, at: place) : error
+        }
+        let file = documents.dropFirst().reduce(documents.first ?? Setting(.fields(Fields()), at: place)) {
+            $1.merged(over: $0, as: .project) ?? $0
         }
         extended[key] = file
         return file

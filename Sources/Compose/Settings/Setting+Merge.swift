@@ -1,6 +1,6 @@
 import Platform
 
-/// How the settings of a later file meet those of an earlier one. Source: compose-spec, 13-merge.md.
+/// How the settings of a later file meet those of an earlier one. Sources: compose-spec, 13-merge.md; compose-go, override.
 extension Setting {
     /// The result of writing this setting after another one; nil if it resets that.
     ///
@@ -14,7 +14,7 @@ extension Setting {
         case (.mapping(let shapes, _), .fields(let own)):
             result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { shapes[$0] ?? .anything })
         case (.driver, .fields(let own)):
-            let isOther = own["driver"].map { $0.text != earlier?["driver"]?.text } ?? false
+            let isOther = Set([self["driver"]?.text, earlier?["driver"]?.text].compactMap(\.self)).count > 1
             result.content = .fields(
                 Self.merge(own, over: isOther ? nil : earlier?.fields, keepsChanges) {
                     Shape.driverFields[$0] ?? .value
@@ -22,7 +22,21 @@ extension Setting {
         case (.named(let shape, _), .fields(let own)):
             result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in shape })
         case (.pairs, .fields(let own)):
-            result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in .value })
+            // A name without a value replaces the earlier value too, as an empty command does.
+            result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in .command })
+        case (.anything, .fields(let own)):
+            result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in .anything })
+        case (.anything, .list(let own)):
+            if let former = earlier?.list { result.content = .list(Self.unique(former + own, .plain)) }
+        case (.value, .scalar), (.anything, .scalar):
+            if isNull, let earlier { return earlier }
+        case (.list(let shape, .pools), .list(let own)) where !own.isEmpty:
+            // The later file decides which subnets there are.
+            result.content = .list(
+                own.compactMap { pool in
+                    let former = earlier?.list?.first { $0.identity(as: .pools) == pool.identity(as: .pools) }
+                    return pool.merged(over: former, as: shape, keepsChanges: keepsChanges)
+                })
         case (.list(let shape, let entries), .list(let own)):
             let own = own.compactMap { $0.merged(over: nil, as: shape, keepsChanges: keepsChanges) }
             result.content = .list(Self.unique((earlier?.list ?? []) + own, entries))
@@ -58,12 +72,21 @@ extension Setting {
     }
 
     private func identity(as entries: Shape.Entries) -> String {
-        func joined(_ keys: [String]) -> String { keys.map { self[$0]?.text ?? "" }.joined(separator: "\n") }
-        return switch entries {
-        case .ports: joined(["host_ip", "target", "published", "protocol"])
-        case .volumes: joined(["target"])
-        case .devices, .files: self["target"]?.text ?? self["source"]?.text ?? ""
-        case .plain, .hosts: text ?? YAMLWriter.text(of: self)
+        func field(_ key: String) -> String? { self[key]?.text }
+        func plain(_ path: String) -> String { path.split(byte: "/").joined(separator: "/") }
+        switch entries {
+        case .ports:
+            let parts = [field("host_ip") ?? "0.0.0.0", field("target"), field("published"), field("protocol")]
+            return parts.map { $0 ?? "" }.joined(separator: "\n")
+        case .volumes: return plain(field("target") ?? "")
+        case .devices: return field("target") ?? field("source") ?? ""
+        case .files(let folder):
+            let target = field("target") ?? field("source") ?? ""
+            return plain(target.hasPrefix(bytes: "/") ? target : "\(folder)/\(target)")
+        case .environmentFiles: return field("path") ?? ""
+        case .tmpfs: return plain(String((text ?? "").cut(byte: ":").before))
+        case .pools: return field("subnet") ?? ""
+        case .plain, .hosts: return text ?? YAMLWriter.text(of: self)
         }
     }
 }

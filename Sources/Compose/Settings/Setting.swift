@@ -65,10 +65,21 @@ struct Setting: Sendable {
         return value
     }
 
+    /// An estimate of the bytes that it takes in memory.
+    var size: Int {
+        let overhead = 64
+        return switch content {
+        case .scalar(let scalar): overhead + scalar.text.utf8.count
+        case .list(let settings): settings.reduce(overhead) { $0 + $1.size }
+        case .fields(let fields): fields.entries.reduce(overhead) { $0 + $1.key.utf8.count + $1.value.size }
+        }
+    }
+
     /// Whether it says the same, wherever it was written.
     func isSame(as other: Setting) -> Bool {
         switch (content, other.content) {
-        case (.scalar(let one), .scalar(let other)): return one == other
+        case (.scalar(let one), .scalar(let other)):
+            return one.text == other.text && (one.value == .null) == (other.value == .null)
         case (.list(let one), .list(let other)):
             return one.count == other.count && zip(one, other).allSatisfy { $0.isSame(as: $1) }
         case (.fields(let one), .fields(let other)):

@@ -44,8 +44,8 @@ struct SettingReader {
             return .fields(try mapping(node, shapes, short, path, place))
         case .driver:
             return .fields(try mapping(node, Shape.driverFields, [], path, place))
-        case .named(let shape, let isListed):
-            return .fields(try named(node, shape, isListed, path, place))
+        case .named(let shape, let listed):
+            return .fields(try named(node, shape, listed, path, place))
         case .list(let shape, let entries):
             return .list(try list(node, shape, entries, path, place))
         }
@@ -58,10 +58,8 @@ struct SettingReader {
             throw ComposeError("\(path) must be one value, not a \(node.kind)", at: place)
         }
         let text = try expand(scalar.text, at: place)
-        guard !text.hasSameBytes(as: scalar.text) else { return scalar }
-        let resolved = YAMLScalar(text, isPlain: true)
-        // Variables are text, also empty ones.
-        return resolved.value == .null ? YAMLScalar(text, isPlain: false) : resolved
+        // The value of a variable is a string, even if it looks like a number, a boolean or null.
+        return text.hasSameBytes(as: scalar.text) ? scalar : YAMLScalar(text, isPlain: false)
     }
 
     private mutating func expand(_ text: String, at place: Place) throws(ComposeError) -> String {
@@ -151,19 +149,19 @@ struct SettingReader {
     }
 
     private mutating func named(
-        _ node: YAMLNode, _ shape: Shape, _ isListed: Bool, _ path: String, _ place: Place
+        _ node: YAMLNode, _ shape: Shape, _ listed: KeyValuePairs<String, String?>?, _ path: String, _ place: Place
     ) throws(ComposeError) -> Fields {
         var fields = Fields()
         if node.isNull { return fields }
-        if isListed, let names = node.sequence {
+        if let listed, let names = node.sequence {
             for name in names {
                 let name = try read(name, as: .value, path)
-                fields[name.text ?? ""] = Setting(.fields(Fields()), at: name.place)
+                fields[name.text ?? ""] = Setting(listed, at: name.place)
             }
             return fields
         }
         guard let entries = node.mapping else {
-            throw ComposeError("\(path) must be a mapping\(isListed ? " or a list of names" : "")", at: place)
+            throw ComposeError("\(path) must be a mapping\(listed == nil ? "" : " or a list of names")", at: place)
         }
         for entry in entries {
             let name = try key(entry, path)

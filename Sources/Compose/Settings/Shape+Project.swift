@@ -18,7 +18,7 @@ extension Shape {
             "config": .list(
                 .mapping([
                     "aux_addresses": .named(.value), "gateway": .value, "ip_range": .value, "subnet": .value,
-                ])),
+                ]), .pools),
             "driver": .value, "options": .named(.value),
         ]),
         "labels": .pairs, "name": .value,

@@ -6,12 +6,15 @@ extension Shape {
         basics.merging(limits) { $1 }.merging(surroundings) { $1 }.merging(["deploy": deploy, "build": build]) { $1 })
 
     private static let basics: [String: Shape] = [
-        "annotations": .pairs, "attach": .value, "command": .command, "configs": references, "container_name": .value,
+        "annotations": .pairs, "attach": .value, "command": .command, "configs": references(in: ""),
+        "container_name": .value,
         "credential_spec": .anything,
         "depends_on": .named(
-            .mapping(["condition": .value, "required": .value, "restart": .value]), isListed: true),
+            .mapping(["condition": .value, "required": .value, "restart": .value]),
+            listed: ["condition": "service_started", "required": "true"]),
         "develop": .anything, "entrypoint": .command,
-        "env_file": .list(.mapping(["path": .path, "required": .value, "format": .value], short: ["path"])),
+        "env_file": .list(
+            .mapping(["path": .path, "required": .value, "format": .value], short: ["path"]), .environmentFiles),
         "environment": .pairs, "expose": texts,
         "extends": .mapping(["service": .value, "file": .path], short: ["service"]),
         "healthcheck": .mapping([
@@ -24,7 +27,7 @@ extension Shape {
         "models": .anything, "platform": .value, "post_start": hooks, "pre_stop": hooks, "profiles": texts,
         "provider": .anything, "pull_policy": .value, "pull_refresh_after": .value, "restart": .value,
         "runtime": .value,
-        "scale": .value, "secrets": references, "stdin_open": .value, "stop_grace_period": .value,
+        "scale": .value, "secrets": secrets, "stdin_open": .value, "stop_grace_period": .value,
         "stop_signal": .value,
         "pre_start": .list(
             .mapping([
@@ -43,10 +46,14 @@ extension Shape {
 
     static let driverFields: [String: Shape] = ["driver": .value, "options": .named(.value)]
 
-    private static let references = Shape.list(
-        .mapping(
-            ["source": .value, "target": .value, "uid": .value, "gid": .value, "mode": .value], short: ["source"]),
-        .files)
+    private static let secrets = references(in: "/run/secrets")
+
+    private static func references(in folder: String) -> Shape {
+        .list(
+            .mapping(
+                ["source": .value, "target": .value, "uid": .value, "gid": .value, "mode": .value], short: ["source"]),
+            .files(folder))
+    }
 
     private static let limits: [String: Shape] = [
         "blkio_config": .mapping([
@@ -76,14 +83,15 @@ extension Shape {
                 "aliases": texts, "driver_opts": .named(.value), "gw_priority": .value, "interface_name": .value,
                 "ipv4_address": .value, "ipv6_address": .value, "link_local_ips": texts, "mac_address": .value,
                 "priority": .value,
-            ]), isListed: true),
+            ]), listed: [:]),
         "pid": .value,
         "ports": .list(
             .mapping([
                 "app_protocol": .value, "host_ip": .value, "mode": .value, "name": .value, "protocol": .value,
                 "published": .value, "target": .value,
             ]), .ports),
-        "privileged": .value, "read_only": .value, "security_opt": texts, "sysctls": .pairs, "tmpfs": texts,
+        "privileged": .value, "read_only": .value, "security_opt": texts, "sysctls": .pairs,
+        "tmpfs": .list(.value, .tmpfs),
         "userns_mode": .value, "uts": .value,
         "volumes": .list(
             .mapping([
@@ -127,7 +135,7 @@ extension Shape {
             "extra_hosts": .list(.value, .hosts),
             "isolation": .value, "labels": .pairs, "network": .value, "no_cache": .value, "no_cache_filter": texts,
             "platforms": texts,
-            "privileged": .value, "provenance": .value, "pull": .value, "sbom": .value, "secrets": references,
+            "privileged": .value, "provenance": .value, "pull": .value, "sbom": .value, "secrets": secrets,
             "shm_size": .value, "ssh": .anything, "tags": texts, "target": .value, "ulimits": .anything,
         ], short: ["context"])
 }

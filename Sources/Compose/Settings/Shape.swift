@@ -12,8 +12,8 @@ indirect enum Shape: Sendable {
     case test
     /// A mapping with known keys, and any that begin with `x-`. One value alone stands for the fields that `short` names.
     case mapping([String: Shape], short: [String] = [])
-    /// A mapping whose keys users choose; `isListed` if a list of keys does too.
-    case named(Shape, isListed: Bool = false)
+    /// A mapping whose keys users choose. With `listed`, a list of keys is accepted too, and each gets these fields.
+    case named(Shape, listed: KeyValuePairs<String, String?>? = nil)
     /// A `driver` and its `options`, which mean nothing to another driver.
     case driver
     /// Names and values: a mapping, or a list of `NAME=VALUE`.
@@ -24,8 +24,11 @@ indirect enum Shape: Sendable {
     /// The kind of a list's entries. It decides about their short forms, and which of them replace which.
     enum Entries: Sendable {
         case plain, ports, volumes, devices
-        /// References to secrets and configs.
-        case files
+        /// References to secrets or configs, with the folder in which relative targets are.
+        case files(String)
+        case environmentFiles, tmpfs
+        /// Address ranges of a network.
+        case pools
         /// `NAME=ADDRESS`; a mapping does too.
         case hosts
     }

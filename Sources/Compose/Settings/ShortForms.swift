@@ -7,7 +7,7 @@ extension Shape.Entries {
     var hasShortForm: Bool {
         switch self {
         case .ports, .volumes, .devices, .hosts: true
-        case .plain, .files: false
+        case .plain, .files, .environmentFiles, .tmpfs, .pools: false
         }
     }
 }
@@ -39,7 +39,7 @@ extension SettingReader {
                 throw ComposeError("\(path): '\(text)' must be NAME=ADDRESS", at: entry.place)
             }
             return [Setting("\(name)=\(address)", at: entry.place)]
-        case .plain, .files: return [entry]
+        case .plain, .files, .environmentFiles, .tmpfs, .pools: return [entry]
         }
     }
 
@@ -66,7 +66,8 @@ extension SettingReader {
         var parts = numbers.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
         let targets = try range(parts.removeLast(), in: text, at: place)
         var published: PortRange?
-        if let last = parts.popLast(), !last.isEmpty { published = try range(last, in: text, at: place) }
+        // Without a published port, or with 0, the managers choose one.
+        if let last = parts.popLast(), !last.isEmpty, last != "0" { published = try range(last, in: text, at: place) }
         guard published == nil || published?.count == targets.count || targets.count == 1 else {
             throw ComposeError("port '\(text)': both ranges must have the same length", at: place)
         }

@@ -14,6 +14,8 @@ extension Stack {
         if settings["models"] != nil {
             notices.append(Notice("not supported", key: "models", at: settings["models"]?.place))
         }
+        var sources = sources
+        sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }
         var files = StackFiles(names: names, sources: sources, settings: settings)
         var usedNetworks: Set<String> = []
         var found: [StackService] = []
@@ -24,6 +26,7 @@ extension Stack {
             usedNetworks.formUnion(conversion.networks)
             notices += conversion.notices
         }
+        try Self.checkNames(of: found)
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
         services = try Self.ordered(found, settings)
@@ -34,6 +37,17 @@ extension Stack {
         self.files = files.used
         notices += files.notices
         Self.waitForCompletion(&services)
+    }
+
+    /// Services reach each other by their names in the file, so these must not clash.
+    private static func checkNames(of services: [StackService]) throws(ComposeError) {
+        for service in services where service.key.contains(byte: ".") {
+            for other in services {
+                let networks = (other.spec.taskTemplate.networks ?? []).map(\.target)
+                guard let clash = ServiceName.clash(of: service.key, with: other.key, on: networks) else { continue }
+                throw ComposeError(clash, at: service.place)
+            }
+        }
     }
 
     /// Has a service start behind those that it links to, as Docker Compose does. Links in a circle set no order: Docker's stacks may have

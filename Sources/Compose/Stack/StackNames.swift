@@ -15,15 +15,20 @@ struct StackNames: Sendable {
         (labels ?? [:]).merging([Stack.nameLabel: stack]) { $1 }
     }
 
-    /// The name of something that the file gives none.
+    /// The name of a service in the cluster.
     ///
     /// - Throws: `ComposeError` where a cluster could not have it.
     func checked(_ name: String, at place: Place) throws(ComposeError) -> String {
+        try checked(name, marks: "-_.", at: place)
+    }
+
+    /// - Parameter marks: the characters that are allowed besides letters and digits.
+    private func checked(_ name: String, marks: String, at place: Place) throws(ComposeError) -> String {
         let full = scoped(name)
-        let isPlain = full.utf8.allSatisfy { $0.isAlphanumeric || "-_".utf8.contains($0) }
+        let isPlain = full.utf8.allSatisfy { $0.isAlphanumeric || marks.utf8.contains($0) }
         guard isPlain, full.utf8.count <= Self.limit else {
             throw ComposeError(
-                "'\(full.prefix(200))' is not a valid name. It can have up to \(Self.limit) letters, digits, '-' and '_'",
+                "'\(full.prefix(200))' is not a valid name. It can have up to \(Self.limit) letters, digits and any of '\(marks)'",
                 at: place)
         }
         return full
@@ -33,7 +38,7 @@ struct StackNames: Sendable {
     func name(_ key: String, _ definition: Setting?, at place: Place) throws(ComposeError) -> String {
         if let external = Self.external(definition, key) { return external }
         if let own = definition?["name"]?.text { return own }
-        return try checked(key, at: place)
+        return try checked(key, marks: "-_", at: place)
     }
 
     /// The name of an external object: `external: true` with a `name`, or `external: {name: ...}`. Nil for others.

@@ -14,7 +14,8 @@ struct EnvironmentFileTests {
         ("A='x # $HOME'", "x # $HOME"), ("A='it\\'s'", "it's"), ("A=\"a\\nb\\t\\\"\\$c\"", "a\nb\t\"$c"),
         ("A=$HOME/x", "/root/x"), ("A=\"${HOME}\" # note", "/root"), ("B=2\nA=$B", "2"),
         ("\u{FEFF}# first\r\n\r\nA=1\r\n", "1"),
-        ("A='two\nlines'", "two\nlines"), ("A=a=b", "a=b"), ("A=5$", "5$"),
+        ("A='two\nlines'", "two\nlines"), ("A=a=b", "a=b"), ("A=5$", "5$"), ("A=pa$5word", "pa$5word"),
+        ("A=\"^a+$ $(date)\"", "^a+$ $(date)"),
     ])
     func valuesAreRead(text: String, value: String) throws {
         #expect(try values(text)["A"] == value)
@@ -70,11 +71,14 @@ struct EnvironmentFileTests {
         let hash = "$2a$10$abcd/efgh"
         #expect(try values("KEY='\(hash)'")["KEY"] == hash)
         let file = try EnvironmentFile(Array("# one\nKEY=\(hash)".utf8), file: ".env") { _ in nil }
-        #expect(file.notices.map(\.place) == Array(repeating: Place(file: ".env", line: 2), count: 3))
-        #expect(
-            file.notices.map { String($0.message.prefix(21)) } == [
-                "the variable 2a has n", "the variable 10 has n", "the variable abcd has",
-            ])
+        #expect(file.entries.map(\.value) == ["$2a$10/efgh"])
+        #expect(file.notices.map(\.place) == [Place(file: ".env", line: 2)])
+        #expect(file.notices.first?.message.hasPrefix("the variable abcd has no value") == true)
+    }
+
+    @Test func expansionIsLimitedForTheWholeFile() {
+        let doubling = "A=x\n" + String(repeating: "A=$A$A\n", count: 20)
+        #expect(throws: ComposeError.self) { try values(doubling + String(repeating: "B=$A\n", count: 100)) }
     }
 
     @Test(arguments: [("A=1\nFOO$ bar", 2), ("=x", 1), ("A='x", 1), ("\nA=\"x\" y", 2), ("two words=1", 1)])

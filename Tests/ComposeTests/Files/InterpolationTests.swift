@@ -15,6 +15,9 @@ struct InterpolationTests {
         ("${X:-d}", "d"), ("${EMPTY:-d}", "d"), ("${EMPTY-d}", ""), ("${X-d}", "d"), ("${A:-d}", "one"),
         ("${A:+y}", "y"), ("${EMPTY:+y}", ""), ("${EMPTY+y}", "y"), ("${X+y}", ""), ("${A:?no}", "one"),
         ("${EMPTY?no}", ""), ("${X:-${Y:-${A}}}", "one"), ("${X:-a b}c", "a bc"), ("é${A}é", "éoneé"),
+        ("^a+$", "^a+$"), ("$(date)", "$(date)"), ("pa$5word", "pa$5word"), ("$ $é$-$A", "$ $é$-one"), ("$$$", "$$"),
+        (#"${X:-{"a":{}}}"#, #"{"a":{}}"#), (#"${A:-{"a":{}}}${A}"#, "oneone"), ("${X:-a{b}", "a{b"),
+        ("${X:-{{.Task.Slot}}}", "{{.Task.Slot}}"), ("{${A}}", "{one}"),
     ])
     func variablesAreReplaced(text: String, result: String) throws {
         let (value, missing) = try expand(text)
@@ -34,8 +37,8 @@ struct InterpolationTests {
     @Test(arguments: [
         ("${X:?set it}", "the variable X must have a value: set it"),
         ("${EMPTY:?}", "the variable EMPTY must have a value"), ("${A", "'${' without '}'"),
-        ("${}", "'${}' does not begin with the name of a variable"), ("cost 5$", "a $ begins a variable"),
-        ("$5", "a $ begins a variable"), ("${A/x/y}", "'${A/x/y}' is not supported"),
+        ("${}", "'${}' does not begin with the name of a variable"),
+        ("${5}", "'${5}' does not begin with the name of a variable"), ("${A/x/y}", "'${A/x/y}' is not supported"),
     ])
     func wrongTextsAreExplained(text: String, problem: String) {
         #expect {

@@ -323,7 +323,7 @@ struct StackTests {
     }
 
     @Test func namesThatAClusterCannotHaveAreRefused() {
-        for name in ["my.web", String(repeating: "a", count: 60), "é"] {
+        for name in ["my web", String(repeating: "a", count: 60), "é"] {
             let files = ProjectFiles(["compose.yaml": "services: {\(name): {image: a}}"])
             #expect(files.problem().contains("is not a valid name"))
         }
