@@ -5,7 +5,7 @@ import Platform
 /// The surroundings of a command: the daemon it asks and the console it prints to.
 struct Session: Sendable {
     let engine: Engine
-    let console: Console
+    var console: Console
     /// The input for commands in containers.
     let input: Input
     let format: OutputFormat

@@ -1,5 +1,6 @@
 import Glibc
 import Platform
+import Synchronization
 
 /// Where a command's words go.
 struct Console: Sendable {
@@ -43,6 +44,15 @@ struct Console: Sendable {
     /// The same with all words on standard error, for what goes before a result.
     var besideResult: Console {
         Console(width: width, isInteractive: isInteractive, hasProgress: hasProgress) { [sink] in sink(.error, $1) }
+    }
+
+    /// The same console, which prints each warning only once.
+    var withoutRepeatedWarnings: Console {
+        let printed = Mutex<Set<[UInt8]>>([])
+        return Console(width: width, isInteractive: isInteractive, hasProgress: hasProgress) { [sink] stream, bytes in
+            let isWarning = stream == .error && bytes.starts(with: "Warning: ".utf8)
+            if !isWarning || printed.withLock({ $0.insert(bytes).inserted }) { sink(stream, bytes) }
+        }
     }
 
     /// Lines about work under way, beside the results.

@@ -167,7 +167,7 @@ import Testing
         let result = await daemon.run("stack", "plan", "-c", file, "--prune", "shop")
         #expect(
             result.status == 0 && result.output.contains("  ! shop_new.1  waits for a node: no memory\n"), "\(result)")
-        #expect(result.error.contains("Warning: shop_new: no effect\n"), "\(result)")
+        #expect(result.error.contains("Warning: shop_new: no effect (also shop_other)\n"), "\(result)")
         let spec = try #require(daemon.state.withLock { $0.planned.first })
         #expect(spec.attachedNetworks.isEmpty && spec.taskTemplate.containerSpec?.secrets == [])
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [8096])

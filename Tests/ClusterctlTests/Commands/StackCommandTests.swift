@@ -214,6 +214,61 @@ import Testing
         #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").output == "shop is up to date\n")
     }
 
+    @Test(arguments: ["", "# nothing\n---\n", "services: {}", "services: {web: {image: a, profiles: [off]}}"])
+    func filesWithoutServicesRemoveNothing(text: String) async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try write(Self.text, folder)
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
+        _ = try write(text, folder)
+        for command in ["plan", "deploy"] {
+            let result = await daemon.run("stack", command, "-c", file, "--prune", "shop")
+            #expect(result.status == 1 && result.error.contains("clusterctl stack rm shop"), "\(result)")
+        }
+        #expect(daemon.state.withLock { $0.services.count } == 2)
+    }
+
+    @Test func emptySecondFileIsRefusedOnlyWithPrune() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let (file, empty) = (try write(Self.text, folder), folder.file("empty.yaml"))
+        try Files.write(empty, [])
+        #expect(await daemon.run("stack", "plan", "-c", file, "-c", empty, "shop").status == 0)
+        let pruned = await daemon.run("stack", "plan", "-c", file, "-c", empty, "--prune", "shop")
+        #expect(pruned.status == 1 && pruned.error.contains("empty.yaml is empty"), "\(pruned)")
+    }
+
+    @Test func nameInTheEnvFileDoesNotSilentlyStartASecondStack() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try write("name: old\nservices: {web: {image: \"web:1\"}}", folder)
+        try Files.write(folder.file(".env"), Array("COMPOSE_PROJECT_NAME=new".utf8))
+        #expect(await daemon.run("stack", "plan", "-c", file).output.contains("+ service new_web"))
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "old").status == 0)
+        let result = await daemon.run("stack", "deploy", "-c", file, "--detach")
+        #expect(result.status == 1 && result.error.contains("but a stack old exists"), "\(result)")
+    }
+
+    @Test(arguments: [
+        ([TaskState.failed, .rejected], true), ([.failed, .complete], false), ([.complete, .complete], false),
+    ])
+    func serviceRunsAgainOnlyIfAllItsTasksFailed(states: [TaskState], runsAgain: Bool) async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try write("services: {migrate: {image: \"web:1\", restart: \"no\", scale: 2}}", folder)
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
+        daemon.state.withLock { state in
+            for id in state.services.keys { state.services[id]?.serviceStatus?.runningTasks = 0 }
+            for index in state.tasks.indices { state.tasks[index].status.state = states[index] }
+        }
+        let plan = await daemon.run("stack", "plan", "-c", file, "shop")
+        #expect(plan.output.hasPrefix("~ service shop_migrate  has failed and runs again") == runsAgain, "\(plan)")
+        let again = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
+        #expect(
+            again.output == (runsAgain ? "service shop_migrate has failed and runs again\n" : "shop is up to date\n"))
+        #expect(try daemon.service("shop_migrate").spec.taskTemplate.forceUpdate == (runsAgain ? 1 : nil))
+    }
+
     @Test func mistakesAreToldBeforeAnythingIsDone() async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")

@@ -187,12 +187,7 @@ enum ConvergenceWait {
         {
             failure.message += objections(report)
         }
-        if let task = convergence.lines.first(where: { !$0.isDone && $0.failedTaskID != nil })?.failedTaskID {
-            let lines = await LastWords.of(task, session)
-            if !lines.isEmpty {
-                failure.message += "\nLast lines of its log:" + lines.map { "\n  | \($0)" }.joined()
-            }
-        }
+        failure.message += await LastWords.of(convergence, session)
         return failure
     }
 

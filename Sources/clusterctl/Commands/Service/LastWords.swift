@@ -9,6 +9,14 @@ enum LastWords {
     /// Bytes of log that are looked at.
     private static let limit = 64 << 10
 
+    /// The log of the first failed task, to be appended to a message; empty if there is none.
+    static func of(_ convergence: Convergence, _ session: Session) async -> String {
+        let failed = convergence.lines.filter { !$0.isDone }.compactMap { $0.hasFailed ? $0.taskID : $0.failedTaskID }
+        guard let task = failed.first else { return "" }
+        let lines = await of(task, session)
+        return lines.isEmpty ? "" : "\nLast lines of its log:" + lines.map { "\n  | \($0)" }.joined()
+    }
+
     /// The last lines of a task's log, of both streams; none if there are none to be had.
     static func of(_ task: String, _ session: Session) async -> [String] {
         let query: [(String, String?)] = [("stdout", "1"), ("stderr", "1"), ("tail", "\(lines)")]
@@ -24,4 +32,9 @@ enum LastWords {
         let text = written.split(separator: 10).suffix(lines).map { String(decoding: $0, as: UTF8.self) }
         return text.map(Terminal.harmless)
     }
+}
+
+extension Convergence.Line {
+    /// Whether the newest task has failed and has no successor.
+    var hasFailed: Bool { state == .failed || state == .rejected }
 }

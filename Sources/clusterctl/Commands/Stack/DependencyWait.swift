@@ -50,8 +50,9 @@ enum DependencyWait {
                 problem = "it is not \(word(condition)) after \(DurationText.human(timeout).firstLowercased)"
             }
             if let problem {
+                let log = await LastWords.of(convergence, session)
                 throw Failure(
-                    "\(dependent) does not start, because it depends on \(name): \(problem)",
+                    "\(dependent) does not start, because it depends on \(name): \(problem)\(log)",
                     hint: "Run 'clusterctl service logs \(name)' for details. Correct it and deploy again.")
             }
             if !isTold, !arguments.flag("quiet") {

@@ -7,6 +7,7 @@ import Platform
 /// Warns of `condition: service_healthy` for a service without a health check. Such a service counts as healthy once it runs.
 enum HealthConditions {
     static func warn(_ stack: Stack, _ session: Session) async {
+        var notices: [Notice] = []
         for service in stack.services {
             let waiting = stack.services.filter { $0.dependencies[service.key] == .healthy }
             guard !waiting.isEmpty, let lack = await lack(of: service, session) else { continue }
@@ -14,9 +15,10 @@ enum HealthConditions {
                 let notice = Notice(
                     "\(lack), service_healthy only waits until \(service.key) runs", subject: "service \(other.key)",
                     key: "depends_on.\(service.key)", at: other.place)
-                session.console.warn("Warning: \(Terminal.harmless("\(notice)"))")
+                notices.append(notice)
             }
         }
+        session.console.warn(of: Notice.summary(of: notices))
     }
 
     /// The start of the warning; nil if the service has a health check.

@@ -12,6 +12,7 @@ struct StackChanges {
         var existing: Service?
         /// Networks, secrets and configs by name.
         var spec: ServiceSpec
+        /// Empty if it is created, or if it only runs again after a failure.
         var differences: [SpecDifference]
         /// Updates to make first. Each takes ports that this service needs from one that is changed later.
         var releases: [ServiceChange] = []
@@ -172,11 +173,13 @@ struct StackChanges {
         spec.taskTemplate.forceUpdate = existing.spec.taskTemplate.forceUpdate
         let former = state.naming(existing.spec)
         let differences = try SpecDifference.list(former, spec)
-        if differences.isEmpty { return unchanged.append(existing) }
+        let hasFailed = state.failed.contains(existing.id)
+        if differences.isEmpty, !hasFailed { return unchanged.append(existing) }
         // Other clients write the same settings in another form or order, which managers may take for a change.
         if !differences.contains(where: \.replacesTasks) {
             (spec.taskTemplate, spec.endpointSpec) = (former.taskTemplate, former.endpointSpec)
         }
+        if hasFailed { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
         services.append(ServiceChange(service: service, existing: existing, spec: spec, differences: differences))
     }
 }

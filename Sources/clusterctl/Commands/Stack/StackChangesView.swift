@@ -17,6 +17,10 @@ enum StackChangesView {
                 lines += ["+ service \(change.spec.name ?? "")  \(summary(change.spec))"] + steps
                 continue
             }
+            if change.differences.isEmpty {
+                lines += ["~ service \(existing.name ?? "")  has failed and runs again"] + steps
+                continue
+            }
             // The managers know better: other ports, for example, replace tasks only in host mode.
             let actions = Set(tasks[change.spec.name ?? ""]?.steps.map(\.action) ?? [])
             let replaces = actions != [.stay] && change.differences.contains { $0.replacesTasks }
@@ -56,7 +60,6 @@ enum StackChangesView {
 
     /// Prints warnings about settings that clusters do not support, and other notices.
     static func warn(_ stack: Stack, _ changes: StackChanges, _ session: Session) {
-        for notice in stack.notices { session.console.warn("Warning: \(Terminal.harmless("\(notice)"))") }
-        for warning in changes.warnings { session.console.warn("Warning: \(Terminal.harmless(warning))") }
+        session.console.warn(of: Notice.summary(of: stack.notices) + changes.warnings)
     }
 }

@@ -8,8 +8,10 @@ enum StackConfig: Command {
         notes: ["The output can be deployed like any Compose file. Values from env files are in it, also passwords."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let (project, _) = try StackFileArguments.project(arguments, name: nil)
-        for notice in project.notices { session.console.warn("Warning: \(notice)") }
+        // For ${COMPOSE_PROJECT_NAME}. Standard input has no default name.
+        let name = try? StackFileArguments.defaultName(arguments).name
+        let (project, _) = try StackFileArguments.project(arguments, name: name)
+        session.console.warn(of: Notice.summary(of: project.notices))
         session.console.write(project.text)
     }
 }

@@ -29,10 +29,13 @@ enum StackDeploy: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        var session = session
+        // Managers repeat a warning about an image for each service that uses it.
+        session.console = session.console.withoutRepeatedWarnings
         let isAlways = try arguments.choice("resolve-image", of: ["changed", "always"]) == "always"
-        let stack = try StackFileArguments.stack(arguments)
+        let stack = try await StackFileArguments.stack(arguments, session)
         // Problems with the cluster are told before anything is built.
-        var state = try await StackState.load(session)
+        var state = try await StackState.load(session, withFailuresOf: stack)
         var changes = try StackChanges(stack, from: state) { _ in isAlways }
         StackChangesView.warn(stack, changes, session)
         let prunes = arguments.flag("prune")
@@ -40,7 +43,7 @@ enum StackDeploy: Command {
         if stack.services.contains(where: { $0.build != nil }) {
             let built = try await StackBuilds.run(stack, arguments, session)
             // Builds take a while, in which the cluster may have changed.
-            state = try await StackState.load(session)
+            state = try await StackState.load(session, withFailuresOf: stack)
             changes = try StackChanges(stack, from: state) { isAlways || built.contains($0.key) }
             try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
         }

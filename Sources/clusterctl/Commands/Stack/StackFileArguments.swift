@@ -7,21 +7,23 @@ enum StackFileArguments {
     static let options: [Syntax.Option] = [
         .repeated(
             "compose-file", short: "c", "FILE",
-            "Compose file, or - for standard input. Later files are merged over earlier ones (default compose.yaml)"),
+            "Compose file, or - for standard input. Later files are merged over earlier ones "
+                + "(default $COMPOSE_FILE or compose.yaml)"),
         .repeated("env-file", "FILE", "Variables for the Compose files (default .env beside the first one)"),
         .repeated("profile", "NAME", "Also the services of this profile, * for all ($COMPOSE_PROFILES)"),
     ]
 
     static func project(_ arguments: Arguments, name: String?) throws -> (Project, ProjectSources) {
         let folder = try currentFolder()
-        let given = arguments.values("compose-file")
-        var request = Project.Request(files: given.isEmpty ? try defaultFiles(in: folder) : given, name: name)
+        var request = Project.Request(files: arguments.values("compose-file"), name: name)
         request.environmentFiles = arguments.values("env-file")
         request.profiles = arguments.values("profile")
         let sources = ProjectSources(folder: folder) { name in
             getenv(name).map { String(cString: $0) }
         } read: { path, limit in
             if path == "-" { return try Upload(path: "-").bytes(upTo: limit) }
+            // A folder with this name is usually a virtual environment of Python.
+            if path.hasSuffix("/.env"), Files.isDirectory(path) { return nil }
             return Files.exists(path) ? try Files.read(path, limit: limit) : nil
         }
         do { return (try Project(request, from: sources), sources) } catch { throw Failure("\(error)") }
@@ -33,22 +35,51 @@ enum StackFileArguments {
         .optional)
 
     /// The stack that the files describe, under the name that the command line gives it.
-    static func stack(_ arguments: Arguments) throws -> Stack {
-        let name = try arguments.positionals.first ?? defaultName(arguments)
+    static func stack(_ arguments: Arguments, _ session: Session) async throws -> Stack {
+        let name = try await name(arguments, session)
         try checkName(name)
         let (project, sources) = try project(arguments, name: name)
+        if arguments.flag("prune"), let file = project.emptyFiles.first {
+            throw Failure(
+                "\(file) is empty, and --prune would remove the services that it had",
+                hint: "Restore the file, or leave it out. Run 'clusterctl stack rm \(name)' to remove the whole stack.")
+        }
+        guard !project.services.isEmpty else {
+            throw Failure(
+                "the Compose files have no services, or only those of profiles that are off",
+                hint: "Run 'clusterctl stack rm \(name)' to remove the whole stack.")
+        }
         do { return try Stack(name, of: project, from: sources) } catch { throw Failure("\(error)") }
     }
 
-    /// As 'docker compose' calls the project.
-    private static func defaultName(_ arguments: Arguments) throws -> String {
-        let files = arguments.values("compose-file")
-        guard !files.contains("-") else { throw UsageError("a stack from standard input needs a name") }
-        if let name = getenv("COMPOSE_PROJECT_NAME").map({ String(cString: $0) }), !name.isEmpty { return name }
-        let (project, sources) = try project(arguments, name: nil)
-        if let name = project.name { return name }
-        let file = files.first ?? sources.folder + "/"
-        let path = Files.parent(of: file.hasPrefix(bytes: "/") ? file : "\(sources.folder)/\(file)")
+    private static func name(_ arguments: Arguments, _ session: Session) async throws -> String {
+        if let name = arguments.positionals.first { return name }
+        let (name, former) = try defaultName(arguments)
+        guard let former, former != name else { return name }
+        // Under another name, the stack would start with empty volumes.
+        let state = try await StackState.load(session)
+        guard state.services(of: name).isEmpty, !state.services(of: former).isEmpty else { return name }
+        throw Failure(
+            "COMPOSE_PROJECT_NAME in the env file names a new stack \(name), but a stack \(former) exists",
+            hint: "Give the name as an argument: \(former) to update that stack, or \(name) to create another one.")
+    }
+
+    /// The name that 'docker compose' gives the project.
+    ///
+    /// - Returns: the name and, if it comes from an env file, the name without that file, which earlier releases used.
+    static func defaultName(_ arguments: Arguments) throws -> (name: String, former: String?) {
+        guard !arguments.values("compose-file").contains("-") else {
+            throw UsageError("a stack from standard input needs a name")
+        }
+        let variable = "COMPOSE_PROJECT_NAME"
+        if let name = getenv(variable).map({ String(cString: $0) }), !name.isEmpty { return (name, nil) }
+        let (project, _) = try project(arguments, name: nil)
+        let own = project.name ?? name(ofFolder: project.folder)
+        guard let name = project.variables[variable], !name.isEmpty else { return (own, nil) }
+        return (name, own)
+    }
+
+    private static func name(ofFolder path: String) -> String {
         let folder =
             (BuildFiles.resolved(path) ?? path).split(byte: "/").last.map { $0.lowercased() } ?? ""
         let plain = folder.utf8.filter {
@@ -63,13 +94,6 @@ enum StackFileArguments {
         guard isPlain, !name.isEmpty, name.utf8.first != UInt8(ascii: "-") else {
             throw UsageError("a stack's name can have letters, digits, '-' and '_', not '\(name)'")
         }
-    }
-
-    private static func defaultFiles(in folder: String) throws(Failure) -> [String] {
-        guard let file = Project.fileNames.first(where: { Files.exists("\(folder)/\($0)") }) else {
-            throw Failure("there is no compose.yaml in this folder", hint: "Use --compose-file to name the file.")
-        }
-        return [file] + Project.overrideNames.filter { Files.exists("\(folder)/\($0)") }.prefix(1)
     }
 
     private static func currentFolder() throws(Failure) -> String {

@@ -13,17 +13,18 @@ enum StackPlan: Command {
         notes: ["Settings that a cluster does not support are listed with the service and the line of the file."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let stack = try StackFileArguments.stack(arguments)
-        let state = try await StackState.load(session)
+        let stack = try await StackFileArguments.stack(arguments, session)
+        let state = try await StackState.load(session, withFailuresOf: stack)
         let changes = try StackChanges(stack, from: state)
         StackChangesView.warn(stack, changes, session)
         await HealthConditions.warn(stack, session)
         let prunes = arguments.flag("prune")
         let tasks = try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session)
             .plans()
-        for (name, plan) in tasks.sorted(by: { $0.key < $1.key }) {
-            session.console.warn(of: plan.warnings.map { "\(name): \($0)" })
+        let notices = tasks.sorted { $0.key < $1.key }.flatMap { name, plan in
+            plan.warnings.map { Notice($0, subject: name, at: nil) }
         }
+        session.console.warn(of: Notice.summary(of: notices))
         let builds = try await StackBuilds.survey(stack, session)
         for build in builds.missing {
             session.console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))

@@ -140,7 +140,7 @@ struct StackRollout {
             return
         }
         try await update(existing, to: spec)
-        session.console.line("service \(name) updated")
+        session.console.line("service \(name) \(change.differences.isEmpty ? "has failed and runs again" : "updated")")
     }
 
     private func update(_ existing: Service, to spec: ServiceSpec) async throws {

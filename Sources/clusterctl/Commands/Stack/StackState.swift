@@ -9,6 +9,8 @@ struct StackState: Sendable {
     var configs: [StoredFile] = []
     /// All services, with and without a stack.
     var services: [Service] = []
+    /// IDs of the stack's services whose tasks have all failed and are not restarted. A deployment runs them again.
+    var failed: Set<String> = []
 
     static func load(_ session: Session) async throws -> StackState {
         var state = StackState()
@@ -16,6 +18,18 @@ struct StackState: Sendable {
         state.secrets = try await StoredFiles.load(.secret, session).all
         state.configs = try await StoredFiles.load(.config, session).all
         state.services = try await session.engine.fetch([Service].self, ["services"], query: [("status", "true")])
+        return state
+    }
+
+    /// The same, with `failed`.
+    static func load(_ session: Session, withFailuresOf stack: Stack) async throws -> StackState {
+        var state = try await load(session)
+        for service in state.services(of: stack.name) where service.mayHaveGivenUp {
+            guard let (current, tasks, nodes) = try? await ConvergenceWait.read(service.id, session) else { continue }
+            // Tasks that have completed must not run twice, so one of them prevents the repetition.
+            let lines = Convergence(service: current, tasks: tasks, nodes: nodes).lines
+            if !lines.isEmpty, lines.allSatisfy(\.hasFailed) { state.failed.insert(service.id) }
+        }
         return state
     }
 
@@ -44,6 +58,16 @@ struct StackState: Sendable {
                     }
             }.map { (kind, $0) }
         }
+    }
+}
+
+extension Service {
+    /// Whether no task runs, restarts are limited, and it is a deployment that starts the tasks.
+    fileprivate var mayHaveGivenUp: Bool {
+        let policy = spec.taskTemplate.restartPolicy
+        let isLimited = policy?.condition == RestartPolicy.Condition.none || (policy?.maxAttempts ?? 0) > 0
+        let waitsForTrigger = ["martlet.schedule", "martlet.job.parameters"].contains { spec.labels?[$0] != nil }
+        return serviceStatus?.runningTasks == 0 && isLimited && !waitsForTrigger && spec.group == nil
     }
 }
 
