@@ -51,7 +51,8 @@ struct SeccompProfile: Decodable {
         do {
             self = try JSONDecoder().decode(SeccompProfile.self, from: Data(text.utf8))
         } catch {
-            throw .invalid("Decoding seccomp profile failed: \(String(describing: error).prefix(300))")
+            let reason = (error as? DecodingError)?.reason ?? String(describing: error)
+            throw .invalid("Decoding seccomp profile failed: \(reason.prefix(300))")
         }
         if architectures?.isEmpty == false, archMap?.isEmpty == false {
             throw .invalid(

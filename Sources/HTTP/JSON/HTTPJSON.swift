@@ -29,7 +29,7 @@ public enum HTTPJSON {
     /// The answer to a request whose JSON could not be read.
     static func refusal(of error: any Error) -> HTTPError {
         if let error = error as? HTTPError { return error }
-        let reason = (error as? DecodingError).map(describe) ?? "\(error)"
+        let reason = (error as? DecodingError)?.reason ?? "\(error)"
         return HTTPError(.badRequest, "invalid JSON: \(reason)", cause: nil)
     }
 
@@ -37,22 +37,6 @@ public enum HTTPJSON {
     static func message(_ text: String, reason: String? = nil) -> [UInt8] {
         let reason = reason.map { ",\"reason\":\(JSONText.quoted($0))" } ?? ""
         return Array("{\"message\":\(JSONText.quoted(text))\(reason)}\n".utf8)
-    }
-
-    private static func describe(_ error: DecodingError) -> String {
-        switch error {
-        case .keyNotFound(let key, let context): "member '\(path(context.codingPath + [key]))' is missing"
-        case .valueNotFound(_, let context): "member '\(path(context.codingPath))' must not be null"
-        case .typeMismatch(let type, let context): "member '\(path(context.codingPath))' must be a \(type)"
-        case .dataCorrupted(let context):
-            context.codingPath.isEmpty
-                ? context.debugDescription : "member '\(path(context.codingPath))': \(context.debugDescription)"
-        @unknown default: "\(error)"
-        }
-    }
-
-    private static func path(_ keys: [any CodingKey]) -> String {
-        keys.map { key in key.intValue.map { "[\($0)]" } ?? key.stringValue }.joined(separator: ".")
     }
 }
 

@@ -29,7 +29,8 @@ struct ImageIndex: Codable, Sendable {
                 return try JSONDecoder().decode(ImageIndex.self, from: Data(bytes))
             } catch {
                 failure = failure ?? error
-                Logger("images").error("the list of images is damaged", ["file": path, "error": "\(error)"])
+                let reason = (error as? DecodingError)?.reason ?? "\(error)"
+                Logger("images").error("the list of images is damaged", ["file": path, "error": reason])
             }
         }
         guard let failure else { return ImageIndex() }

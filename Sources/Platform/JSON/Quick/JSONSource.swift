@@ -23,11 +23,14 @@ final class JSONSource: Sendable {
     let bytes: [UInt8]
     let tokens: [Token]
     let userInfo: [CodingUserInfoKey: any Sendable]
+    /// Whether the rules of `QuickJSON.decodeLeniently` apply.
+    let isLenient: Bool
 
     /// - Throws: `DecodingError` on what is not one JSON value.
-    init(_ bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable]) throws {
+    init(_ bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable], isLenient: Bool = false) throws {
         self.bytes = bytes
         self.userInfo = userInfo
+        self.isLenient = isLenient
         var scanner = JSONScanner()
         do throws(JSONScanner.Failure) {
             tokens = try scanner.scan(bytes)
@@ -63,6 +66,24 @@ final class JSONSource: Sendable {
         }
         return places
     }
+
+    /// The last member of each folded name in an object. A `null` does not replace an earlier value.
+    func foldedMembers(of object: Int) -> [String: Int] {
+        var places: [String: Int] = [:]
+        var index = object + 1
+        while index < Int(tokens[object].next) {
+            if let name = text(of: tokens[index]).map(Self.folded), places[name] == nil || !isNull(tokens[index + 1]) {
+                places[name] = index + 1
+            }
+            index = Int(tokens[index + 1].next)
+        }
+        return places
+    }
+
+    /// One spelling for all letter cases of a name. Some letters have two lower-case forms, such as `s` and `ſ`.
+    static func folded(_ name: String) -> String { name.uppercased().lowercased() }
+
+    func isNull(_ token: Token) -> Bool { token.kind == .word && bytes[Int(token.start)] == UInt8(ascii: "n") }
 
     /// The names and numbers that lead to a token, for errors.
     func path(to index: Int) -> [any CodingKey] {

@@ -9,17 +9,19 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     var userInfo: [CodingUserInfoKey: Any] { source.userInfo }
 
     fileprivate var token: JSONSource.Token { source.tokens[index] }
-    fileprivate var isNull: Bool { token.kind == .word && source.bytes[Int(token.start)] == UInt8(ascii: "n") }
+    fileprivate var isNull: Bool { source.isNull(token) }
+    /// Whether it is a `null` that is read as an empty value.
+    private var countsAsEmpty: Bool { source.isLenient && isNull }
 
     // MARK: Decoder
 
     func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-        guard token.kind == .object else { throw mismatch([String: String].self) }
+        guard token.kind == .object || countsAsEmpty else { throw mismatch([String: String].self) }
         return KeyedDecodingContainer(JSONObject<Key>(value: self))
     }
 
     func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
-        guard token.kind == .array else { throw mismatch([String].self) }
+        guard token.kind == .array || countsAsEmpty else { throw mismatch([String].self) }
         return JSONArray(value: self)
     }
 
@@ -38,7 +40,10 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     }
 
     func decode(_ type: String.Type) throws -> String {
-        guard token.kind == .string || token.kind == .escaped else { throw mismatch(type) }
+        guard token.kind == .string || token.kind == .escaped else {
+            if countsAsEmpty { return "" }
+            throw mismatch(type)
+        }
         guard let text = source.text(of: token) else { throw damaged("not a text in UTF-8") }
         return text
     }
@@ -99,10 +104,17 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let value: JSONValue
     /// Where the members of a large object are: a dictionary asks for each of them.
     private let places: [String: Int]?
+    private let ignoresCase: Bool
 
     init(value: JSONValue) {
         self.value = value
-        places = Int(value.token.next) - value.index > 512 ? value.source.members(of: value.index) : nil
+        // Only the key type of a dictionary accepts every name, even an empty one.
+        ignoresCase = value.source.isLenient && Key(stringValue: "") == nil
+        if ignoresCase {
+            places = value.source.foldedMembers(of: value.index)
+        } else {
+            places = Int(value.token.next) - value.index > 512 ? value.source.members(of: value.index) : nil
+        }
     }
 
     var codingPath: [any CodingKey] { value.codingPath }
@@ -119,9 +131,13 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
         return keys
     }
 
-    /// The first member of that name.
+    /// The member of that name.
     private func find(_ name: String) -> JSONValue? {
-        if let places { return places[name].map { JSONValue(source: value.source, index: $0) } }
+        if let places {
+            return places[ignoresCase ? JSONSource.folded(name) : name].map {
+                JSONValue(source: value.source, index: $0)
+            }
+        }
         var name = name
         return name.withUTF8 { name in
             var index = value.index + 1

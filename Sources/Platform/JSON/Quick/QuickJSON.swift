@@ -23,4 +23,14 @@ public enum QuickJSON {
         let source = try JSONSource(bytes, userInfo: userInfo)
         return try JSONValue(source: source, index: 0).decode(type)
     }
+
+    /// Reads a document of another program as Go's `encoding/json` does, which such programs are tested with.
+    ///
+    /// The names of members match in any letter case, and the last of several counts. The keys of dictionaries stay as they are. `null`
+    /// stands for an empty list, object or string.
+    ///
+    /// - Throws: `DecodingError` with the path of what is wrong.
+    public static func decodeLeniently<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
+        try JSONValue(source: try JSONSource(bytes, userInfo: [:], isLenient: true), index: 0).decode(type)
+    }
 }
