@@ -1,5 +1,5 @@
 public import DockerAPI
-import FoundationEssentials
+import Platform
 
 /// An image's configuration: what its containers run by default and which layers make its root file system.
 ///
@@ -88,6 +88,15 @@ public struct ImageConfiguration: Codable, Sendable {
     }
 }
 
+extension ImageConfiguration.RootFileSystem {
+    /// Docker leaves out `diff_ids` in an image without layers.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        type = try container.decode(String.self, forKey: .type)
+        diffIDs = try container.decodeIfPresent([ContentDigest].self, forKey: .diffIDs) ?? []
+    }
+}
+
 extension ImageConfiguration {
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
@@ -106,7 +115,7 @@ extension ImageConfiguration {
     /// Reads a configuration and checks that this machine can run it.
     init(_ bytes: [UInt8], of id: ContentDigest) throws(ImageError) {
         do {
-            self = try JSONDecoder().decode(ImageConfiguration.self, from: Data(bytes))
+            self = try QuickJSON.decodeLeniently(ImageConfiguration.self, from: bytes)
         } catch {
             throw ImageError(.invalid, "\(id) is not a valid image configuration", cause: error)
         }

@@ -33,7 +33,7 @@ public struct ImageError: Error, Sendable, CustomStringConvertible {
     public init(_ code: Code, _ message: String, cause: (any Error)? = nil) {
         self.code = code
         self.message = message
-        self.cause = cause.map { String(describing: $0) }
+        self.cause = cause.map { ($0 as? DecodingError)?.reason ?? String(describing: $0) }
     }
 
     /// Wraps any error for users; an `ImageError` stays as it is.

@@ -84,6 +84,8 @@ final class Exchange: @unchecked Sendable {
         handle.set(CURLOPT_PROTOCOLS_STR, "http,https")
         handle.set(
             CURLOPT_HTTP_VERSION, request.usesHTTP2 ? CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : CURL_HTTP_VERSION_1_1)
+        // Some registries, CDNs and proxies refuse requests without one. A field of the request replaces it.
+        handle.set(CURLOPT_USERAGENT, "Martlet")
         handle.set(CURLOPT_NOSIGNAL, true)
         handle.set(CURLOPT_CONNECTTIMEOUT, Limits.connectSeconds)
         if let timeout = request.timeout {
@@ -236,7 +238,10 @@ extension TransferError {
             case CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_RESOLVE_PROXY, CURLE_COULDNT_CONNECT, CURLE_PROXY,
                 CURLE_OPERATION_TIMEDOUT:
                 .unreachable
-            case CURLE_SSL_CONNECT_ERROR: .notTLS
+            // libcurl has one code for all failed handshakes. Its text quotes OpenSSL if the server sent something that is wrong.
+            case CURLE_SSL_CONNECT_ERROR:
+                text.cut(bytes: "SSL routines").after != nil && text.cut(bytes: "unexpected eof").after == nil
+                    ? .notTLS : .closedInHandshake
             case CURLE_PEER_FAILED_VERIFICATION, CURLE_SSL_CERTPROBLEM, CURLE_SSL_CACERT_BADFILE,
                 CURLE_SSL_ISSUER_ERROR:
                 .untrusted

@@ -122,6 +122,8 @@ public struct TransferError: Error, Sendable, CustomStringConvertible {
         case untrusted
         /// The server does not speak TLS.
         case notTLS
+        /// The connection was closed or reset during the TLS handshake, so the request was not sent.
+        case closedInHandshake
         /// The connection ended, or nothing came any more.
         case interrupted
         /// The answer is no HTTP, or too large.

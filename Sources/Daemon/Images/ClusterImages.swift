@@ -202,7 +202,7 @@ final class ClusterImages: NodeImages {
     ) async throws -> ContentDigest {
         let late = ImageError(.unavailable, "\(reference.domain) does not answer within \(limit)")
         return try await withTimeLimit(limit, orThrow: late) { [engine] in
-            try await engine.registries.describe(reference, credentials).descriptor.digest
+            try await engine.registries.digest(of: reference, credentials)
         }
     }
 

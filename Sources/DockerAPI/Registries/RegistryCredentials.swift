@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Platform
 
 /// A login at a registry, as Docker's clients send it in `X-Registry-Auth` (Engine API, `AuthConfig`).
 public struct RegistryCredentials: Codable, Hashable, Sendable {
@@ -37,7 +38,7 @@ public struct RegistryCredentials: Codable, Hashable, Sendable {
         }
         while !bytes.count.isMultiple(of: 4) { bytes.append(UInt8(ascii: "=")) }
         guard let json = Data(base64Encoded: Data(bytes)),
-            let read = try? JSONDecoder().decode(RegistryCredentials.self, from: json)
+            let read = try? QuickJSON.decodeLeniently(RegistryCredentials.self, from: Array(json))
         else { return nil }
         self = read
     }

@@ -61,7 +61,11 @@ struct ArchiveReader: ~Copyable {
     private static func makeTarHandle(compression: Compression) throws -> OpaquePointer {
         guard let handle = archive_read_new() else { throw ImageError(.unsupported, "libarchive has no memory") }
         archive_read_support_format_tar(handle)
-        if case .any = compression { supportCompression(handle) }
+        switch compression {
+        case .any: supportCompression(handle)
+        // Only layers are read without decompression, and a layer may have zero bytes.
+        case .none: archive_read_support_format_empty(handle)
+        }
         return handle
     }
 

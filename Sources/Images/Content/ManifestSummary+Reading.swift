@@ -1,5 +1,4 @@
 public import DockerAPI
-import FoundationEssentials
 import Platform
 
 extension ManifestSummary {
@@ -42,7 +41,7 @@ extension ManifestSummary {
             throw ImageError(.tooLarge, "the manifest is larger than \(StoredManifest.byteLimit) bytes")
         }
         let document: Document
-        do { document = try JSONDecoder().decode(Document.self, from: Data(bytes)) } catch {
+        do { document = try QuickJSON.decodeLeniently(Document.self, from: bytes) } catch {
             throw ImageError(.invalid, "the manifest cannot be read", cause: error)
         }
         guard document.schemaVersion ?? 2 == 2 else {

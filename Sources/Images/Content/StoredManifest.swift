@@ -12,7 +12,7 @@ public struct StoredManifest: Sendable {
         var schemaVersion = 2
         var mediaType: String?
         var config: ContentDescriptor
-        var layers: [ContentDescriptor]
+        var layers: [ContentDescriptor]?
     }
 
     /// The very bytes that have the digest.
@@ -33,10 +33,10 @@ public struct StoredManifest: Sendable {
             throw ImageError(.tooLarge, "manifest \(digest) is larger than \(Self.byteLimit) bytes")
         }
         do {
-            let document = try JSONDecoder().decode(Document.self, from: Data(bytes))
+            let document = try QuickJSON.decodeLeniently(Document.self, from: bytes)
             mediaType = document.mediaType ?? MediaType.manifest
             config = document.config
-            layers = document.layers
+            layers = document.layers ?? []
         } catch {
             throw ImageError(.invalid, "\(digest) is not an image manifest", cause: error)
         }

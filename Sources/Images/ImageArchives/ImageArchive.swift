@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Glibc
 import Platform
 
@@ -95,7 +94,7 @@ struct ImageArchive {
     func document<T: Decodable>(_ name: String, as type: T.Type) throws -> T {
         let bytes = try bytes(name)
         do {
-            return try JSONDecoder().decode(type, from: Data(bytes))
+            return try QuickJSON.decodeLeniently(type, from: bytes)
         } catch {
             throw ImageError(.invalid, "the archive's \(name.prefix(100)) cannot be read", cause: error)
         }

@@ -8,6 +8,8 @@ final class LayerStream: ArchiveSource {
     private let limit: Int64
     private var hasher: Digest.SHA256Hasher? = Digest.SHA256Hasher()
     private(set) var byteCount: Int64 = 0
+    /// True for a layer of zero bytes, which some builders write for a step that changes no file.
+    private var isEmpty = false
 
     init(path: String, subject: String, limit: Int64) throws {
         guard let handle = archive_read_new() else { throw ImageError(.unsupported, "libarchive has no memory") }
@@ -23,9 +25,9 @@ final class LayerStream: ArchiveSource {
             throw ArchiveReader.failure(handle, subject)
         }
         let status = archive_read_next_header(handle, &header)
-        guard status == ARCHIVE_OK || status == ARCHIVE_WARN else {
-            throw status == ARCHIVE_EOF
-                ? ImageError(.corrupt, "\(subject) is empty") : ArchiveReader.failure(handle, subject)
+        isEmpty = status == ARCHIVE_EOF
+        guard status == ARCHIVE_OK || status == ARCHIVE_WARN || isEmpty else {
+            throw ArchiveReader.failure(handle, subject)
         }
     }
 
@@ -33,6 +35,7 @@ final class LayerStream: ArchiveSource {
 
     override func next(_ buffer: UnsafeMutablePointer<UnsafeRawPointer?>) -> Int {
         guard error == nil else { return -1 }
+        if isEmpty { return 0 }
         var bytes: UnsafeRawPointer?
         var count = 0
         var offset: la_int64_t = 0

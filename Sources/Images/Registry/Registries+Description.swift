@@ -38,7 +38,19 @@ extension Registries {
         return try await Self.describe(reference, from: try source(of: reference, credentials))
     }
 
-    /// The same of any source.
+    /// The digest that a name has at its registry. Downloads the manifest only if the registry does not tell it otherwise.
+    ///
+    /// - Throws: as `describe`.
+    public func digest(
+        of reference: ImageReference, _ credentials: RegistryCredentials? = nil
+    ) async throws -> ContentDigest {
+        let reference = reference.withDefaultTag
+        let source = try source(of: reference, credentials)
+        if let digest = try await source.digest(of: reference) { return digest }
+        return try await source.manifest(reference).digest
+    }
+
+    /// Describes an image of any source.
     public static func describe(_ reference: ImageReference, from source: any ImageSource) async throws -> Description {
         let found = try await source.manifest(reference)
         var platforms: [ImagePlatform] = []

@@ -1,5 +1,4 @@
 public import DockerAPI
-import FoundationEssentials
 import Platform
 import Transfers
 
@@ -47,7 +46,7 @@ extension Registries {
         let words = namesRegistry ? parts[1] : term
         guard domain != "docker.io" else {
             guard let index = WebAddress("https://index.docker.io") else { return [] }
-            let endpoint = RegistryEndpoint(domain: domain, isMirror: false, addresses: [index])
+            let endpoint = RegistryEndpoint(domain: domain, isMirror: false, address: index)
             return try await find(words, limit, client(endpoint, credentials) { _ in }) ?? []
         }
         let client = try registry(domain, credentials) { _ in }
@@ -62,7 +61,7 @@ extension Registries {
     private func find(_ words: String, _ limit: Int, _ client: RegistryClient) async throws -> [Found]? {
         let response = try await client.get("/v1/search", query: [("q", words), ("n", "\(limit)")], scope: .none)
         if client.endpoint.domain != "docker.io", !response.isSuccess { return nil }
-        guard response.isSuccess, let found = try? JSONDecoder().decode(Results.self, from: Data(response.body)) else {
+        guard response.isSuccess, let found = try? QuickJSON.decodeLeniently(Results.self, from: response.body) else {
             throw client.failure(response, "searching for '\(words.prefix(100))' failed")
         }
         return Array((found.results ?? []).prefix(limit))
@@ -83,16 +82,17 @@ extension Registries {
         _ part: (Names) -> [String]?
     ) async throws -> [String] {
         var names: [String] = []
-        var next: WebAddress? = try await client.address(path, query: [("n", "\(Limits.page)")])
-        while let address = next, names.count < Limits.names {
-            let response = try await client.send(TransferRequest(address: address), scope: scope)
-            guard response.isSuccess, let page = try? JSONDecoder().decode(Names.self, from: Data(response.body)) else {
+        var next = try await client.address(path, query: [("n", "\(Limits.page)")])
+        while names.count < Limits.names {
+            let response = try await client.send(TransferRequest(address: next), scope: scope)
+            guard response.isSuccess, let page = try? QuickJSON.decodeLeniently(Names.self, from: response.body) else {
                 throw client.failure(response, subject)
             }
             let more = part(page) ?? []
             names += more
             let link = response["link"].flatMap { $0.split(byte: ">").first?.drop { $0 == "<" || $0 == " " } }
-            next = more.isEmpty ? nil : try link.map { try client.resolve(String($0), from: response.address) }
+            guard let link, !more.isEmpty else { break }
+            next = try await client.resolve(String(link), from: response.address)
         }
         return names
     }

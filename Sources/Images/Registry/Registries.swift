@@ -85,7 +85,7 @@ public struct Registries: Sendable {
     func registry(
         _ domain: String, _ credentials: RegistryCredentials?, _ notice: @escaping @Sendable (String) -> Void
     ) throws(ImageError) -> RegistryClient {
-        client(try RegistryEndpoint.registry(domain, settings), credentials, notice)
+        client(try RegistryEndpoint.registry(domain), credentials, notice)
     }
 
     func client(
@@ -97,6 +97,13 @@ public struct Registries: Sendable {
 }
 
 extension ImageStore {
+    /// The digests under which a repository is known to have images of this store.
+    func pulledManifests(of repository: ImageReference) -> Set<ContentDigest> {
+        let prefix = "\(repository.domain)/\(repository.path)@"
+        let origins = index.images.values.flatMap { $0.origins ?? [] }
+        return Set(origins.compactMap { $0.after(bytes: prefix).flatMap { ContentDigest(String($0)) } })
+    }
+
     /// Remembers that a registry has an image.
     func remember(_ id: ContentDigest, as reference: ImageReference) async throws {
         guard let digest = reference.digest else { return }

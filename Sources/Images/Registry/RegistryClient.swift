@@ -52,10 +52,10 @@ actor RegistryClient {
         self.notice = notice
     }
 
-    /// The address of a resource of the registry.
+    /// The address of a resource of the registry; `path` begins with a slash.
     func address(_ path: String, query: [(name: String, value: String)] = []) async throws -> WebAddress {
         let server = try await findServer()
-        guard let address = WebAddress("\(server.scheme)://\(server.authority)\(path)")?.adding(query: query) else {
+        guard let address = WebAddress(server.text + path.dropFirst())?.adding(query: query) else {
             throw ImageError(.invalid, "\(endpoint.name) has no place for \(path.prefix(300))")
         }
         return address
@@ -108,7 +108,7 @@ actor RegistryClient {
                 last = .success(response)
             } catch let error as TransferError {
                 let isRepeated = hasAnswered && request.sink == nil && request.isRepeatable
-                guard isRepeated, error.isTemporary else {
+                guard isRepeated && error.isTemporary || error.reason == .closedInHandshake else {
                     let cause = failure(error, at: request.address)
                     // Who has answered before is away for a moment: a layer goes on where it ended.
                     throw hasAnswered && error.reason == .unreachable
@@ -118,9 +118,13 @@ actor RegistryClient {
                 last = .failure(failure(error, at: request.address))
             }
             guard let wait = schedule.wait(atLeast: wish) else { return try last.get() }
-            notice("Waiting \(wait.components.seconds) s before the next try: \(reason)")
-            try await time.sleep(for: wait)
+            try await pause(wait, because: reason)
         }
+    }
+
+    private func pause(_ wait: Duration, because reason: String) async throws {
+        notice("Waiting \(wait.components.seconds) s before the next try: \(reason)")
+        try await time.sleep(for: wait)
     }
 
     private func follow(
@@ -136,14 +140,14 @@ actor RegistryClient {
             guard [301, 302, 303, 307, 308].contains(response.status), let location = response["location"] else {
                 return response
             }
-            request.address = try resolve(location, from: response.address)
+            request.address = try await resolve(location, from: response.address)
             if response.status == 303 { (request.method, request.body) = (.get, .none) }
         }
         throw ImageError(.unavailable, "\(endpoint.name) redirects more than \(Limits.redirects) times")
     }
 
     /// Where an answer's `Location` leads. Nothing leads from HTTPS to plain HTTP, unless that server may speak it.
-    nonisolated func resolve(_ location: String, from address: WebAddress) throws(ImageError) -> WebAddress {
+    nonisolated func resolve(_ location: String, from address: WebAddress) async throws(ImageError) -> WebAddress {
         guard let next = address.resolving(location) else {
             throw ImageError(
                 .unavailable, "\(endpoint.name) redirects to '\(location.prefix(300))', which is not a web address")
@@ -151,7 +155,7 @@ actor RegistryClient {
         guard next.scheme == "http", !next.hasOrigin(of: address) else { return next }
         // A registry behind a proxy that ends TLS often does not know that it is reached by HTTPS.
         if next.host == address.host, address.scheme == "https", let same = next.moved(to: address) { return same }
-        guard settings.isInsecure(next), !next.isLoopback || address.isLoopback else {
+        guard await settings.isInsecure(next), !next.isLoopback || address.isLoopback else {
             throw ImageError(
                 .unavailable,
                 "\(endpoint.name) redirects to http://\(next.authority), which is not encrypted. If that is intended, start "
@@ -163,31 +167,40 @@ actor RegistryClient {
     /// The first of the registry's addresses that speaks HTTP.
     private func findServer() async throws -> WebAddress {
         if let server { return server }
-        var failure: (any Error)?
-        for address in endpoint.addresses {
-            // Where there is no choice, the first request shows whether somebody is there.
-            if endpoint.addresses.count == 1 {
-                server = address
-                return address
-            }
-            do {
-                guard let probe = WebAddress(address.text + "v2/") else { continue }
-                _ = try await transfers.send(TransferRequest(address: probe), try await connection(to: probe))
-                server = server ?? address
-                return server ?? address
-            } catch let error as TransferError {
-                // What the first says is about HTTPS, which users mean.
-                failure = failure ?? self.failure(error, at: address)
-            }
+        let addresses = await endpoint.addresses(settings)
+        // Where there is no choice, the first request shows whether somebody is there.
+        let found = addresses.count == 1 ? endpoint.address : try await choose(addresses[0], or: addresses[1])
+        server = server ?? found
+        return server ?? found
+    }
+
+    /// Finds out whether an insecure registry speaks HTTPS or plain HTTP.
+    private func choose(_ secure: WebAddress, or plain: WebAddress) async throws -> WebAddress {
+        var schedule = RetrySchedule()
+        while true {
+            guard case .failure(let error) = try await probe(secure) else { return secure }
+            // Both a busy HTTPS server and a plain one may close the handshake. The former answers plain requests with 400, if at all.
+            let maySpeakTLS = error.reason == .closedInHandshake
+            if case .success(let status) = try await probe(plain), status != 400 || !maySpeakTLS { return plain }
+            guard maySpeakTLS, let wait = schedule.wait() else { throw failure(error, at: secure) }
+            try await pause(wait, because: "\(secure.authority): \(error)")
         }
-        throw failure ?? ImageError(.unavailable, "\(endpoint.name) has no address")
+    }
+
+    /// The status with which a server answers `/v2/`.
+    private func probe(_ server: WebAddress) async throws -> Result<Int, TransferError> {
+        let request = TransferRequest(address: server.resolving("v2/") ?? server)
+        do {
+            return .success(try await transfers.send(request, try await connection(to: server)).status)
+        } catch let error as TransferError {
+            return .failure(error)
+        }
     }
 
     private func connection(to address: WebAddress) async throws -> TransferSettings {
         let key = "\(address.scheme)://\(address.authority)"
         if let known = connections[key] { return known }
-        let settings = settings
-        let found = try await runOnThread(named: "registry") { try settings.transferSettings(for: address) }
+        let found = try await settings.transferSettings(for: address)
         connections[key] = found
         return found
     }

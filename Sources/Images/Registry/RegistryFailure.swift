@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Platform
 import Transfers
 
 extension TransferResponse {
@@ -16,7 +16,7 @@ extension TransferResponse {
 
     /// The error message in an answer: the registry's own words, or its status (distribution spec, error codes).
     var failureText: String {
-        let failure = try? JSONDecoder().decode(Failure.self, from: Data(body))
+        let failure = try? QuickJSON.decodeLeniently(Failure.self, from: body)
         let entries = (failure?.errors ?? []).compactMap { entry in
             entry.message.flatMap { $0.isEmpty ? nil : $0 } ?? entry.code
         }
@@ -35,7 +35,7 @@ extension RegistryClient {
         let server = address.authority
         // Beside the registry itself there are token servers, storage and mirrors.
         let name =
-            endpoint.addresses.contains { $0.host == address.host }
+            endpoint.address.host == address.host
             ? endpoint.name : "\(server), to which \(endpoint.name) refers,"
         switch error.reason {
         case .unreachable:
@@ -54,6 +54,11 @@ extension RegistryClient {
                 .unavailable,
                 "\(name) has a TLS error: \(error). If it is meant to be used without encryption, start clusterd "
                     + "with --insecure-registry \(server)")
+        case .closedInHandshake:
+            return ImageError(
+                .unavailable,
+                "\(name) closes the connection during the TLS handshake: \(error). Try again later, and check the "
+                    + "firewalls and proxies on the way")
         case .interrupted: return ImageError(.interrupted, "the connection to \(server) was interrupted: \(error)")
         case .malformed: return ImageError(.unavailable, "\(name) does not answer as a registry: \(error)")
         }

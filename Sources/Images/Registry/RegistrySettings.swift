@@ -23,6 +23,11 @@ public struct RegistrySettings: Sendable {
     /// Holds a folder for each registry with a CA of its own, named `host` or `host:port`: `*.crt` are CAs, `*.cert` and
     /// `*.key` prove this node.
     public var certificates = "/etc/docker/certs.d"
+    /// The addresses of a host name; none if it cannot be resolved.
+    var lookUp: @Sendable (String) async -> [IPv4Address] = { host in
+        let found = (try? await HostLookup.addresses(of: host, port: 443)) ?? []
+        return found.compactMap { if case .ipv4(let address, _) = $0 { address } else { nil } }
+    }
 
     public init() {}
 
@@ -35,16 +40,25 @@ public struct RegistrySettings: Sendable {
     }
 
     /// Adds a mirror: `https://mirror.example` for Docker Hub, `ghcr.io=https://mirror.example` for another registry.
+    /// Requests go to `/v2/` below the URL's path.
     public mutating func addMirror(_ text: String) throws(ImageError) {
         let parts = text.split(byte: "=", maxSplits: 1).map(String.init)
         let domain = parts.count == 2 ? parts[0] : "docker.io"
-        guard let address = parts.last.flatMap({ WebAddress($0) }), address.target == "/",
-            let reference = try? ImageReference("\(domain)/x"), reference.domain == domain
+        guard let given = parts.last.flatMap({ WebAddress($0) }), !text.contains(byte: "?"),
+            let address = Self.base(of: given), let reference = try? ImageReference("\(domain)/x"),
+            reference.domain == domain
         else {
             throw ImageError(
-                .invalid, "a mirror must be a URL without a path, such as https://mirror.example, not '\(text)'")
+                .invalid, "a mirror must be a URL without a query, such as https://mirror.example, not '\(text)'")
         }
         mirrors.append(Mirror(domain: domain, address: address))
+    }
+
+    /// A mirror's URL with a slash at its end, and without a final `/v2`, which requests add.
+    private static func base(of mirror: WebAddress) -> WebAddress? {
+        var path = mirror.target.split(byte: "/")
+        if path.last == "v2" { path.removeLast() }
+        return mirror.resolving("/" + path.map { "\($0)/" }.joined())
     }
 
     /// Adds a registry, `host`, `host:port` or a network such as 10.0.0.0/8.
@@ -60,21 +74,30 @@ public struct RegistrySettings: Sendable {
     }
 
     /// Whether a server may speak plain HTTP, or have a certificate that nobody checks. This machine itself may.
-    func isInsecure(_ address: WebAddress) -> Bool {
+    ///
+    /// As in Docker, a name is in an insecure network if one of its addresses is.
+    func isInsecure(_ address: WebAddress) async -> Bool {
         if address.isLoopback || insecureNames.contains(address.host) { return true }
         if insecureNames.contains("\(address.host):\(address.port)") { return true }
-        return IPv4Address(address.host).map { ip in insecureNetworks.contains { $0.contains(ip) } } ?? false
+        guard !insecureNetworks.isEmpty else { return false }
+        return await lookUp(address.host).contains { ip in insecureNetworks.contains { $0.contains(ip) } }
     }
 
-    /// How connections to a server are made. Reads files: blocks.
-    func transferSettings(for address: WebAddress) throws -> TransferSettings {
+    /// How connections to a server are made.
+    func transferSettings(for address: WebAddress) async throws -> TransferSettings {
+        let verifies = await !isInsecure(address)
+        return try await runOnThread(named: "registry") { try readTransferSettings(for: address, verifies: verifies) }
+    }
+
+    /// Reads the server's certificate files. Blocks.
+    private func readTransferSettings(for address: WebAddress, verifies: Bool) throws -> TransferSettings {
         var settings = TransferSettings()
         if !address.isLoopback {
             settings.proxy = address.scheme == "https" ? httpsProxy : httpProxy
             settings.withoutProxy = withoutProxy
         }
         guard address.scheme == "https" else { return settings }
-        settings.verifies = !isInsecure(address)
+        settings.verifies = verifies
         let folder = "\(certificates)/\(address.authority)"
         guard Files.isDirectory(folder) else { return settings }
         for name in try Files.list(folder).sorted() {

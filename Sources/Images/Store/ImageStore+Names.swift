@@ -61,11 +61,13 @@ extension ImageStore {
     ) throws -> [String] {
         // An ID may look like a name: it is one only if the image has it.
         if let reference = try? ImageReference(name) {
-            if let digest = reference.digest, origins.contains(reference.originKey(digest)) {
+            if let digest = reference.digest {
+                // The digest finds the image in any repository, but only a name that it has can be removed.
+                guard origins.contains(reference.originKey(digest)) else { throw Self.missing(name) }
                 return [reference.originKey(digest)]
             }
             let key = reference.tagKey
-            if reference.digest == nil, tags.contains(key) {
+            if tags.contains(key) {
                 // With the last tag of a repository, its digests go as well.
                 let repository = reference.originKey(id).prefix { $0 != "@" } + "@"
                 let hasOthers = tags.contains { other in

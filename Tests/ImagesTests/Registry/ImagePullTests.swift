@@ -58,16 +58,17 @@ struct ImagePullTests {
         }
     }
 
-    @Test func aRegistryWithoutTLSIsOnlyUsedOnThisHost() throws {
+    @Test func aRegistryWithoutTLSIsOnlyUsedOnThisHost() async throws {
         var settings = RegistrySettings()
-        #expect(try RegistryEndpoint.registry("127.0.0.1:5000", settings).addresses.map(\.scheme) == ["https", "http"])
         #expect(
-            try RegistryEndpoint.registry("registry.example", settings).addresses.map(\.text) == [
-                "https://registry.example/"
+            try await RegistryEndpoint.registry("127.0.0.1:5000").addresses(settings).map(\.scheme) == [
+                "https", "http",
             ])
+        let endpoint = try RegistryEndpoint.registry("registry.example")
+        #expect(await endpoint.addresses(settings).map(\.text) == ["https://registry.example/"])
         try settings.addInsecure("registry.example")
         #expect(
-            try RegistryEndpoint.registry("registry.example", settings).addresses.map(\.scheme) == ["https", "http"])
+            await endpoint.addresses(settings).map(\.text) == ["https://registry.example/", "http://registry.example/"])
     }
 
     @Test("row 3: storage on another host gets no credentials of the registry")
@@ -272,12 +273,15 @@ struct ImagePullTests {
 
     @Test(
         "damaged manifests are refused",
-        arguments: ["", "[]", "{\"schemaVersion\":1}", "{\"schemaVersion\":2}", "{\"manifests\":[{}]}"])
+        arguments: [
+            "", "[]", "null", "{\"mediaType\":\"\(MediaType.index)\",\"manifests\":null}", "{\"schemaVersion\":1}",
+            "{\"schemaVersion\":2}", "{\"manifests\":[{}]}",
+        ])
     func damagedManifests(_ text: String) async throws {
         registry.add(manifest: text, type: MediaType.manifest, "web", tag: "1")
         try await withStore { store, _ in
             let message = await failure { try await pull("web:1", into: store) }
-            #expect(message.contains("web:1"), "\(message)")
+            #expect(message.contains("web:1") && !message.contains("Decoding"), "\(message)")
             #expect(await store.list().isEmpty)
         }
     }

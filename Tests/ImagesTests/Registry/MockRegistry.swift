@@ -144,7 +144,9 @@ final class MockRegistry: Sendable {
         guard let found = state.withLock({ $0.manifests[key] }) else {
             return Self.error(.notFound, "MANIFEST_UNKNOWN", "manifest unknown")
         }
-        return HTTPResponse(headers: ["Content-Type": found.type], body: HTTPBody(found.bytes))
+        return HTTPResponse(
+            headers: ["Content-Type": found.type, "Docker-Content-Digest": "sha256:\(TarBuilder.digest(found.bytes))"],
+            body: HTTPBody(found.bytes))
     }
 
     /// Uploads have a relative place with a query, as docker's registry gives it.

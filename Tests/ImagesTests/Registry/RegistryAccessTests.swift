@@ -58,7 +58,7 @@ import Transfers
                         .unauthorized, body: HTTPBody("{\"details\":\"incorrect username or password\"}"))
                 }
                 #expect(request.query["offline_token"] == "true")
-                return HTTPResponse(body: HTTPBody("{\"access_token\":\"t\",\"refresh_token\":\"again\"}"))
+                return HTTPResponse(body: HTTPBody("{\"Access_Token\":\"t\",\"refresh_token\":\"again\"}"))
             }
             guard request.headers["Authorization"] == "Bearer t" else {
                 return HTTPResponse(
@@ -77,26 +77,34 @@ import Transfers
     }
 
     @Test("nothing leads from HTTPS to plain HTTP, nor from elsewhere to this machine")
-    func redirects() throws {
+    func redirects() async throws {
         var settings = RegistrySettings()
         try settings.addInsecure("storage.example:9000")
         let client = Registries(settings).client(
-            try RegistryEndpoint.registry("registry.example", settings), nil
+            try RegistryEndpoint.registry("registry.example"), nil
         ) { _ in }
-        func lead(_ location: String, from: String = "https://registry.example/v2/a?x=1") throws -> String {
-            try client.resolve(location, from: try #require(WebAddress(from))).text
+        func lead(_ location: String, from: String = "https://registry.example/v2/a?x=1") async throws -> String {
+            try await client.resolve(location, from: try #require(WebAddress(from))).text
         }
-        #expect(try lead("/b/?_state=1%2F2") == "https://registry.example/b/?_state=1%2F2")
-        #expect(try lead("https://cdn.example/x") == "https://cdn.example/x")
-        #expect(try lead("http://storage.example:9000/x") == "http://storage.example:9000/x")
-        #expect(try lead("http://registry.example/b?c") == "https://registry.example/b?c", "a proxy that ends TLS")
+        #expect(try await lead("/b/?_state=1%2F2") == "https://registry.example/b/?_state=1%2F2")
+        #expect(try await lead("https://cdn.example/x") == "https://cdn.example/x")
+        #expect(try await lead("http://storage.example:9000/x") == "http://storage.example:9000/x")
+        #expect(
+            try await lead("http://registry.example/b?c") == "https://registry.example/b?c", "a proxy that ends TLS")
         for location in [
             "http://cdn.example/x", "http://127.0.0.1:2375/", "ftp://cdn.example/x", "https://u:p@cdn.example/",
             "http://[",
         ] {
-            #expect(throws: ImageError.self, "\(location)") { try lead(location) }
+            await #expect(throws: ImageError.self, "\(location)") { try await lead(location) }
         }
-        #expect(try lead("http://127.0.0.2:7/x", from: "http://127.0.0.1:5000/") == "http://127.0.0.2:7/x")
+        #expect(try await lead("http://127.0.0.2:7/x", from: "http://127.0.0.1:5000/") == "http://127.0.0.2:7/x")
+    }
+
+    /// The Python client passes on the spelling of credential helpers.
+    @Test func theKeysOfALoginMayHaveAnyCase() {
+        // {"Username":"u","Password":"p"}
+        let credentials = RegistryCredentials(headerValue: "eyJVc2VybmFtZSI6InUiLCJQYXNzd29yZCI6InAifQ==")
+        #expect(credentials == RegistryCredentials(username: "u", password: "p"))
     }
 
     @Test func addressesHaveOrigins() throws {
@@ -125,7 +133,7 @@ import Transfers
         #expect(RetrySchedule.wish("soon", now: now) == nil && RetrySchedule.wish(nil, now: now) == nil)
     }
 
-    @Test func registriesHaveSettingsOfTheirOwn() throws {
+    @Test func registriesHaveSettingsOfTheirOwn() async throws {
         let folder = try TemporaryDirectory()
         try Files.createDirectories(folder.file("registry.example:5000"))
         try Files.write(folder.file("registry.example:5000/ca.crt"), Array("CA".utf8))
@@ -136,28 +144,30 @@ import Transfers
         ])
         settings.certificates = folder.path
         let address = try #require(WebAddress("https://registry.example:5000/"))
-        #expect(throws: ImageError.self) { try settings.transferSettings(for: address) }
+        await #expect(throws: ImageError.self) { try await settings.transferSettings(for: address) }
         try Files.write(folder.file("registry.example:5000/client.key"), [])
-        let found = try settings.transferSettings(for: address)
+        let found = try await settings.transferSettings(for: address)
         #expect(found.authorities == Array("CA\n".utf8) && found.verifies)
         #expect(found.clientKey == folder.file("registry.example:5000/client.key"))
         #expect(found.proxy == "http://proxy.example:3128" && found.withoutProxy == ".local,10.0.0.0/8")
-        let local = try settings.transferSettings(for: try #require(WebAddress("https://127.0.0.1:5000/")))
+        let local = try await settings.transferSettings(for: try #require(WebAddress("https://127.0.0.1:5000/")))
         #expect(local.proxy.isEmpty && !local.verifies)
         try settings.addInsecure("10.1.0.0/16")
-        let (inside, outside) = (WebAddress("https://10.1.2.3:5000/"), WebAddress("https://10.2.2.3:5000/"))
-        #expect(inside.map(settings.isInsecure) == true && outside.map(settings.isInsecure) == false)
+        let inside = try #require(WebAddress("https://10.1.2.3:5000/"))
+        let outside = try #require(WebAddress("https://10.2.2.3:5000/"))
+        #expect(await settings.isInsecure(inside))
+        #expect(await settings.isInsecure(outside) == false)
         for text in ["", "a/b", "http://a", "a b"] {
             #expect(throws: ImageError.self, "\(text)") { try settings.addInsecure(text) }
         }
-        for text in ["", "mirror", "https://m.example/path", "ftp://m", "a b=https://m.example"] {
+        for text in ["", "mirror", "https://m.example/?query", "ftp://m", "a b=https://m.example"] {
             #expect(throws: ImageError.self, "\(text)") { try settings.addMirror(text) }
         }
         try settings.addMirror("ghcr.io=https://m.example")
         let endpoints = try RegistryEndpoint.all(for: "ghcr.io", settings)
         #expect(endpoints.map(\.isMirror) == [true, false])
         #expect(
-            try RegistryEndpoint.all(for: "docker.io", settings).map(\.addresses.first?.text) == [
+            try RegistryEndpoint.all(for: "docker.io", settings).map(\.address.text) == [
                 "https://registry-1.docker.io/"
             ])
     }

@@ -2,6 +2,7 @@ import DockerAPI
 import FoundationEssentials
 import HTTP
 import Images
+import Platform
 
 /// The parameters of `POST /build` besides the files (Engine API `ImageBuild`).
 struct BuildRequest: Sendable {
@@ -60,7 +61,7 @@ struct BuildRequest: Sendable {
             do {
                 // Clients without logins send `null`.
                 let data = Data(base64Encoded: Data(plain)) ?? Data()
-                logins = try JSONDecoder().decode([String: RegistryCredentials]?.self, from: data) ?? [:]
+                logins = try QuickJSON.decodeLeniently([String: RegistryCredentials].self, from: Array(data))
             } catch {
                 throw HTTPError(.badRequest, "the header X-Registry-Config is not JSON in base64")
             }

@@ -35,11 +35,11 @@ extension RegistryClient {
     private static func basic(_ credentials: RegistryCredentials) -> String { "Basic \(credentials.userAndPassword)" }
 
     private func fetchToken(_ challenge: AuthenticationChallenge, _ scope: Scope) async throws -> RegistryToken {
-        guard let text = challenge.parameters["realm"], let server = server ?? endpoint.addresses.first else {
+        guard let text = challenge.parameters["realm"] else {
             throw ImageError(.denied, "\(endpoint.name) does not say where its tokens come from")
         }
         // A token server on plain HTTP would show the password to everybody on the way.
-        let realm = try resolve(text, from: server)
+        let realm = try await resolve(text, from: server ?? endpoint.address)
         var fields = scope.resources.map { (name: "scope", value: $0) }
         if let service = challenge.parameters["service"] { fields.insert((name: "service", value: service), at: 0) }
         var request = TransferRequest(address: realm)

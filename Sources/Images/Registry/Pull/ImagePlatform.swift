@@ -72,6 +72,10 @@ extension ContentDescriptor.Platform: CustomStringConvertible {
         return (5...version).reversed().map { ImagePlatform(architecture: "arm", os: own.os, variant: "v\($0)") }
     }
 
-    /// Whether an image for `self` is what `wanted` asks for.
-    public func satisfies(_ wanted: ImagePlatform) -> Bool { wanted.accepted.contains(normalized) }
+    /// Whether an image for `self` is what `wanted` asks for. As in Docker, an image that names no variant fits every variant.
+    public func satisfies(_ wanted: ImagePlatform) -> Bool {
+        var actual = self
+        if variant?.isEmpty ?? true { actual.variant = wanted.normalized.variant }
+        return wanted.accepted.contains(actual.normalized)
+    }
 }

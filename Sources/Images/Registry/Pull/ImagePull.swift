@@ -53,22 +53,40 @@ public struct ImagePull: Sendable {
 
     /// The manifest for the platform, and the digest that the reference itself has.
     private func findManifest() async throws -> (ContentDigest, StoredManifest) {
-        let found = try await fetch(reference)
+        let current = try await currentManifest()
+        let found = if let current { current } else { try await fetch(reference) }
         guard let list = try ManifestList(found, name: reference.description) else {
             return (found.digest, try manifest(found))
         }
         let wanted = platform ?? .current
         guard let chosen = list.manifest(for: wanted) else {
+            let others = String(list.platforms.joined(separator: ", ").prefix(500))
             throw ImageError(
                 .notFound,
-                "\(reference) has no variant for \(wanted), only for \(list.platforms.joined(separator: ", ").prefix(500))"
+                "\(reference) has no variant for \(wanted)" + (others.isEmpty ? "" : ", only for \(others)")
             )
         }
+        if current != nil, let variant = await stored(chosen.digest) { return (found.digest, try manifest(variant)) }
         let variant = try await fetch(reference.with(digest: chosen.digest))
         // Other nodes ask for it by this digest.
         let content = store.content
         _ = try await runOnThread(named: "pull") { try content.write(found.bytes) }
         return (found.digest, try manifest(variant))
+    }
+
+    /// The manifest of an earlier pull from this repository, if the source confirms that the reference still names it.
+    private func currentManifest() async throws -> FetchedManifest? {
+        let pulled = await store.pulledManifests(of: reference)
+        guard !pulled.isEmpty, let digest = try await source.digest(of: reference), pulled.contains(digest),
+            reference.digest ?? digest == digest
+        else { return nil }
+        return await stored(digest)
+    }
+
+    /// Nil if the store's copy is missing or damaged.
+    private func stored(_ digest: ContentDigest) async -> FetchedManifest? {
+        let found = try? await HeldContent(of: store).manifest(reference.with(digest: digest))
+        return found?.digest == digest ? found : nil
     }
 
     private func fetch(_ reference: ImageReference) async throws -> FetchedManifest {

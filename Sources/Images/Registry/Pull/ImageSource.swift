@@ -5,6 +5,9 @@ public protocol ImageSource: Sendable {
     /// - Throws: `ImageError`; `notFound` where the source does not have it.
     func manifest(_ reference: ImageReference) async throws -> FetchedManifest
 
+    /// The digest of that document, without downloading it; nil if only `manifest` can tell.
+    func digest(of reference: ImageReference) async throws -> ContentDigest?
+
     /// Writes a blob from `offset` on into `sink`, whose calls block. May be called again after an interruption.
     ///
     /// - Throws: `ImageError`; `interrupted` where it makes sense to go on at once.
@@ -17,6 +20,9 @@ public protocol ImageSource: Sendable {
 }
 
 extension ImageSource {
+    /// Nil: most sources have no cheaper way than sending the manifest.
+    public func digest(of reference: ImageReference) async throws -> ContentDigest? { nil }
+
     /// Does nothing: most sources need not know.
     public func finish(_ digest: ContentDigest, isStored: Bool) {}
 }

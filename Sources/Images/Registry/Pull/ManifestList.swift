@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Platform
 
 /// The manifests of one image for several platforms (OCI image index, Docker manifest list).
 struct ManifestList: Sendable {
@@ -18,7 +18,7 @@ struct ManifestList: Sendable {
     init?(_ fetched: FetchedManifest, name: String) throws(ImageError) {
         let document: Document
         do {
-            document = try JSONDecoder().decode(Document.self, from: Data(fetched.bytes))
+            document = try QuickJSON.decodeLeniently(Document.self, from: fetched.bytes)
         } catch {
             throw ImageError(.corrupt, "the manifest of \(name) cannot be read", cause: error)
         }
@@ -28,7 +28,8 @@ struct ManifestList: Sendable {
                 "\(name) has a manifest of version 1, which Docker no longer supports either. Push it again with a newer client"
             )
         }
-        guard let manifests = document.manifests else { return nil }
+        let isList = [MediaType.index, MediaType.dockerManifestList].contains(document.mediaType)
+        guard let manifests = document.manifests ?? (isList ? [] : nil) else { return nil }
         guard manifests.count <= Self.countLimit else {
             throw ImageError(.tooLarge, "\(name) has more than \(Self.countLimit) variants")
         }

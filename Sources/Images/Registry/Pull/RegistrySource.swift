@@ -40,6 +40,27 @@ struct RegistrySource: ImageSource {
         }
     }
 
+    /// Sends a `HEAD`, which Docker Hub does not count against its limit of pulls.
+    func digest(of reference: ImageReference) async throws -> ContentDigest? {
+        do {
+            return try await first { client in
+                let address = try await client.address("/v2/\(repository)/manifests/\(reference.manifestName)")
+                var request = TransferRequest(method: .head, address: address)
+                request.headers = [("Accept", Self.manifestTypes.joined(separator: ", "))]
+                let response = try await client.send(request, scope: .pull(repository))
+                switch response.status {
+                case 200: return response["docker-content-digest"].flatMap { ContentDigest($0) }
+                // The server does not implement HEAD.
+                case 400, 405, 501: return nil
+                default: throw client.failure(response, "\(reference) cannot be pulled")
+                }
+            }
+        } catch let error as ImageError where error.code == .notFound || error.code == .denied {
+            // The answer to a HEAD has no body. A GET brings the registry's explanation.
+            return nil
+        }
+    }
+
     func blob(
         _ digest: ContentDigest, size: Int64, from offset: Int64,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) throws -> Void

@@ -30,7 +30,7 @@ struct BlobUpload: Sendable {
             let response = try await begin([("mount", "\(blob.digest)"), ("from", other)])
             if response.status == 201 { return report(.mounted(from: other)) }
             // Without the right to mount, an upload has begun instead.
-            if response.status == 202 { place = try self.place(response) }
+            if response.status == 202 { place = try await self.place(response) }
         }
         for attempt in 1...Limits.attempts {
             do {
@@ -62,15 +62,15 @@ struct BlobUpload: Sendable {
     private func begin() async throws -> WebAddress {
         let response = try await begin([])
         guard response.status == 202 else { throw client.failure(response, subject) }
-        return try place(response)
+        return try await place(response)
     }
 
     /// Where the upload goes on: relative to the server that answered, which a redirect may have led to.
-    private func place(_ response: TransferResponse) throws -> WebAddress {
+    private func place(_ response: TransferResponse) async throws -> WebAddress {
         guard let location = response["location"] else {
             throw ImageError(.unavailable, "\(client.endpoint.name) does not say where to send layer \(blob.digest)")
         }
-        return try client.resolve(location, from: response.address)
+        return try await client.resolve(location, from: response.address)
     }
 
     private func send(to start: WebAddress, _ report: @escaping @Sendable (PushEvent.Layer) -> Void) async throws {
@@ -96,7 +96,7 @@ struct BlobUpload: Sendable {
                     continue
                 }
                 guard (200...299).contains(response.status) else { throw failure(response) }
-                place = try self.place(response)
+                place = try await self.place(response)
                 offset += length
             } catch let error as ImageError where error.code == .interrupted {
                 guard let wait = schedule.wait() else { throw error }
@@ -115,7 +115,7 @@ struct BlobUpload: Sendable {
             (0..<blob.size).contains(last)
         else { throw ImageError(.interrupted, "\(client.endpoint.name) has lost the upload of layer \(blob.digest)") }
         // An empty upload has the range 0-0 too, as one of a single byte: the first byte is sent again then.
-        return (response["location"] == nil ? place : try self.place(response), last == 0 ? 0 : last + 1)
+        return (response["location"] == nil ? place : try await self.place(response), last == 0 ? 0 : last + 1)
     }
 
     private func finish(at place: WebAddress, with body: TransferRequest.Body) async throws {

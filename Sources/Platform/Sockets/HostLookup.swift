@@ -1,10 +1,9 @@
-import Glibc
-import Platform
+internal import Glibc
 
 /// Names of hosts, looked up as every program of this host does (getaddrinfo(3)).
-enum HostLookup {
+public enum HostLookup {
     /// The addresses of `host`, which may be an address itself. Takes as long as the name servers do, on a thread of its own.
-    static func addresses(of host: String, port: UInt16) async throws -> [SocketAddress] {
+    public static func addresses(of host: String, port: UInt16) async throws -> [SocketAddress] {
         let plain = host.hasPrefix("[") && host.hasSuffix("]") ? String(host.dropFirst().dropLast()) : host
         if let address = address(plain, port) { return [address] }
         return try await runOnThread(named: "lookup") { try resolve(plain, port) }
