@@ -59,6 +59,21 @@ struct ImageRoutesTests {
         return (usage["LayersSize"] as? Int ?? 0) - used
     }
 
+    @Test(arguments: [
+        ("other", ["other:new", "other:old"]), ("other:old", ["other:old"]), ("w*", ["web:1"]), ("x", []),
+    ])
+    func aListByReferenceHasOnlyTheNamesThatMatch(pattern: String, tags: [String]) async throws {
+        try await withRoutes { _, router in
+            let archive = TarBuilder.image(
+                layers: [Self.layer("a", bytes: 1)], tags: ["web:1", "other:old", "other:new"])
+            _ = try await answer(router, HTTPRequest(.post, "/images/load", body: HTTPBody(archive)))
+            let filter = "%7B%22reference%22:%5B%22\(pattern)%22%5D%7D"
+            let bytes = try await answer(router, HTTPRequest(.get, "/images/json?filters=\(filter)"))
+            let images = try #require(try JSONSerialization.jsonObject(with: Data(bytes)) as? [[String: Any]])
+            #expect(images.map { $0["RepoTags"] as? [String] } == (tags.isEmpty ? [] : [tags]))
+        }
+    }
+
     /// scenarios-node.md: `system df` counts a shared layer once, RECLAIMABLE equals what `system prune -a` then frees.
     @Test("what is reclaimable is what a removal of unused images frees")
     func usageAddsUp() async throws {

@@ -37,17 +37,24 @@ public struct ImageRoutes: Sendable {
         let dangling = filters["dangling"].map { $0.contains("true") || $0.contains("1") }
         let found = await images.list().filter { image in
             (dangling.map { $0 == image.tags.isEmpty } ?? true)
-                && (filters["reference"]?.contains { pattern in image.tags.contains { Self.matches($0, pattern) } }
-                    ?? true)
                 && filters.matchLabels(image.configuration.execution?.labels ?? [:])
         }
-        return try .json(found.map(EngineImageSummary.init))
+        let summaries = found.map(EngineImageSummary.init)
+        guard let patterns = filters["reference"] else { return try .json(summaries) }
+        // Clients print a row for each name, and scripts pass the rows to `rmi`: only the names that match are listed.
+        let isWanted = { (name: String) in patterns.contains { Self.matches(name, $0) } }
+        return try .json(
+            summaries.compactMap { image -> EngineImageSummary? in
+                var image = image
+                (image.tags, image.digests) = (image.tags.filter(isWanted), image.digests.filter(isWanted))
+                return image.tags.isEmpty && image.digests.isEmpty ? nil : image
+            })
     }
 
-    /// Whether a tag is meant by a pattern with `*` and `?`, with or without a tag of its own.
-    static func matches(_ tag: String, _ pattern: String) -> Bool {
-        let name = tag.lastIndex(byte: ":").map { String(tag[..<$0]) } ?? tag
-        return fnmatch(pattern, tag, FNM_PATHNAME) == 0 || fnmatch(pattern, name, FNM_PATHNAME) == 0
+    /// Whether a pattern with `*` and `?` matches a name, with or without the name's tag or digest.
+    static func matches(_ name: String, _ pattern: String) -> Bool {
+        let end = name.firstIndex(byte: "@") ?? name.lastIndex(byte: ":") ?? name.endIndex
+        return fnmatch(pattern, name, FNM_PATHNAME) == 0 || fnmatch(pattern, String(name[..<end]), FNM_PATHNAME) == 0
     }
 
     private func inspect(_ request: HTTPRequest) async throws -> HTTPResponse {
