@@ -30,13 +30,21 @@ struct RegistryLogins: Sendable {
         let server = RegistryName.login(for: registry)
         if let helper = helper(for: registry, file), let found = try await helper.get(server) { return found }
         guard case .object(let logins)? = file["auths"] else { return nil }
-        let name = logins.keys.sorted().first { RegistryName.of(login: $0) == registry }
-        guard let login = name.flatMap({ logins[$0] }) else { return nil }
-        var credentials = RegistryCredentials(username: "", password: "", server: server)
-        credentials.userAndPassword = login["auth"]?.text ?? ""
-        credentials.identityToken = login["identitytoken"]?.text ?? ""
-        credentials.registryToken = login["registrytoken"]?.text ?? ""
-        return credentials.isEmpty ? nil : credentials
+        return logins.sorted { $0.key < $1.key }.filter { RegistryName.of(login: $0.key) == registry }
+            .map { Self.credentials(in: $0.value, server: server) }.first { !$0.isEmpty }
+    }
+
+    /// Reads an entry of `auths`. As for docker, its keys may have any letter case, and `auth` overrides `username` and `password`.
+    private static func credentials(in login: JSONValue, server: String) -> RegistryCredentials {
+        func text(_ key: String) -> String {
+            guard case .object(let members) = login else { return "" }
+            return (members[key] ?? members.first { $0.key.lowercased() == key }?.value)?.text ?? ""
+        }
+        var credentials = RegistryCredentials(username: text("username"), password: text("password"), server: server)
+        credentials.userAndPassword = text("auth")
+        credentials.identityToken = text("identitytoken")
+        credentials.registryToken = text("registrytoken")
+        return credentials
     }
 
     /// Keeps a login; answers the file if the password is in it for everybody who can read the file.
@@ -74,7 +82,9 @@ struct RegistryLogins: Sendable {
     private func load() throws(Failure) -> JSONValue {
         guard let path, Files.exists(path) else { return .object([:]) }
         do {
-            return try HTTPJSON.decode(JSONValue.self, from: Files.read(path, limit: Self.sizeLimit))
+            let bytes = try Files.read(path, limit: Self.sizeLimit)
+            if bytes.allSatisfy(" \t\r\n".utf8.contains) { return .object([:]) }
+            return try HTTPJSON.decode(JSONValue.self, from: bytes)
         } catch let error as SystemError {
             throw Failure("\(path): \(error.reason)")
         } catch {

@@ -31,6 +31,24 @@ import Testing
         #expect(RegistryCredentials(headerValue: header)?.username == "u")
     }
 
+    @Test(arguments: [
+        #"{"username":"u","password":"p"}"#, #"{"Username":"u","Password":"p","auth":""}"#,
+        #"{"username":"other","password":"other","auth":"dTpw"}"#,
+    ])
+    func aLoginMayHaveUserNameAndPassword(entry: String) async throws {
+        try write(#"{"auths":{"https://reg.example":{},"reg.example":\#(entry)}}"#)
+        let found = try await logins.credentials(for: "reg.example")
+        #expect(found?.username == "u" && found?.password == "p")
+    }
+
+    @Test(arguments: ["", " \n"])
+    func anEmptyFileHasNoLoginsAndTakesOne(text: String) async throws {
+        try write(text)
+        #expect(try await logins.credentials(for: "reg.example") == nil)
+        _ = try await logins.save(RegistryCredentials(username: "u", password: "p"), for: "reg.example")
+        #expect(try await logins.credentials(for: "reg.example")?.password == "p")
+    }
+
     @Test func savingKeepsWhatElseIsInTheFile() async throws {
         try write("{\"auths\":{\"https://reg.example/v1/\":{\"auth\":\"b2xk\"}},\"psFormat\":\"table\"}")
         let credentials = RegistryCredentials(username: "u", password: "p", server: "reg.example")
