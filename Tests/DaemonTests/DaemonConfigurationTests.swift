@@ -1,4 +1,5 @@
 import Foundation
+import Images
 import Names
 import Overlay
 import Platform
@@ -73,7 +74,7 @@ import Testing
 
     @Test(arguments: [
         ("--insecure-registry", "a/b", "an insecure registry must be HOST"),
-        ("--registry-mirror", "https://mirror.example/path", "a mirror must be a URL without a path"),
+        ("--registry-mirror", "https://mirror.example/?query", "a mirror must be a URL without a query"),
     ])
     func invalidRegistrySettingIsRefused(flag: String, value: String, reason: String) {
         #expect {
@@ -115,6 +116,17 @@ import Testing
         #expect(configuration.dataPathPort == 5000)
     }
 
+    @Test(arguments: [
+        (#""a b""#, "a b"), ("'a'  # it's a comment", "a"), (#""a#b=c""#, "a#b=c"), (#"'a"\b'"#, #"a"\b"#),
+        ("it's", "it's"), ("''", ""), ("'\u{301}a'", "\u{301}a"),
+    ])
+    func quotesInTheFileAreNotPartOfTheValue(text: String, value: String) throws {
+        let path = NSTemporaryDirectory() + "clusterd-\(UUID().uuidString).conf"
+        try "no-proxy = \(text)\n".write(toFile: path, atomically: true, encoding: .utf8)
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        #expect(try DaemonConfiguration(arguments: ["--config", path]).registries.withoutProxy == value)
+    }
+
     /// As an editor on Windows saves it. Everything after the first `#` was once a comment.
     @Test func theFileMayHaveWindowsLineEndsAndAByteOrderMark() throws {
         let path = NSTemporaryDirectory() + "clusterd-\(UUID().uuidString).conf"
@@ -137,7 +149,9 @@ import Testing
     /// The line is counted as editors count it, and what is wrong with it is said.
     @Test(arguments: [
         ("bogus = 3", "unknown flag bogus"), ("log-level", "expected 'flag = value'"), ("=", "expected"),
-        ("name =", "expected"), ("config = /x", "--config can only be used on the command line"),
+        ("name = 'a", "the closing ' is missing"), ("no-proxy = 'a','b'", "text follows the closing '"),
+        ("name # = a", "expected"), ("name =", "expected"),
+        ("config = /x", "--config can only be used on the command line"),
         ("audit-discovery = true", "--audit-discovery can only be used on the command line"),
     ])
     func errorsInTheFileNameTheLine(line: String, words: String) throws {

@@ -279,40 +279,6 @@ extension DaemonConfiguration {
         return given
     }
 
-    private mutating func read(file: String) throws {
-        let bytes: [UInt8]
-        do {
-            bytes = try Files.read(file, limit: Limits.configurationBytes)
-        } catch {
-            throw ConfigurationError("--config \(file): \(error)")
-        }
-        let saved: SavedText
-        do { saved = try SavedText(bytes) } catch { throw ConfigurationError("--config \(file): \(error)") }
-        // All of it would be one line, and a comment if it begins with one.
-        if bytes.contains(UInt8(ascii: "\r")), !bytes.contains(UInt8(ascii: "\n")) {
-            throw ConfigurationError(
-                "--config \(file): its lines end with CR alone, as on an old Mac. Save it with the line ends of Unix")
-        }
-        for (number, line) in saved.lines.enumerated() {
-            let text = String(line.cut(byte: "#").before).trimmed
-            if text.isEmpty { continue }
-            let (before, after) = text.cut(byte: "=")
-            let (name, value) = (String(before).trimmed, String(after ?? "").trimmed)
-            let place = "\(file), line \(number + 1)"
-            guard !name.isEmpty, !value.isEmpty else {
-                throw ConfigurationError("\(place): expected 'flag = value', such as 'log-level = debug'")
-            }
-            guard let flag = Self.flags.first(where: { $0.name == name }) else {
-                throw ConfigurationError("\(place): unknown flag \(name). Run 'clusterd --help' to list the flags")
-            }
-            // Flags without a value are meant for one start; a file would repeat them at each.
-            guard flag.name != "config", flag.value != nil else {
-                throw ConfigurationError("\(place): --\(flag.name) can only be used on the command line")
-            }
-            try flag.set(&self, value)
-        }
-    }
-
     /// A unix socket's path must fit `sockaddr_un` (108 bytes with its end).
     private func checkSocketPaths() throws {
         for case .unix(let path) in hosts + [controlSocket] where path.utf8.count > SocketAddress.unixPathLimit {
@@ -331,10 +297,6 @@ extension DaemonConfiguration {
         guard !files.authority.isEmpty, !files.certificate.isEmpty, !files.key.isEmpty else {
             throw ConfigurationError("--tls-ca, --tls-cert and --tls-key must be used together")
         }
-    }
-
-    private enum Limits {
-        static let configurationBytes = 1 << 20
     }
 }
 
