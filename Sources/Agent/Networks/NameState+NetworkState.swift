@@ -10,10 +10,25 @@ extension NameState {
     /// For each service its name and aliases → its virtual address, or without one (`dnsrr`) the addresses of its ready tasks;
     /// with `tasks.` before them → the addresses of its ready tasks. For each task its own name, its container's short ID and aliases. Tasks that are not
     /// ready keep their names, without an address.
-    public init(_ state: NetworkState) {
-        self.init(
-            revision: state.revision,
-            networks: state.networks.filter { !$0.isIngress }.map { NetworkNames($0) })
+    ///
+    /// - Parameter nodeID: the node whose tasks get the names of `NameScope`.
+    public init(_ state: NetworkState, nodeID: String) {
+        let networks = state.networks.filter { !$0.isIngress }
+        let scopes =
+            NameScope.ofStacks(on: networks) + networks.flatMap { NameScope.ofUnreadyTasks(on: $0, nodeID: nodeID) }
+        self.init(revision: state.revision, networks: networks.map { NetworkNames($0) } + scopes)
+    }
+}
+
+extension VirtualService {
+    /// Its name and aliases, in lower case.
+    var names: [String] { ([name] + aliases).map { $0.lowercased() } }
+}
+
+extension OverlayNetwork {
+    /// A task's IPv4 address, and its IPv6 address if the network has IPv6.
+    func addresses(of endpoint: Endpoint) -> [HostAddress] {
+        [.ipv4(endpoint.address)] + (subnets.map { [.ipv6($0.address(like: endpoint.address))] } ?? [])
     }
 }
 
@@ -33,10 +48,9 @@ extension NetworkNames {
 
         var ready: [String: [HostAddress]] = [:]
         var pointers: [NamePointer] = []
-        let serviceNames = Set(network.services.flatMap { [$0.name] + $0.aliases }.map { $0.lowercased() })
+        let serviceNames = Set(network.services.flatMap(\.names))
         for endpoint in network.endpoints {
-            var own = [HostAddress.ipv4(endpoint.address)]
-            if let subnets = network.subnets { own.append(.ipv6(subnets.address(like: endpoint.address))) }
+            let own = network.addresses(of: endpoint)
             if endpoint.isReady {
                 ready[endpoint.serviceID, default: []] += own
                 pointers += own.map { NamePointer(address: $0, name: endpoint.taskName) }
@@ -51,7 +65,7 @@ extension NetworkNames {
         for service in network.services {
             let tasks = ready[service.id] ?? []
             let virtual = service.address.map { HostAddress.ipv4($0) }
-            for name in [service.name] + service.aliases {
+            for name in service.names {
                 add(name, virtual.map { [$0] } ?? tasks)
                 add("tasks.\(name)", tasks)
             }

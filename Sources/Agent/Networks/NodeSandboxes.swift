@@ -20,7 +20,8 @@ public actor NodeSandboxes: TaskNetworking {
     /// Makes kernel and resolver hold the state.
     public func apply(_ state: NetworkState) async throws {
         try await network.apply(state)
-        try await names.tell(NameState(state)) { [resolver] in try await resolver.setNames($0) }
+        let current = NameState(state, nodeID: network.configuration.nodeID)
+        try await names.tell(current) { [resolver] in try await resolver.setNames($0) }
     }
 
     /// Takes whatever state comes next.
@@ -48,7 +49,7 @@ public actor NodeSandboxes: TaskNetworking {
         let settings = task.spec.containerSpec?.dnsConfig
         let servers = settings?.nameservers ?? []
         let registration = SandboxRegistration(
-            id: task.id, namespacePath: handle.path, networkIDs: attachments.map(\.network.id),
+            id: task.id, namespacePath: handle.path, networkIDs: NameScope.searchOrder(of: task),
             nameServers: servers.isEmpty ? nil : servers)
         let ports = try await Phase.name.measure { try await resolver.addSandbox(registration) }
         try await network.setResolver(task.id, udpPort: ports.udp, tcpPort: ports.tcp)

@@ -196,7 +196,7 @@ struct SharedNetworks: Sendable {
                 found[networkID, default: []].append(
                     VirtualService(
                         id: service.id, name: service.spec.name ?? service.id, aliases: config.aliases ?? [],
-                        address: address))
+                        address: address, stack: service.spec.labels?[VirtualService.stackLabel]))
             }
         }
         return found

@@ -163,8 +163,14 @@ public struct VirtualService: Codable, Sendable, Equatable {
     public var aliases: [String]
     /// Nil in `dnsrr` mode: the name answers with the backends' addresses.
     public var address: IPv4Address?
+    /// The stack that it belongs to; nil if there is none, and from managers of an earlier version.
+    public var stack: String?
 
-    public init(id: String, name: String, aliases: [String] = [], address: IPv4Address?) {
+    /// The label of services and containers that names their stack.
+    public static let stackLabel = "com.docker.stack.namespace"
+
+    public init(id: String, name: String, aliases: [String] = [], address: IPv4Address?, stack: String? = nil) {
+        self.stack = stack
         self.id = id
         self.name = name
         self.aliases = aliases

@@ -59,7 +59,7 @@ struct NameTableTests {
     }
 
     static func view(_ networks: [String]) throws -> NameView {
-        NameTable(NameState(try state())).view(of: networks)
+        NameTable(NameState(try state(), nodeID: "n1")).view(of: networks)
     }
 
     static func addresses(_ name: String, in view: NameView) throws -> [String]? {
@@ -131,7 +131,7 @@ struct NameTableTests {
         var state = try Self.state()
         let index = try #require(state.networks.firstIndex(where: { $0.id == "net-a" }))
         state.networks[index].ipv6Subnet = IPv6Prefix("fd00:1::/64")
-        let view = NameTable(NameState(state)).view(of: ["net-a"])
+        let view = NameTable(NameState(state, nodeID: "n1")).view(of: ["net-a"])
         func ipv6(_ name: String) throws -> [String]? {
             guard case .addresses(let found) = view.resolve(try DomainName(name)) else { return nil }
             return found.ipv6.map(\.description)

@@ -25,7 +25,7 @@ struct ResolverProcessTests {
         try await Self.withBed { bed in
             let (first, second) = (try bed.namespace("a"), try bed.namespace("b"))
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: first.path, networkIDs: ["net-a"]))
             let otherPorts = try await bed.client.addSandbox(
@@ -43,7 +43,7 @@ struct ResolverProcessTests {
             var state = try NameTableTests.state()
             state.revision = 8
             state.networks[1].services[0].address = IPv4Address("10.0.1.77")
-            try await bed.client.setNames(NameState(state))
+            try await bed.client.setNames(NameState(state, nodeID: "n1"))
             #expect(try await bed.dig(first, ports, "+short", "web") == ["10.0.1.77"])
             let same = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: first.path, networkIDs: ["net-b", "net-a"]))
@@ -56,7 +56,7 @@ struct ResolverProcessTests {
             let successor = ResolverClient(runDirectory: bed.directory.path, loop: bed.loop)
             try await successor.setNames(NameState(revision: 1))
             #expect(try await bed.dig(first, ports, "+short", "web") == [])
-            try await successor.setNames(NameState(state))
+            try await successor.setNames(NameState(state, nodeID: "n1"))
             try await bed.client.removeSandbox(id: "a")
             #expect(try await bed.dig(first, ports, "+short", "web").contains { $0.hasPrefix("10.") } == false)
             #expect(try await bed.client.sandboxes().map(\.registration.id) == ["b"])
@@ -103,7 +103,7 @@ struct ResolverProcessTests {
             try await bed.client.ensureRunning(try bed.launch())
             let supervisor = Task { await bed.client.supervise() }
             defer { supervisor.cancel() }
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"]))
             for _ in 0..<2 {
@@ -131,7 +131,7 @@ struct ResolverProcessTests {
             try await eventually { (try? await bed.client.status()) != nil }
             try await bed.client.ensureRunning(launch)
             let pid = try await bed.client.status().pid
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"]))
             try parent.signal(SIGKILL)
@@ -169,7 +169,7 @@ struct ResolverProcessTests {
             defer { upstream.close() }
             // The first server is silent: nobody listens there.
             try await bed.client.ensureRunning(try bed.launch(["127.0.0.1:9", upstream.address.description]))
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"]))
             #expect(try await bed.dig(namespace, ports, "+short", "example.com") == ["192.0.2.1"])
@@ -216,7 +216,7 @@ struct ResolverProcessTests {
         try await Self.withBed { bed in
             let (first, second) = (try bed.namespace("a"), try bed.namespace("b"))
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let container = NetworkNames(
                 id: "local", name: "app",
                 entries: [NameEntry(name: "db", addresses: [.ipv4(IPv4Address(172, 18, 0, 2))])])
@@ -241,7 +241,7 @@ struct ResolverProcessTests {
     @Test func manySandboxesComeAndGoAtOnce() async throws {
         try await Self.withBed { bed in
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let namespaces = try (0..<20).map { try bed.namespace("\($0)") }
             let client = bed.client
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -260,7 +260,7 @@ struct ResolverProcessTests {
                         var state = try NameTableTests.state()
                         state.revision = revision
                         // One that comes late is refused, or was replaced by a later one before it was sent.
-                        try? await client.setNames(NameState(state))
+                        try? await client.setNames(NameState(state, nodeID: "n1"))
                     }
                 }
                 try await group.waitForAll()
@@ -290,7 +290,7 @@ struct ResolverProcessTests {
             #expect(await server.listSandboxes().isEmpty)
             let second = try bed.namespace("b")
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             _ = try await bed.client.addSandbox(
                 SandboxRegistration(id: "b", namespacePath: second.path, networkIDs: ["net-a"]))
             try await bed.client.stop()
@@ -305,7 +305,7 @@ struct ResolverProcessTests {
             let namespace = try bed.namespace("a")
             let registration = SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"])
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             _ = try await bed.client.addSandbox(registration)
             try namespace.remove()
             await #expect(throws: ResolverError.self) { try await bed.client.addSandbox(registration) }
@@ -321,7 +321,7 @@ struct ResolverProcessTests {
         try await Self.withBed { bed in
             let namespace = try bed.namespace("a")
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"]))
             let pid = try await bed.client.status().pid
@@ -351,7 +351,7 @@ struct ResolverProcessTests {
         try await Self.withBed { bed in
             let namespace = try bed.namespace("a")
             try await bed.client.ensureRunning(try bed.launch())
-            try await bed.client.setNames(NameState(try NameTableTests.state()))
+            try await bed.client.setNames(NameState(try NameTableTests.state(), nodeID: "n1"))
             let ports = try await bed.client.addSandbox(
                 SandboxRegistration(id: "a", namespacePath: namespace.path, networkIDs: ["net-a"]))
             let pid = try await bed.client.status().pid
