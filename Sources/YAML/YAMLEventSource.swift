@@ -76,7 +76,18 @@ struct YAMLEventSource: ~Copyable {
             )
         }
         let context = parser.pointee.context.map { "\(String(cString: $0)): " } ?? ""
-        return YAMLError(.syntax, context + problem, at: YAMLMark(parser.pointee.problem_mark))
+        let mark = YAMLMark(parser.pointee.problem_mark)
+        let hint = noBreakSpace(near: mark.line).map { ". Line \($0) has a no-break space. Replace it by a normal one" }
+        return YAMLError(.syntax, context + problem + (hint ?? ""), at: mark)
+    }
+
+    /// This line or the one before, if it has U+00A0. Text copied from web pages often does, and it looks like a space.
+    private func noBreakSpace(near line: Int) -> Int? {
+        let lines = text.split(separator: UInt8(ascii: "\n"), maxSplits: line, omittingEmptySubsequences: false)
+        return [line - 1, line].first { number in
+            guard lines.indices.contains(number - 1) else { return false }
+            return zip(lines[number - 1], lines[number - 1].dropFirst()).contains { $0 == (0xC2, 0xA0) }
+        }
     }
 
     private func string(_ text: UnsafeMutablePointer<yaml_char_t>?) -> String? {

@@ -83,6 +83,11 @@ struct YAMLDocumentTests {
         #expect(Self.failure("a: @b")?.message.contains("tab") == false)
     }
 
+    @Test func noBreakSpaceIsNamed() {
+        #expect(Self.failure("a:\n  b:\u{A0}1\n  c: 2")?.message.contains("Line 2 has a no-break space") == true)
+        #expect(Self.failure("a: \u{A0}\n\nb: c: d")?.message.contains("no-break") == false)
+    }
+
     @Test func depthIsLimited() {
         let limit = YAMLDocument.Limits().depth
         #expect(Self.failure(String(repeating: "[", count: limit) + String(repeating: "]", count: limit)) == nil)
