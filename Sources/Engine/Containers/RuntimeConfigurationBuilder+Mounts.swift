@@ -81,12 +81,13 @@ extension RuntimeConfigurationBuilder {
     }
 
     private func temporary(_ mount: ContainerMount) -> Mount {
-        var options = ["nosuid", "nodev", "noexec"] + (mount.isReadOnly ? ["ro"] : [])
+        let given = mount.tmpfsOptions ?? []
+        // crun keeps `noexec` even if `exec` follows it, so a default that the user overrides is left out.
+        var options = ["suid", "dev", "exec"].filter { !given.contains($0) }.map { "no" + $0 }
+        if mount.isReadOnly { options.append("ro") }
         if let size = mount.sizeBytes, size > 0 { options.append("size=\(size)") }
         if let mode = mount.mode { options.append("mode=" + String(mode, radix: 8)) }
-        // The last of two that contradict each other counts.
-        return Mount(
-            destination: mount.target, type: "tmpfs", source: "tmpfs", options: options + (mount.tmpfsOptions ?? []))
+        return Mount(destination: mount.target, type: "tmpfs", source: "tmpfs", options: options + given)
     }
 
     /// Propagation that the container's root directory needs so that its binds can send or get mounts; nil is private.
