@@ -39,6 +39,23 @@ struct IgnoreListTests {
         #expect(try #require(PathPattern(pattern.utf8)).matches(path.utf8) == expected)
     }
 
+    @Test("a list that would be misread is refused with its line")
+    func encodings() throws {
+        let little: [UInt8] = ".env\r\n".utf8.flatMap { [$0, 0] }
+        let big: [UInt8] = ".env\r\n".utf8.flatMap { [0, $0] }
+        let cases: [([UInt8], String)] = [
+            ([0xFF, 0xFE] + little, "1: the text is UTF-16"), ([0xFE, 0xFF] + big, "1: the text is UTF-16"),
+            (little, "1: the text is UTF-16"), (Array("a\n".utf8) + little, "2: the text is UTF-16"),
+            (Array("# a\r.env\r".utf8), "1: the lines end with CR"), ([0x61, 0x0A, 0xE9], "2: the line is not UTF-8"),
+        ]
+        for (bytes, reason) in cases {
+            let problem = #expect(throws: IgnoreList.Problem.self) { try IgnoreList(bytes) }
+            #expect(problem?.description.hasPrefix(".dockerignore:" + reason) == true)
+        }
+        // A comment in Latin-1 does no harm.
+        #expect(try IgnoreList([0x23, 0xE9, 0x0A, 0x61]).ignores("a".utf8))
+    }
+
     @Test("names that are no UTF-8 are compared as bytes")
     func bytes() throws {
         let pattern = try #require(PathPattern([0x61, 0xE9]))

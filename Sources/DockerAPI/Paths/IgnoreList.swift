@@ -7,6 +7,16 @@ public struct IgnoreList: Sendable {
         public let description: String
     }
 
+    /// A line that is neither empty nor a comment.
+    public struct Line: Sendable {
+        /// From 1 on.
+        let number: Int
+        /// Without `!` and the spaces around it.
+        public let pattern: ArraySlice<UInt8>
+        /// Whether it begins with `!`.
+        public let keeps: Bool
+    }
+
     private struct Rule: Sendable {
         var pattern: PathPattern
         /// `!` before a pattern.
@@ -21,24 +31,33 @@ public struct IgnoreList: Sendable {
     /// Leaves nothing out.
     public init() {}
 
-    /// Reads the file's lines.
-    public init(_ bytes: [UInt8]) throws(Problem) {
-        let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
-        let bytes = bytes.starts(with: mark) ? bytes.dropFirst(3) : bytes[...]
-        for (index, line) in bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated() {
-            // A space before `#` makes it a name.
-            if line.first == UInt8(ascii: "#") { continue }
-            var text = Self.trimmed(line)
-            let keeps = text.first == UInt8(ascii: "!")
-            if keeps { text = Self.trimmed(text.dropFirst()) }
-            if text.isEmpty, !keeps { continue }
-            guard !text.isEmpty, rules.count < Self.ruleLimit, let pattern = PathPattern(text) else {
-                let shown = String(decoding: line.prefix(100), as: UTF8.self)
-                throw Problem(line: index + 1, description: ".dockerignore:\(index + 1): invalid pattern: \(shown)")
+    /// Reads a file.
+    ///
+    /// - Parameter file: its name in errors.
+    public init(_ bytes: [UInt8], file: String = ".dockerignore") throws(Problem) {
+        for line in try Self.lines(of: bytes, file: file) {
+            guard !line.pattern.isEmpty, rules.count < Self.ruleLimit, let pattern = PathPattern(line.pattern) else {
+                let shown = (line.keeps ? "!" : "") + String(decoding: line.pattern.prefix(100), as: UTF8.self)
+                throw Problem(line: line.number, description: "\(file):\(line.number): invalid pattern: \(shown)")
             }
             // `.` and `/` mean nothing, as in Docker.
-            if CleanPath.parts(text).isEmpty { continue }
-            rules.append(Rule(pattern: pattern, keeps: keeps))
+            if CleanPath.parts(line.pattern).isEmpty { continue }
+            rules.append(Rule(pattern: pattern, keeps: line.keeps))
+        }
+    }
+
+    /// The patterns of a file, for a client that matches them itself. Only the file's encoding is checked.
+    public static func lines(of bytes: [UInt8], file: String = ".dockerignore") throws(Problem) -> [Line] {
+        let lines: [ArraySlice<UInt8>]
+        do { lines = try BuildText.lines(of: bytes) } catch {
+            throw Problem(line: error.line, description: "\(file):\(error.line): \(error.message)")
+        }
+        return lines.enumerated().compactMap { index, line in
+            let text = trimmed(line)
+            // A space before `#` makes it a name.
+            if text.isEmpty || line.first == UInt8(ascii: "#") { return nil }
+            let keeps = text.first == UInt8(ascii: "!")
+            return Line(number: index + 1, pattern: keeps ? trimmed(text.dropFirst()) : text, keeps: keeps)
         }
     }
 

@@ -33,6 +33,18 @@ struct BuildFilesTests {
         #expect(try names(["a", "d/b", "d/Dockerfile"], "d", kept: ["d/Dockerfile"]) == ["a", "d", "d/Dockerfile"])
     }
 
+    @Test("a Dockerfile outside the folder has its own list beside it")
+    func listBesideDockerfile() throws {
+        let folder = "/tmp/build-files-\(Identifier.random())"
+        defer { try? Files.remove(folder) }
+        try Files.createDirectories(folder + "/app")
+        try Files.write(folder + "/app/.dockerignore", Array("common".utf8))
+        try Files.write(folder + "/web.Dockerfile.dockerignore", Array("own".utf8))
+        let own = try BuildFiles.ignoreList(folder + "/app", folder + "/web.Dockerfile")
+        #expect(own.ignores("own".utf8) && !own.ignores("common".utf8))
+        #expect(try BuildFiles.ignoreList(folder + "/app", folder + "/other").ignores("common".utf8))
+    }
+
     @Test("what begins as an archive is one")
     func archives() {
         #expect(BuildFiles.isArchive([0x1F, 0x8B, 8]) && !BuildFiles.isArchive(Array("FROM a".utf8)))

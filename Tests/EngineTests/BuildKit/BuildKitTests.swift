@@ -122,6 +122,14 @@ struct BuildKitTests {
         }
     }
 
+    @Test(arguments: [".dockerignore", "Dockerfile.dockerignore"])
+    func anIgnoreListInUTF16IsRefused(_ name: String) async throws {
+        try await with(["Dockerfile": Self.base + "COPY . /c/", name: "k\u{0}\n\u{0}", "k": "secret"]) { _, client in
+            let answer = try await client.build()
+            #expect(answer.error?.message.hasPrefix("\(name):1: the text is UTF-16") == true)
+        }
+    }
+
     @Test("what is not supported is refused by name")
     func refusals() async throws {
         try await with(["Dockerfile": Self.base]) { _, client in

@@ -97,8 +97,8 @@ import Testing
         #expect(FileSync.fields("x", ["ä b", "c"]).map(\.value) == ["%C3%A4%20b", "c", "1"])
     }
 
-    @Test func patternsOfAnIgnoreListAreClean() {
+    @Test func patternsOfAnIgnoreListAreClean() throws {
         let list = "# all\n/a/\n\n ! b/../c \nd/*\n"
-        #expect(SessionFiles.patterns(Array(list.utf8)) == ["a", "!c", "d/*"])
+        #expect(try SessionFiles.patterns(Array(list.utf8)) == ["a", "!c", "d/*"])
     }
 }

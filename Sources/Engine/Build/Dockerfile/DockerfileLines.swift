@@ -1,3 +1,4 @@
+import DockerAPI
 import Platform
 
 /// Takes a Dockerfile apart into statements: parser directives, comments, continuation lines and here-documents are dealt with.
@@ -29,7 +30,6 @@ struct DockerfileLines {
     }
 
     private static let newline = UInt8(ascii: "\n")
-    private static let carriageReturn = UInt8(ascii: "\r")
     private static let hash = UInt8(ascii: "#")
 
     private let file: String
@@ -44,10 +44,9 @@ struct DockerfileLines {
         guard bytes.count <= Limits.bytes else {
             throw DockerfileError(file: file, line: 1, message: "the file is larger than \(Limits.bytes) bytes")
         }
-        let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
-        let text = bytes.starts(with: mark) ? bytes.dropFirst(mark.count) : bytes[...]
-        lines = text.split(separator: Self.newline, omittingEmptySubsequences: false)
-            .map { $0.last == Self.carriageReturn ? $0.dropLast() : $0 }
+        do { lines = try BuildText.lines(of: bytes) } catch {
+            throw DockerfileError(file: file, line: error.line, message: error.message)
+        }
         try readDirectives()
         while let statement = try readStatement() {
             guard statements.count < Limits.statements else {

@@ -155,8 +155,11 @@ struct BuildContext: Sendable {
     /// from outside the context, which has a name of its own.
     func removeUnwanted(_ dockerfile: String) throws {
         let root = try RootDirectory(path: path)
-        let list =
-            try root.contents(of: ".dockerignore", limit: 2 << 20).flatMap { try? IgnoreList($0) } ?? IgnoreList()
+        let bytes = try root.contents(of: ".dockerignore", limit: 2 << 20) ?? []
+        // Docker's client misreads a list in UTF-16, and has then sent the files that it names.
+        _ = try SessionFiles.patterns(bytes)
+        // A pattern may be valid for the client only, such as `bin\` on Windows.
+        let list = (try? IgnoreList(bytes)) ?? IgnoreList()
         for name in Set([dockerfile, ".dockerignore"]) where list.ignores(name.utf8) || name.hasPrefix(".dockerfile.") {
             let names = FileTree.names(name.utf8)
             guard let last = names.last,

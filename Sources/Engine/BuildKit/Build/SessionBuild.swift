@@ -112,11 +112,11 @@ struct SessionBuild: Sendable {
         guard let file = found[name] else { throw missingDockerfile }
         // The list is about files that the client sends.
         guard unpack == nil else { return Source(file: file, step: step) }
-        let list = try await trace.step("[internal] load .dockerignore") { step in
-            if let list = found[own] { return list }
-            return try await files.ignoreList(of: SessionFiles.context, step)
+        let ignored = try await trace.step("[internal] load .dockerignore") { step in
+            if let list = found[own] { return try SessionFiles.patterns(list, file: own) }
+            return try await files.ignoredPatterns(of: SessionFiles.context, step)
         }
-        return Source(file: file, ignored: SessionFiles.patterns(list), step: step)
+        return Source(file: file, ignored: ignored, step: step)
     }
 
     // MARK: Images and contexts
@@ -142,11 +142,11 @@ struct SessionBuild: Sendable {
             let folder = String(place ?? "")
             let workshop = workplace.workshop
             let context = try await runOnThread(named: "build") { try BuildContext(in: workshop) }
-            let list = try await trace.step("[context \(name)] load .dockerignore") { step in
-                try await files.ignoreList(of: folder, step)
+            let ignored = try await trace.step("[context \(name)] load .dockerignore") { step in
+                try await files.ignoredPatterns(of: folder, step)
             }
             try await files.fill(
-                context, from: folder, without: SessionFiles.patterns(list), limit: node.images.uploadLimit,
+                context, from: folder, without: ignored, limit: node.images.uploadLimit,
                 "[context \(name)] load from client")
             return BuildBase(BuildPlatform.current.emptyImage, .folder(context))
         case "http", "https", "git":

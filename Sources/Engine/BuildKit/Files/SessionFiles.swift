@@ -1,3 +1,4 @@
+import DockerAPI
 import Images
 import Platform
 
@@ -31,9 +32,10 @@ struct SessionFiles: Sendable {
         }
     }
 
-    func ignoreList(of folder: String, _ step: BuildTrace.Step) async throws -> [UInt8] {
+    /// The patterns in a folder's `.dockerignore`.
+    func ignoredPatterns(of folder: String, _ step: BuildTrace.Step) async throws -> [String] {
         let name = ".dockerignore"
-        return try await contents(of: [name], in: folder, step)[name] ?? []
+        return try Self.patterns(await contents(of: [name], in: folder, step)[name] ?? [])
     }
 
     /// Brings files of a folder into a context.
@@ -52,15 +54,14 @@ struct SessionFiles: Sendable {
     }
 
     /// The lines of a `.dockerignore` as clients want them: without comments, with clean paths.
-    static func patterns(_ list: [UInt8]) -> [String] {
-        let text = String(decoding: list, as: UTF8.self)
-        return (text.after(bytes: "\u{FEFF}").map(String.init) ?? text).lines.compactMap { line -> String? in
-            if line.utf8.first == UInt8(ascii: "#") { return nil }
-            var pattern = String(line).trimmed
-            let kept = pattern.after(bytes: "!")
-            if let kept { pattern = String(kept).trimmed }
-            let path = FileTree.names(pattern.utf8).map(FileTree.text).joined(separator: "/")
-            return path.isEmpty ? nil : (kept == nil ? "" : "!") + path
+    static func patterns(_ list: [UInt8], file: String = ".dockerignore") throws(EngineError) -> [String] {
+        let lines: [IgnoreList.Line]
+        do { lines = try IgnoreList.lines(of: list, file: file) } catch {
+            throw EngineError(.invalid, error.description)
+        }
+        return lines.compactMap { line in
+            let path = FileTree.names(line.pattern).map(FileTree.text).joined(separator: "/")
+            return path.isEmpty ? nil : (line.keeps ? "!" : "") + path
         }
     }
 }

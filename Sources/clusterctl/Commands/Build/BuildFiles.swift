@@ -43,7 +43,7 @@ struct BuildFiles {
             let bytes = try Upload(path: file ?? "-").bytes(upTo: Self.fileLimit)
             (dockerfile, draft) = try Self.draft(bytes)
         }
-        var list = FileList(folder: context, ignored: try Self.ignoreList(context, dockerfile))
+        var list = FileList(folder: context, ignored: try Self.ignoreList(context, file ?? "\(context)/Dockerfile"))
         list.kept = [dockerfile, ".dockerignore"]
         let names = try TemporaryFile(try list.names())
         // Their owners and names here are nobody's business there.
@@ -70,10 +70,10 @@ struct BuildFiles {
         return String(cString: found)
     }
 
-    /// A Dockerfile can have a list of its own.
-    private static func ignoreList(_ folder: String, _ dockerfile: String) throws -> IgnoreList {
-        for name in ["\(dockerfile).dockerignore", ".dockerignore"] where Files.exists("\(folder)/\(name)") {
-            do { return try IgnoreList(try Files.read("\(folder)/\(name)", limit: fileLimit)) } catch {
+    /// Reads `NAME.dockerignore` beside the Dockerfile, or else the folder's `.dockerignore`.
+    static func ignoreList(_ folder: String, _ dockerfile: String) throws -> IgnoreList {
+        for path in ["\(dockerfile).dockerignore", "\(folder)/.dockerignore"] where Files.exists(path) {
+            do { return try IgnoreList(try Files.read(path, limit: fileLimit), file: path) } catch {
                 throw Failure("\(error)")
             }
         }
