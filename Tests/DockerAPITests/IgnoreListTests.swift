@@ -34,6 +34,7 @@ struct IgnoreListTests {
             ("a/**/z", "a/b/c/z", true), ("a/**/z", "a/b", false), ("?", "ü", true), ("?", "ab", false),
             ("[a-c]x", "bx", true), ("[^a-c]x", "bx", false), ("[^a-c]x", "dx", true), ("\\*", "*", true),
             ("\\*", "a", false), ("a*c*e", "abcde", true), ("a*c*e", "abcd", false), ("", "a", false),
+            ("**.pem", "a.pem", true), ("**.pem", "d/e/a.pem", true), ("**.pem", "d/a.pem2", false),
         ])
     func matching(_ pattern: String, _ path: String, _ expected: Bool) throws {
         #expect(try #require(PathPattern(pattern.utf8)).matches(path.utf8) == expected)

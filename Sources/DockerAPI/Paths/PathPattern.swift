@@ -14,25 +14,21 @@ public struct PathPattern: Sendable {
 
     private let parts: [Part]
 
-    /// Whether it means one path only, as it is written.
-    public let isLiteral: Bool
-
     /// Nil for a pattern that is too long, or has a `[` without an end or a `\` at its end.
     public init?(_ text: some Collection<UInt8>) {
         guard text.count <= Self.byteLimit else { return nil }
-        var (parts, isLiteral) = ([Part](), true)
+        var parts: [Part] = []
         for part in CleanPath.parts(text) {
             if part.elementsEqual("**".utf8) {
                 parts.append(.directories)
-                isLiteral = false
                 continue
             }
             guard let name = TextPattern(part) else { return nil }
-            isLiteral = isLiteral && name.isLiteral
+            // Docker reads `**.pem` as `**/*.pem`.
+            if parts.isEmpty, part.starts(with: "**".utf8) { parts.append(.directories) }
             parts.append(.name(name))
         }
         self.parts = parts
-        self.isLiteral = isLiteral
     }
 
     /// Whether the whole path is meant.
@@ -97,12 +93,11 @@ public struct TextPattern: Sendable {
     }
 
     private let tokens: [Token]
-    let isLiteral: Bool
 
     /// Nil for a `[` without an end or a `\` at the end.
     public init?(_ text: some Collection<UInt8>) {
         let characters = CleanPath.characters(text)
-        var (tokens, place, isLiteral) = ([Token](), 0, true)
+        var (tokens, place) = ([Token](), 0)
         while place < characters.count {
             let character = characters[place]
             place += 1
@@ -110,24 +105,19 @@ public struct TextPattern: Sendable {
             case 0x2A:  // *
                 if case .anyText? = tokens.last { continue }
                 tokens.append(.anyText)
-                isLiteral = false
             case 0x3F:  // ?
                 tokens.append(.anyCharacter)
-                isLiteral = false
             case 0x5C:  // backslash
                 guard place < characters.count else { return nil }
                 tokens.append(.character(characters[place]))
                 place += 1
-                isLiteral = false
             case 0x5B:  // [
                 guard let set = Self.set(characters, &place) else { return nil }
                 tokens.append(set)
-                isLiteral = false
             default: tokens.append(.character(character))
             }
         }
         self.tokens = tokens
-        self.isLiteral = isLiteral
     }
 
     private static func set(_ characters: [UInt32], _ place: inout Int) -> Token? {
@@ -157,6 +147,9 @@ public struct TextPattern: Sendable {
         }
         return nil
     }
+
+    /// Whether it matches a whole file name.
+    public func matches(bytes name: [UInt8]) -> Bool { matches(CleanPath.characters(name)) }
 
     func matches(_ name: [UInt32]) -> Bool { lengths(in: name)[name.count] }
 
@@ -190,12 +183,9 @@ public struct TextPattern: Sendable {
     }
 
     /// For texts that are read backwards.
-    public func reversed() -> TextPattern { TextPattern(tokens: tokens.reversed(), isLiteral: isLiteral) }
+    public func reversed() -> TextPattern { TextPattern(tokens: tokens.reversed()) }
 
-    private init(tokens: [Token], isLiteral: Bool) {
-        self.tokens = tokens
-        self.isLiteral = isLiteral
-    }
+    private init(tokens: [Token]) { self.tokens = tokens }
 
     private static func fits(_ token: Token, _ character: UInt32) -> Bool {
         switch token {

@@ -2,6 +2,9 @@ import Platform
 
 /// The variables of a process, each as `NAME=value`.
 enum ProcessEnvironment {
+    /// For images that set no `PATH`.
+    static let defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
     /// Later settings of a name replace earlier ones in their place; a bare name takes the variable away.
     static func merged(_ given: [String]) -> [String] {
         // There may be thousands: each is looked up, not searched for.

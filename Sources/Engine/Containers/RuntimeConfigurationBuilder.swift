@@ -94,7 +94,7 @@ struct RuntimeConfigurationBuilder {
 
     /// Later settings of a name replace earlier ones; a bare name in the spec takes the image's away.
     var environment: [String] {
-        var given = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME=\(hostname)"]
+        var given = [ProcessEnvironment.defaultPath, "HOSTNAME=\(hostname)"]
         if specification.hasTerminal { given.append("TERM=xterm") }
         given += surroundings.linkVariables
         given += (image.execution?.environment ?? []) + specification.environment

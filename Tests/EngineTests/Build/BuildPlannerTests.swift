@@ -105,21 +105,36 @@ struct BuildPlannerTests {
             """
         let stage = try plan(text, target: "1", arguments: ["w": "3", "other": "x"])
         let make = try run(stage)
-        #expect(make.environment.contains("ALL=1-3-1-") && make.environment.contains("SAME="))
+        #expect(make.environment.contains("ALL=1-3-9-") && make.environment.contains("SAME="))
         #expect(make.environment.contains("v=1") && make.environment.contains("w=3"))
-        #expect(!make.environment.contains("LEVEL=9") && make.environment.contains("LEVEL=1"))
+        #expect(make.environment.contains("LEVEL=9") && !make.environment.contains("LEVEL=1"))
+        #expect(stage.image.execution?.environment?.contains("LEVEL=1") == true)
         // A stage has the arguments of the one it is based on.
         #expect(try run(stage, 1).environment.contains("w=3"))
         #expect(stage.warnings == ["One or more build-args [other] were not consumed"])
-        #expect(stage.image.history?[6].createdBy?.hasPrefix("RUN |3 v=1 w=3 TARGETARCH=") == true)
+        #expect(stage.image.history?[6].createdBy?.hasPrefix("RUN |4 v=1 w=3 LEVEL=9 TARGETARCH=") == true)
         guard case .copy(let copy) = try plan(text, arguments: ["w": "3"]).steps.last?.action else { return }
         #expect(copy.sources == [.paths(.step(1), "")])
+    }
+
+    @Test(
+        "ARG has the values that it has in BuildKit",
+        arguments: [
+            ("ARG a=1 x=$a", "1"), ("ARG x=1\nARG x", "1"), ("ARG x=1\nENV x=2", "2"), ("ENV x=1\nARG x=2", "2"),
+            ("ENV x=1\nARG x", "1"), ("ARG given=${none?}\nARG x=$given", "g"),
+            ("ARG TARGETOS\nARG x=$TARGETOS", "linux"),
+            ("ARG x=$PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"),
+        ])
+    func argumentValues(_ text: String, _ expected: String) throws {
+        let graph = try plan("FROM scratch\n\(text)\nLABEL x=$x\nRUN a", arguments: ["given": "g"])
+        #expect(graph.image.execution?.labels?["x"] == expected)
+        #expect(try run(graph).environment.filter { $0.hasPrefix("x=") } == ["x=\(expected)"])
     }
 
     @Test("scenarios-node.md, Build: a proxy is there for RUN without ARG, and in neither history nor cache key")
     func proxies() throws {
         let graph = try plan("FROM base\nRUN a", arguments: ["HTTP_PROXY": "http://u:p@proxy"])
-        #expect(try run(graph).unnoticedEnvironment == ["HTTP_PROXY=http://u:p@proxy"])
+        #expect(try run(graph).unnoticedEnvironment == ["HTTP_PROXY=http://u:p@proxy", "http_proxy=http://u:p@proxy"])
         #expect(try !run(graph).environment.contains { $0.contains("proxy") })
         #expect(graph.image.history?.contains { $0.createdBy?.contains("u:p") == true } == false)
         #expect(graph.warnings.isEmpty)
@@ -154,7 +169,10 @@ struct BuildPlannerTests {
         #expect(graph.historySteps == [0, 1] + Array(repeating: nil, count: 10) + [2])
         guard case .copy(let copy) = graph.steps[2].action else { return }
         #expect(copy.target == "/srv/new/")
-        for bad in ["EXPOSE x", "STOPSIGNAL NOPE", "COPY a b c", "COPY --chmod=u+x a b", "ENV A=${x?no}"] {
+        for bad in [
+            "EXPOSE x", "STOPSIGNAL NOPE", "COPY http://a/b?c /d", "COPY --from=$a b c", "COPY --chmod=u+q a b",
+            "ENV A=${x?no}",
+        ] {
             let error = #expect(throws: DockerfileError.self, "\(bad)") { try plan("FROM base\n" + bad) }
             #expect(error?.line == 2)
         }
@@ -200,13 +218,45 @@ struct BuildPlannerTests {
             """
         #expect(
             try run(plan(text), 1).mounts == [
-                .init(kind: .bind(path: "/bin", isWritable: false), target: "/w/t", files: .image("base")),
+                .init(kind: .bind(path: "/bin"), target: "/w/t", isReadOnly: true, files: .image("base")),
                 .init(
-                    kind: .cache(name: "/c", isShared: true, mode: 0o755, user: 5, group: 0), target: "/c"),
+                    kind: .cache(name: "/c\u{0}5:0:493", isShared: true, mode: 0o755, user: 5, group: 0), target: "/c"),
                 .init(
                     kind: .secret(id: "k", isRequired: false, mode: 0o400, user: 0, group: 0),
                     target: "/run/secrets/k"),
                 .init(kind: .temporary(bytes: 1 << 20), target: "/t"),
             ])
+    }
+
+    @Test("every option of --mount but from may have variables; defaults are BuildKit's")
+    func mountVariables() throws {
+        let text = """
+            FROM base
+            ARG T=Cache S=locked U=33 M=0440
+            RUN --mount=type=$T,target=/c/,sharing=$S,ro --mount=type=secret,source=a/k,uid=${U},gid=$U,mode=$M \\
+                --mount=type=ssh,id=git --mount=type=ssh x
+            """
+        let mounts = try run(plan(text)).mounts
+        #expect(
+            mounts.map(\.target) == ["/c", "/run/secrets/k", "/run/buildkit/ssh_agent.0", "/run/buildkit/ssh_agent.1"])
+        #expect(
+            mounts[0].kind == .cache(name: "/c", isShared: false, mode: 0o755, user: 0, group: 0)
+                && mounts[0].isReadOnly)
+        #expect(mounts[1].kind == .secret(id: "a/k", isRequired: false, mode: 0o440, user: 33, group: 33))
+    }
+
+    @Test(
+        "an invalid --mount is refused with its reason",
+        arguments: [
+            ("type=cache", "has no target"), ("type=x,target=/a", "invalid value for type"),
+            ("target=/", "cannot be /"),
+            ("target=/a,uid=1", "type=bind has no option uid"), ("type=secret", "needs an id or a target"),
+            ("type=secret,id=a,source=b", "not both"), ("from=$a,target=/a", "cannot have variables"),
+            ("type=cache,target=/a,uid=x", "invalid value for uid"), ("target", "needs a value"),
+            ("x=1", "unexpected key"),
+        ])
+    func invalidMounts(_ mount: String, _ reason: String) {
+        let error = #expect(throws: DockerfileError.self) { try plan("FROM base\nRUN --mount=\(mount) x") }
+        #expect(error?.line == 2 && error?.message.contains(reason) == true)
     }
 }

@@ -309,6 +309,32 @@ struct BuildTests {
         }
     }
 
+    @Test("a context whose .dockerignore is UTF-16 is refused: its client has sent the ignored files")
+    func unreadableIgnoreList() async throws {
+        try await BuildSite.with { site in
+            let context = BuildSite.context(Self.base + "COPY . /c/") {
+                $0.add(".dockerignore", content: [0xFF, 0xFE] + "secret".utf8.flatMap { [$0, 0] })
+            }
+            let error = await #expect(throws: EngineError.self) { try await site.build(context) }
+            #expect(error?.description.contains(".dockerignore:1: the text is UTF-16") == true)
+        }
+    }
+
+    @Test("a cache mount has the owner that it asks for and can be read-only; programs run from a tmpfs")
+    func mountOptions() async throws {
+        try await BuildSite.with { site in
+            let file =
+                Self.base + """
+                    RUN --mount=type=cache,target=/c touch /c/x
+                    RUN --mount=type=cache,target=/c,uid=33 stat -c %u /c >/owner
+                    RUN --mount=type=cache,target=/c,ro test -e /c/x && ! touch /c/y
+                    RUN --mount=type=tmpfs,target=/t cp /bin/busybox /t/true && /t/true
+                    """
+            let lines = try await site.run(site.made(BuildSite.context(file)).image, "cat /owner")
+            #expect(lines == ["33"])
+        }
+    }
+
     @Test("independent stages run at the same time, and are told one after the other")
     func parallelStages() async throws {
         try await BuildSite.with { site in

@@ -35,6 +35,16 @@ struct DockerfileTests {
         #expect(try lines("RUN a\\\\\nCMD b").count == 2)
     }
 
+    @Test("a file in another encoding is refused with its line")
+    func encodings() throws {
+        let wide = #expect(throws: DockerfileError.self) {
+            try Dockerfile([0xFF, 0xFE] + "FROM a".utf8.flatMap { [$0, 0] })
+        }
+        #expect(wide?.description == "Dockerfile:1: the text is UTF-16 or binary. Save the file as UTF-8")
+        let latin = #expect(throws: DockerfileError.self) { try Dockerfile(Array("FROM a\nENV A=".utf8) + [0xE9]) }
+        #expect(latin?.description == "Dockerfile:2: the line is not UTF-8. Save the file as UTF-8")
+    }
+
     @Test("parser directives count at the top only; the escape character is a choice")
     func directives() throws {
         let file = try parse("# syntax=docker/dockerfile:1\n# escape=`\nFROM a\nRUN dir C:\\ `\n  more\n")
@@ -105,8 +115,8 @@ struct DockerfileTests {
         let text =
             "RUN --mount=type=cache,target=/c,sharing=locked --mount=type=secret,id=k,mode=0400 --network=none make"
         guard case .run(let run) = try lines(text)[0] else { return }
-        #expect(run.mounts.map(\.kind) == [.cache, .secret])
-        #expect(run.mounts[0].sharing == "locked" && run.mounts[1].mode == 0o400 && run.network == "none")
+        #expect(run.mounts == ["type=cache,target=/c,sharing=locked", "type=secret,id=k,mode=0400"])
+        #expect(run.network == "none")
         #expect(run.command == shell("make"))
         #expect(
             try lines("HEALTHCHECK --interval=1m30s --retries=2 CMD curl x") == [
@@ -114,8 +124,7 @@ struct DockerfileTests {
             ])
         #expect(try lines("HEALTHCHECK NONE") == [.healthCheck(.none)])
         for bad in [
-            "COPY --nope a b", "COPY --link=x a b", "COPY a", "RUN --mount=type=cache x",
-            "RUN --mount=type=x,target=/a b",
+            "COPY --nope a b", "COPY --link=x a b", "COPY a",
             "HEALTHCHECK --interval=soon CMD a", "HEALTHCHECK x", "RUN",
         ] { #expect(throws: DockerfileError.self, "\(bad)") { try lines(bad) } }
     }

@@ -53,32 +53,11 @@ enum DockerfileInstruction: Equatable, Sendable {
 /// `RUN`.
 struct RunInstruction: Equatable, Sendable {
     var command: DockerfileInstruction.CommandText
-    var mounts: [RunMount] = []
+    /// The values of `--mount`. `RunMount` reads them once their variables are known.
+    var mounts: [String] = []
     /// `default`, `none` or `host`.
     var network: String?
     var documents: [DockerfileLines.Document] = []
-}
-
-/// `RUN --mount=…`. Variables in its values are not replaced yet.
-struct RunMount: Equatable, Sendable {
-    enum Kind: String, Sendable { case bind, cache, secret, tmpfs, ssh }
-
-    var kind = Kind.bind
-    var target: String?
-    var source: String?
-    /// A stage or an image.
-    var from: String?
-    var id: String?
-    var isWritable: Bool?
-    var isRequired = false
-    /// `shared`, `private` or `locked`.
-    var sharing: String?
-    /// Permission bits.
-    var mode: UInt32?
-    var user: UInt32?
-    var group: UInt32?
-    /// Bytes of a tmpfs.
-    var size: Int64?
 }
 
 /// `COPY` and `ADD`.

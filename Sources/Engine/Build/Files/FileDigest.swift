@@ -1,36 +1,35 @@
 import CLinux
-import DockerAPI
 import Glibc
 import Images
 import Platform
 
-/// A digest of files: their names, kinds, modes, owners, extended attributes and bytes, but no times. Blocks.
+/// A digest of files: their paths, kinds, modes, owners, hard links, extended attributes and bytes, but no times. Blocks.
 struct FileDigest: ~Copyable {
-    private static let depthLimit = 1_000
-
     private var hasher = Digest.SHA256Hasher()
-    /// Files that are left out.
-    private let excluded: IgnoreList
+    private let selection: FileSelection
     /// Takes all files for those of root, as `COPY` does with the context.
     private let ignoresOwners: Bool
+    /// The first path of each file that has several, by device and inode.
+    private var firstPaths: [[UInt64]: [UInt8]] = [:]
+    /// The path that is being added.
+    private var top: [UInt8] = []
 
-    init(excluded: IgnoreList = IgnoreList(), ignoresOwners: Bool) {
-        self.excluded = excluded
+    init(_ selection: FileSelection = FileSelection(), ignoresOwners: Bool) {
+        self.selection = selection
         self.ignoresOwners = ignoresOwners
     }
 
-    /// Adds a file, or a directory with all below it.
-    mutating func add(_ match: SourceFiles.Match, in tree: borrowing FileTree) throws {
-        put("source", match.name.map(FileTree.text) ?? "")
-        let found = try tree.open(match.path[...], O_RDONLY | O_NONBLOCK)
-        try add(found.rawValue, [], depth: 0)
+    /// Adds a file, or a directory with the selected files below it.
+    mutating func add(_ path: [FileTree.Name], in tree: borrowing FileTree) throws {
+        top = path.flatMap { FileTree.bytes($0) + [0x2F] }
+        put(top)
+        let found = try tree.open(path[...], O_RDONLY | O_NONBLOCK)
+        try add(found.rawValue, [])
     }
 
     consuming func finish() -> String { Digest.hex(hasher.finish()) }
 
-    private mutating func put(_ parts: String...) {
-        for part in parts { put(Array(part.utf8)) }
-    }
+    private mutating func put(_ text: String) { put(Array(text.utf8)) }
 
     /// With its length, so that no two lists of texts are alike.
     private mutating func put(_ bytes: [UInt8]) {
@@ -39,34 +38,39 @@ struct FileDigest: ~Copyable {
     }
 
     /// An open file or directory.
-    private mutating func add(_ file: Int32, _ path: [UInt8], depth: Int) throws {
+    private mutating func add(_ file: Int32, _ path: [UInt8]) throws {
         var status = stat()
         try checked(fstat(file, &status), "fstat")
         describe(status)
-        for (name, value) in FileAttributes.of(file).sorted(by: { $0.name < $1.name }) {
+        let attributes = FileAttributes.of(file).sorted { $0.name < $1.name }
+        put(String(attributes.count))
+        for (name, value) in attributes {
             put(name)
             put(value)
         }
-        guard status.st_mode & S_IFMT == S_IFDIR else { return try addContent(file, Int64(status.st_size)) }
-        guard depth < Self.depthLimit else { throw SystemError(errno: ELOOP, call: "open") }
-        for name in try Files.names(in: file) {
-            let bytes = name.dropLast().map { UInt8(bitPattern: $0) }
-            let below = path.isEmpty ? bytes : path + [0x2F] + bytes
-            if excluded.ignores(below), !excluded.mayKeep(below: below) { continue }
-            put(bytes)
-            try addMember(name, of: file, below, depth: depth + 1)
+        if status.st_mode & S_IFMT == S_IFDIR {
+            for member in try selection.members(of: file, at: path) {
+                put(member.path)
+                try addMember(member.name, of: file, member.path)
+            }
+        } else {
+            let inode = [UInt64(status.st_dev), UInt64(status.st_ino)]
+            put(firstPaths[inode] ?? [])
+            if status.st_nlink > 1, firstPaths[inode] == nil { firstPaths[inode] = top + path }
+            try addContent(file, Int64(status.st_size))
         }
-        put("end")
+        // No path is empty, so this marks the end.
+        put("")
     }
 
-    private mutating func addMember(_ name: FileTree.Name, of directory: Int32, _ path: [UInt8], depth: Int) throws {
+    private mutating func addMember(_ name: FileTree.Name, of directory: Int32, _ path: [UInt8]) throws {
         var status = stat()
         try checked(fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW), "fstatat", FileTree.text(name))
         switch status.st_mode & S_IFMT {
         case S_IFDIR, S_IFREG:
             let flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC
             let file = Descriptor(owning: try checked(openat(directory, name, flags), "openat", FileTree.text(name)))
-            try add(file.rawValue, path, depth: depth)
+            try add(file.rawValue, path)
         case S_IFLNK:
             describe(status)
             var target = [CChar](repeating: 0, count: Int(PATH_MAX))

@@ -23,9 +23,10 @@ struct FileTree: ~Copyable {
         CleanPath.parts(path).map { $0.map { CChar(bitPattern: $0) } + [0] }
     }
 
-    static func text(_ name: Name) -> String {
-        String(decoding: name.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
+    /// Without the NUL.
+    static func bytes(_ name: Name) -> [UInt8] { name.dropLast().map { UInt8(bitPattern: $0) } }
+
+    static func text(_ name: Name) -> String { String(decoding: bytes(name), as: UTF8.self) }
 
     private static func joined(_ names: ArraySlice<Name>) -> Name {
         if names.isEmpty { return [0x2E, 0] }
@@ -59,6 +60,11 @@ struct FileTree: ~Copyable {
         var status = stat()
         try checked(fstat(found.rawValue, &status), "fstat")
         return status
+    }
+
+    /// Whether the path is a directory or a link to one.
+    func isDirectory(_ names: ArraySlice<Name>) throws(SystemError) -> Bool {
+        try status(names).map { $0.st_mode & S_IFMT == S_IFDIR } ?? false
     }
 
     /// The path without any link, within the tree; nil if there is nothing.

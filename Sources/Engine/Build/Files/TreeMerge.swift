@@ -1,5 +1,4 @@
 import CLinux
-import DockerAPI
 import Glibc
 import Images
 import Platform
@@ -11,12 +10,14 @@ final class TreeMerge {
     struct Changes {
         /// Nil keeps the original's.
         var owner: (user: UInt32, group: UInt32)?
-        /// Permission bits; nil keeps the original's.
-        var mode: mode_t?
-        /// Files that are left out, by paths from the source on.
-        var excluded = IgnoreList()
+        /// Nil keeps the original's.
+        var mode: ModeChange?
+        var selection = FileSelection()
         /// Whether files that are there already are replaced. If not, the copy fails.
         var replaces = true
+
+        /// The permission bits for the copy of a file with this `st_mode`.
+        func permissions(for original: mode_t) -> mode_t { mode?.applied(to: original) ?? original & 0o7777 }
     }
 
     private struct File: Hashable {
@@ -31,7 +32,6 @@ final class TreeMerge {
         let isLinked: Bool
     }
 
-    private static let depthLimit = 1_000
     private static let chunkBytes = 1 << 20
 
     private let tree: FileTree
@@ -50,7 +50,6 @@ final class TreeMerge {
     func copy(_ source: Int32, to target: [FileTree.Name]) throws {
         var status = stat()
         try checked(fstat(source, &status), "fstat")
-        let owner = changes.owner ?? (status.st_uid, status.st_gid)
         let created = changes.owner ?? (0, 0)
         guard status.st_mode & S_IFMT == S_IFDIR else {
             // A link in the place is followed, so that it stays.
@@ -61,9 +60,9 @@ final class TreeMerge {
         }
         let isNew = try tree.status(target[...]) == nil
         let directory = try tree.directory(target[...], owner: created)
-        try copyMembers(of: source, into: directory.rawValue, target, [], depth: 0)
-        // A directory that was there keeps its owner and mode.
-        if isNew { try describe(source, status, directory.rawValue, owner) }
+        try copyMembers(of: source, into: directory.rawValue, target, [])
+        // Only the content is copied: the target does not get the owner and mode of the source.
+        if isNew { try checked(fchmod(directory.rawValue, changes.permissions(for: S_IFDIR | 0o755)), "fchmod") }
     }
 
     /// Writes a file.
@@ -75,7 +74,7 @@ final class TreeMerge {
         try Files.write(file.rawValue, content, FileTree.text(name))
         let owner = changes.owner ?? (0, 0)
         try checked(fchown(file.rawValue, owner.user, owner.group), "fchown")
-        try checked(fchmod(file.rawValue, changes.mode ?? 0o644), "fchmod")
+        try checked(fchmod(file.rawValue, changes.permissions(for: S_IFREG | 0o644)), "fchmod")
     }
 
     private static func conflict(_ text: String, _ path: [FileTree.Name]) -> EngineError {
@@ -84,21 +83,15 @@ final class TreeMerge {
 
     // MARK: Directories
 
-    private func copyMembers(
-        of source: Int32, into target: Int32, _ path: [FileTree.Name], _ relative: [UInt8], depth: Int
-    ) throws {
-        guard depth < Self.depthLimit else { throw SystemError(errno: ELOOP, call: "copy") }
-        for name in try Files.names(in: source) {
-            let bytes = name.dropLast().map { UInt8(bitPattern: $0) }
-            let below = relative.isEmpty ? bytes : relative + [0x2F] + bytes
-            if changes.excluded.ignores(below), !changes.excluded.mayKeep(below: below) { continue }
-            try copyMember(name, of: source, into: target, path + [name], below, depth: depth)
+    private func copyMembers(of source: Int32, into target: Int32, _ path: [FileTree.Name], _ relative: [UInt8]) throws
+    {
+        for member in try changes.selection.members(of: source, at: relative) {
+            try copyMember(member.name, of: source, into: target, path + [member.name], member.path)
         }
     }
 
     private func copyMember(
-        _ name: FileTree.Name, of source: Int32, into target: Int32, _ path: [FileTree.Name], _ relative: [UInt8],
-        depth: Int
+        _ name: FileTree.Name, of source: Int32, into target: Int32, _ path: [FileTree.Name], _ relative: [UInt8]
     ) throws {
         var status = stat()
         try checked(fstatat(source, name, &status, AT_SYMLINK_NOFOLLOW), "fstatat", FileTree.text(name))
@@ -107,7 +100,7 @@ final class TreeMerge {
         case S_IFDIR:
             let from = Descriptor(owning: try checked(openat(source, name, flags), "openat", FileTree.text(name)))
             let to = try directory(name, in: target, path)
-            try copyMembers(of: from.rawValue, into: to.descriptor.rawValue, path, relative, depth: depth + 1)
+            try copyMembers(of: from.rawValue, into: to.descriptor.rawValue, path, relative)
             let owner = changes.owner ?? (status.st_uid, status.st_gid)
             if !to.isLinked { try describe(from.rawValue, status, to.descriptor.rawValue, owner) }
         case S_IFREG:
@@ -198,7 +191,7 @@ final class TreeMerge {
             try checked(symlinkat(link, parent, name), "symlinkat", FileTree.text(name))
         } else {
             try checked(mknodat(parent, name, status.st_mode, status.st_rdev), "mknodat", FileTree.text(name))
-            try checked(fchmodat(parent, name, changes.mode ?? status.st_mode & 0o7777, 0), "fchmodat")
+            try checked(fchmodat(parent, name, changes.permissions(for: status.st_mode), 0), "fchmodat")
         }
         let owner = changes.owner ?? (status.st_uid, status.st_gid)
         try checked(fchownat(parent, name, owner.user, owner.group, AT_SYMLINK_NOFOLLOW), "fchownat")
@@ -210,7 +203,7 @@ final class TreeMerge {
         _ source: Int32, _ status: stat, _ copy: Int32, _ owner: (user: UInt32, group: UInt32)
     ) throws {
         try checked(fchown(copy, owner.user, owner.group), "fchown")
-        try checked(fchmod(copy, changes.mode ?? status.st_mode & 0o7777), "fchmod")
+        try checked(fchmod(copy, changes.permissions(for: status.st_mode)), "fchmod")
         for (name, value) in FileAttributes.of(source) { _ = fsetxattr(copy, name, value, value.count, 0) }
         futimens(copy, [status.st_mtim, status.st_mtim])
     }

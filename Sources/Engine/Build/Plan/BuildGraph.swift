@@ -1,4 +1,5 @@
 import Images
+import Platform
 
 /// The work of a build: steps that make files, each from the files of others. Steps that do not need each other may run
 /// at the same time.
@@ -62,12 +63,12 @@ struct BuildGraph: Sendable {
     var warnings: [String] = []
 }
 
-/// A command in a container.
+/// A command in a container. A field that affects the result must be part of the `BuildKey`.
 struct RunAction: Sendable, Equatable {
     struct Mount: Sendable, Equatable {
         enum Kind: Sendable, Equatable {
             /// A path in `files`.
-            case bind(path: String, isWritable: Bool)
+            case bind(path: String)
             /// A folder that later builds find again, by its name.
             case cache(name: String, isShared: Bool, mode: UInt32, user: UInt32, group: UInt32)
             case temporary(bytes: Int64?)
@@ -81,6 +82,7 @@ struct RunAction: Sendable, Equatable {
         var kind: Kind
         /// Absolute.
         var target: String
+        var isReadOnly = false
         var files: BuildGraph.Files?
     }
 
@@ -98,7 +100,7 @@ struct RunAction: Sendable, Equatable {
     var network: String?
 }
 
-/// Files that are copied.
+/// Files that are copied. A field that affects the result must be part of the `BuildKey`.
 struct CopyAction: Sendable, Equatable {
     enum Source: Sendable, Hashable {
         /// The files that match a pattern.
@@ -127,8 +129,7 @@ struct CopyAction: Sendable, Equatable {
     var target: String
     /// `user[:group]` of the files it copies to; nil keeps those of another stage or image, and is 0:0 for others.
     var owner: String?
-    /// Permission bits.
-    var mode: UInt32?
+    var mode: ModeChange?
     /// Makes a layer that does not depend on what is below it.
     var isLinked = false
     var keepsParents = false
@@ -139,4 +140,7 @@ struct CopyAction: Sendable, Equatable {
 
     /// Whether the target is written as a directory, so that files keep their names there.
     var isForDirectory: Bool { target.hasSuffix("/") }
+
+    /// Whether the layer depends on the files below it. A linked layer does only if the owner's name is looked up there.
+    var readsBase: Bool { !isLinked || owner?.utf8.contains { !$0.isDigit && $0 != UInt8(ascii: ":") } == true }
 }

@@ -12,7 +12,7 @@ extension BuildPlanner {
         var text = line.text
         switch line.instruction {
         case .from: return
-        case .arguments(let arguments): try declare(arguments, in: &state, expand)
+        case .arguments(let arguments): try declare(arguments, in: &state)
         case .environment(let settings):
             for setting in settings { state.setVariable(try expand(setting.name), try expand(setting.value)) }
         case .labels(let settings):
@@ -77,14 +77,13 @@ extension BuildPlanner {
         }
     }
 
+    /// Each default may use the arguments before it on the line. An `ARG` without any value leaves the variable as it is.
     private mutating func declare(
-        _ arguments: [DockerfileInstruction.BuildArgument], in state: inout StageState,
-        _ expand: (String) throws(Problem) -> String
+        _ arguments: [DockerfileInstruction.BuildArgument], in state: inout StageState
     ) throws(Problem) {
         for argument in arguments {
-            var own: String?
-            if let value = argument.value { own = try expand(value) }
-            state.arguments.append((argument.name, self.argument(argument, own: own)))
+            let known = state
+            if let value = try value(of: argument, { known.value($0) }) { state.setArgument(argument.name, value) }
         }
     }
 
@@ -119,14 +118,14 @@ extension BuildPlanner {
     private mutating func add(
         _ run: RunInstruction, to state: inout StageState, _ expand: (String) throws(Problem) -> String
     ) throws(Problem) -> String {
-        let arguments = state.effectiveArguments
+        let arguments = state.arguments
         var action = RunAction(
-            arguments: run.command.arguments(shell: state.shell),
-            environment: arguments + (state.execution.environment ?? []), workingDirectory: state.workingDirectory,
-            user: state.user)
-        let declared = Set(state.arguments.map(\.name))
-        action.unnoticedEnvironment = Self.proxies.subtracting(declared).sorted().compactMap { name in
-            options.arguments[name].map { "\(name)=\($0)" }
+            arguments: run.command.arguments(shell: state.shell), environment: state.environment,
+            workingDirectory: state.workingDirectory, user: state.user)
+        // Some programs read only one of the two spellings.
+        action.unnoticedEnvironment = Self.proxies.sorted().compactMap { name in
+            let given = [name, name.uppercased(), name.lowercased()].compactMap { options.arguments[$0] }
+            return given.first.map { "\(name)=\($0)" }
         }
         action.volumes = (state.execution.volumes ?? [:]).keys.sorted()
         if let network = run.network, network != "default" {
@@ -137,9 +136,14 @@ extension BuildPlanner {
             action.network = network
         }
         if !run.documents.isEmpty { try readDocuments(of: run, into: &action, shell: state.shell) }
-        for mount in run.mounts { action.mounts.append(try plan(mount, in: state, expand)) }
-        let agents = action.mounts.filter { if case .agent = $0.kind { true } else { false } }
-        if let agent = agents.first { action.unnoticedEnvironment.append("SSH_AUTH_SOCK=\(agent.target)") }
+        var agents = 0
+        for text in run.mounts {
+            let mount = try plan(try RunMount(text, expand), in: state, agents: agents)
+            action.mounts.append(mount)
+            guard case .agent = mount.kind else { continue }
+            if agents == 0 { action.unnoticedEnvironment.append("SSH_AUTH_SOCK=\(mount.target)") }
+            agents += 1
+        }
         let text = (arguments.isEmpty ? [] : ["|\(arguments.count)"] + arguments) + action.arguments
         add(.run(action), to: &state)
         return "RUN " + text.joined(separator: " ")
@@ -165,55 +169,12 @@ extension BuildPlanner {
         action.mounts.append(.init(kind: .script(first.content), target: path))
     }
 
-    private mutating func plan(
-        _ mount: RunMount, in state: StageState, _ expand: (String) throws(Problem) -> String
-    ) throws(Problem) -> RunAction.Mount {
-        var target: String?
-        if let text = mount.target { target = state.absolute(try expand(text)) }
-        let id: String?
-        if let text = mount.id { id = try expand(text) } else { id = nil }
-        let (user, group) = (mount.user ?? 0, mount.group ?? 0)
-        if mount.kind == .secret {
-            let name = id ?? target?.split(byte: "/").last.map(String.init) ?? ""
-            return .init(
-                kind: .secret(
-                    id: name, isRequired: mount.isRequired, mode: mount.mode ?? 0o400, user: user, group: group),
-                target: target ?? "/run/secrets/\(name)")
-        }
-        if mount.kind == .ssh {
-            let name = id ?? "default"
-            return .init(
-                kind: .agent(
-                    id: name, isRequired: mount.isRequired, mode: mount.mode ?? 0o600, user: user, group: group),
-                target: target ?? "/run/buildkit/ssh_agent.\(name)")
-        }
-        guard let target else { throw Problem("RUN --mount has no target") }
-        switch mount.kind {
-        case .cache:
-            if mount.from != nil || mount.source != nil {
-                throw Problem("RUN --mount=type=cache with from or source is not supported yet")
-            }
-            return .init(
-                kind: .cache(
-                    name: id ?? target, isShared: mount.sharing ?? "shared" == "shared", mode: mount.mode ?? 0o755,
-                    user: user, group: group), target: target)
-        case .tmpfs: return .init(kind: .temporary(bytes: mount.size), target: target)
-        default:
-            var files = BuildGraph.Files.context
-            if let from = mount.from { files = self.files(from: from) }
-            var source = "/"
-            if let text = mount.source { source = try expand(text) }
-            return .init(kind: .bind(path: source, isWritable: mount.isWritable ?? false), target: target, files: files)
-        }
-    }
-
     // MARK: COPY and ADD
 
     private mutating func add(
         _ copy: CopyInstruction, to state: inout StageState, _ expand: (String) throws(Problem) -> String
     ) throws(Problem) {
-        var files = BuildGraph.Files.context
-        if let from = copy.from { files = self.files(from: from) }
+        let files = try self.files(from: copy.from)
         var action = CopyAction(sources: [], target: state.absolute(try expand(copy.target)))
         var checksum: String?
         if let text = copy.checksum { checksum = try expand(text) }
@@ -227,7 +188,8 @@ extension BuildPlanner {
             }
             if copy.adds, CopySourceKind.isRepository(source) {
                 action.sources.append(.repository(source, keepsGitFolder: copy.keepsGitFolder))
-            } else if copy.adds, CopySourceKind.isURL(source) {
+            } else if CopySourceKind.isURL(source) {
+                guard copy.adds else { throw Problem("the source of COPY cannot be a URL: use ADD") }
                 action.sources.append(.download(source, checksum: checksum))
             } else {
                 action.sources.append(.paths(files, source))
@@ -242,19 +204,15 @@ extension BuildPlanner {
             }
             action.sources.append(.content(name: document.name, content))
         }
-        if copy.sources.count + copy.documents.count > 1, !action.target.hasSuffix("/") {
-            let name = copy.adds ? "ADD" : "COPY"
-            throw Problem(
-                "When using \(name) with more than one source file, the destination must be a directory and end with a /"
-            )
-        }
-        if let owner = copy.owner { action.owner = try expand(owner) }
-        if let text = copy.mode {
-            let mode = try expand(text)
-            guard let bits = UInt32(mode, radix: 8), bits <= 0o7777 else {
-                throw Problem("--chmod=\(mode.prefix(40)) is not supported: use an octal number such as 755")
+        // An empty value, as from an unset variable, changes nothing.
+        let (owner, mode) = (try expand(copy.owner ?? ""), try expand(copy.mode ?? ""))
+        if !owner.isEmpty { action.owner = owner }
+        if !mode.isEmpty {
+            guard let change = ModeChange(mode) else {
+                throw Problem(
+                    "invalid --chmod=\(mode.prefix(40)): use an octal number such as 755, or a form such as u+x")
             }
-            action.mode = bits
+            action.mode = change
         }
         action.isLinked = copy.isLinked
         action.keepsParents = copy.keepsParents

@@ -1,4 +1,5 @@
 import Images
+import Platform
 
 /// Turns a Dockerfile into a graph of steps. Only the target stage and those that it needs become part of it.
 ///
@@ -34,12 +35,13 @@ struct BuildPlanner {
     let options: Options
     let images: [String: ImageConfiguration]
     let platform = BuildPlatform.current
-    var globals: [String: String] = [:]
+    /// The platform's arguments, and those declared before the first `FROM`.
+    var globals: [String: String]
     var graph: BuildGraph
     var missing: Set<String> = []
     /// Of the stages that are needed.
     var states: [Int: StageState] = [:]
-    var usedArguments: Set<String> = []
+    var usedArguments: Set<String>
 
     /// - Parameter images: the configurations of images that are known, by the names in the Dockerfile.
     static func plan(
@@ -53,6 +55,9 @@ struct BuildPlanner {
         self.file = file
         self.options = options
         self.images = images
+        globals = BuildPlatform.current.variables
+        for name in globals.keys { if let value = options.arguments[name] { globals[name] = value } }
+        usedArguments = Set(globals.keys)
         graph = BuildGraph(image: BuildPlatform.current.emptyImage)
     }
 
@@ -121,19 +126,21 @@ struct BuildPlanner {
     private mutating func addGlobals(_ instruction: DockerfileInstruction) throws(Problem) {
         guard case .arguments(let arguments) = instruction else { return }
         for argument in arguments {
-            usedArguments.insert(argument.name)
-            let (globals, platform) = (globals, platform)
-            let value = try argument.value.map { text throws(Problem) in
-                try expand(text) { globals[$0] ?? platform.variables[$0] }
-            }
-            if let value = options.arguments[argument.name] ?? value { self.globals[argument.name] = value }
+            let known = globals
+            globals[argument.name] = try value(of: argument) { known[$0] }
         }
     }
 
-    /// The value of `ARG` in a stage: one that was given to the build, its own, or that from before the first stage.
-    mutating func argument(_ argument: DockerfileInstruction.BuildArgument, own: String?) -> String? {
+    /// The value of an `ARG`: the one given to the build, else its default, else the one from before the first stage.
+    ///
+    /// - Parameter variables: for the default.
+    mutating func value(
+        of argument: DockerfileInstruction.BuildArgument, _ variables: @escaping (String) -> String?
+    ) throws(Problem) -> String? {
         usedArguments.insert(argument.name)
-        return options.arguments[argument.name] ?? own ?? globals[argument.name] ?? platform.variables[argument.name]
+        if let given = options.arguments[argument.name] { return given }
+        guard let text = argument.value else { return globals[argument.name] }
+        return try expand(text, variables)
     }
 
     // MARK: Stages
@@ -160,7 +167,7 @@ struct BuildPlanner {
         let names: [String]
         switch line.instruction {
         case .copy(let copy): names = [copy.from].compactMap(\.self)
-        case .run(let run): names = run.mounts.compactMap(\.from)
+        case .run(let run): names = run.mounts.compactMap(RunMount.from(in:))
         default: return []
         }
         var result: [Int] = []
@@ -177,10 +184,14 @@ struct BuildPlanner {
         return result
     }
 
-    /// The files of an earlier stage or an image, by what `--from` says.
-    mutating func files(from name: String) -> BuildGraph.Files {
+    /// The files that `--from` names: those of an earlier stage or an image, or without a name the context.
+    mutating func files(from name: String?) throws(Problem) -> BuildGraph.Files {
+        guard let name, !name.isEmpty else { return .context }
+        guard !name.contains(byte: "$") else {
+            throw Problem("from=\(name.prefix(80)) cannot have variables: add a stage FROM \(name.prefix(80)) AS NAME")
+        }
         if let stage = file.stage(named: name) { return states[stage]?.files ?? .scratch }
-        return imageFiles(name)
+        return name == "scratch" ? .scratch : imageFiles(name)
     }
 
     private mutating func imageFiles(_ name: String) -> BuildGraph.Files {
@@ -189,8 +200,7 @@ struct BuildPlanner {
     }
 
     private mutating func begin(_ stage: Dockerfile.Stage, _ index: Int) throws(Problem) -> StageState? {
-        let (globals, platform) = (globals, platform)
-        let lookup = { (name: String) in globals[name] ?? platform.variables[name] }
+        let lookup = { [globals] (name: String) in globals[name] }
         let name = try expand(stage.base.image, lookup)
         guard !name.isEmpty else { throw Problem("base name (\(stage.base.image)) should not be blank") }
         if let wanted = try stage.base.platform.map({ text throws(Problem) in try expand(text, lookup) }),

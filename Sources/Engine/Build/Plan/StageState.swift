@@ -9,8 +9,8 @@ struct StageState {
     var image: ImageConfiguration
     /// For each entry that was added to the image's history, the step that made its layer.
     var historySteps: [Int?] = []
-    /// `ARG` by name, in their order; nil if none has a value.
-    var arguments: [(name: String, value: String?)] = []
+    /// `NAME=value` of each `ARG` that has a value and that no later `ENV` has replaced.
+    var arguments: [String] = []
     /// Whether `CMD` stands in this stage.
     var hasOwnCommand = false
     /// Its instructions so far, as places in the planner's list.
@@ -29,36 +29,22 @@ struct StageState {
     var user: String { execution.user.flatMap { $0.isEmpty ? nil : $0 } ?? "0" }
     var shell: [String] { execution.shell.flatMap { $0.isEmpty ? nil : $0 } ?? Self.defaultShell }
 
-    /// The value of `ENV`, or else of `ARG`.
+    /// The environment of `RUN`. Of an `ARG` and an `ENV` with one name, the later one counts.
+    var environment: [String] { ProcessEnvironment.merged((execution.environment ?? []) + arguments) }
+
+    /// The value of a variable in an instruction.
     func value(_ name: String) -> String? {
-        let prefix = name + "="
-        if let setting = execution.environment?.last(where: { $0.utf8.starts(with: prefix.utf8) }) {
-            return String(setting.utf8.dropFirst(prefix.utf8.count))
-        }
-        return arguments.last { $0.name == name }?.value
+        let settings = [ProcessEnvironment.defaultPath] + (execution.environment ?? []) + arguments
+        return settings.last { $0.hasPrefix(bytes: name + "=") }?.after(bytes: name + "=").map(String.init)
     }
 
-    /// `NAME=value` of all `ARG` that no `ENV` overrides.
-    var effectiveArguments: [String] {
-        let set = Set((execution.environment ?? []).map(ProcessEnvironment.name))
-        var result: [(String, String)] = []
-        for (name, value) in arguments {
-            guard let value, !set.contains(Array(name.utf8)) else { continue }
-            result.removeAll { $0.0 == name }
-            result.append((name, value))
-        }
-        return result.map { "\($0.0)=\($0.1)" }
+    mutating func setArgument(_ name: String, _ value: String) {
+        arguments = ProcessEnvironment.merged(arguments + ["\(name)=\(value)"])
     }
 
     mutating func setVariable(_ name: String, _ value: String) {
-        let prefix = name + "="
-        var environment = execution.environment ?? []
-        if let place = environment.firstIndex(where: { $0.utf8.starts(with: prefix.utf8) }) {
-            environment[place] = prefix + value
-        } else {
-            environment.append(prefix + value)
-        }
-        execution.environment = environment
+        arguments.removeAll { $0.hasPrefix(bytes: name + "=") }
+        execution.environment = ProcessEnvironment.merged((execution.environment ?? []) + ["\(name)=\(value)"])
     }
 
     /// An absolute path without `.` and `..`; a slash at the end stays.

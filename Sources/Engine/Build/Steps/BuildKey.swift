@@ -1,6 +1,6 @@
 import Platform
 
-/// Names a step by all that its result depends on.
+/// A digest of a list of texts. It identifies a step in the cache, or the result of one.
 struct BuildKey: Hashable, Sendable {
     /// 64 hexadecimal digits.
     let text: String

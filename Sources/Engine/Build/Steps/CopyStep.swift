@@ -20,25 +20,22 @@ struct CopyStep: Sendable {
 
     private typealias Owner = (user: UInt32, group: UInt32)
 
-    /// Stands for all that is copied.
-    func digest() throws -> String {
+    /// A digest of the files of each source. The text of a here-document is part of the action.
+    func digests() throws -> [String] {
         try StepRoot.isolateThread()
         let roots = try mountSources()
-        var contents: [String] = []
-        for source in action.sources {
+        return try action.sources.map { source in
             switch source {
             case .paths(let files, let text):
                 let tree = try FileTree(roots[files] ?? context)
-                var digest = FileDigest(excluded: try excluded, ignoresOwners: files == .context)
-                for match in try SourceFiles.find(text, in: tree) { try digest.add(match, in: tree) }
-                contents.append(digest.finish())
-            case .content(let name, let text): contents += [name, text]
-            case .download: contents += ["download", try found(source).identity]
-            case .repository(_, let keepsGitFolder):
-                contents += ["git", "\(keepsGitFolder)", try found(source).identity]
+                let found = try find(text, in: tree)
+                var digest = FileDigest(found.selection, ignoresOwners: files == .context)
+                for path in found.paths { try digest.add(path, in: tree) }
+                return digest.finish()
+            case .content: return ""
+            case .download, .repository: return try fetched(source).identity
             }
         }
-        return BuildKey(contents).text
     }
 
     /// Copies, and makes a layer of it.
@@ -51,15 +48,10 @@ struct CopyStep: Sendable {
         for source in action.sources {
             switch source {
             case .paths(let files, let text):
-                let isContext = files == .context
-                let merge = TreeMerge(
-                    into: try FileTree(root.path),
-                    .init(owner: owner ?? (isContext ? (0, 0) : nil), mode: action.mode, excluded: try excluded))
-                try copy(text, from: try FileTree(roots[files] ?? context), to: root.path, merge, owner, isContext)
+                try copy(text, from: try FileTree(roots[files] ?? context), to: root.path, owner, files == .context)
             case .content(let name, let text):
                 let merge = TreeMerge(into: try FileTree(root.path), .init(owner: owner, mode: action.mode))
-                let names = FileTree.names(name.utf8).suffix(1)
-                try merge.write(Array(text.utf8), to: target + (try isDirectory(root.path) ? names : []))
+                try merge.write(Array(text.utf8), to: try destination(of: FileTree.names(name.utf8), in: root.path))
             case .download: try copyRemote(source, to: root.path, owner, without: [])
             case .repository(_, let keepsGitFolder):
                 try copyRemote(source, to: root.path, owner, without: keepsGitFolder ? [] : [".git", "**/.git"])
@@ -73,18 +65,30 @@ struct CopyStep: Sendable {
 
     private var target: [FileTree.Name] { FileTree.names(action.target.utf8) }
 
-    private var excluded: IgnoreList { get throws { try excluding([]) } }
+    private func find(_ text: String, in tree: borrowing FileTree) throws -> SourceFiles {
+        try SourceFiles(text, in: tree, keepsParents: action.keepsParents, excluded: try excluding([]))
+    }
 
     private func excluding(_ more: [String]) throws -> IgnoreList {
-        do { return try IgnoreList(Array((action.excluded + more).joined(separator: "\n").utf8)) } catch {
+        // The space keeps a pattern that begins with `#` from being a comment.
+        do { return try IgnoreList((action.excluded + more).flatMap { " \($0)\n".utf8 }) } catch {
             throw EngineError(.invalid, "invalid pattern in --exclude")
         }
     }
 
-    /// Whether files are copied into the target, and not under its name.
-    private func isDirectory(_ root: String) throws -> Bool {
-        if action.target.hasSuffix("/") || target.isEmpty { return true }
-        return try FileTree(root).status(target[...]).map { $0.st_mode & S_IFMT == S_IFDIR } ?? false
+    /// Where a file is copied to: into the target if that is a directory, and otherwise to the target itself.
+    ///
+    /// - Parameter count: of the files that its source matches.
+    private func destination(of file: [FileTree.Name], in root: String, count: Int = 1) throws -> [FileTree.Name] {
+        if action.isForDirectory { return target + file.suffix(1) }
+        if try FileTree(root).isDirectory(target[...]) { return target + file.suffix(1) }
+        // BuildKit writes each file over the one before it.
+        guard count == 1, action.sources.count == 1 else {
+            let shown = action.target.prefix(200)
+            throw EngineError(
+                .invalid, "several files cannot be copied to the file \(shown). For a directory, write \(shown)/")
+        }
+        return target
     }
 
     private func mountSources() throws -> [BuildGraph.Files: String] {
@@ -99,7 +103,7 @@ struct CopyStep: Sendable {
 
     // MARK: Copying
 
-    private func found(_ source: CopyAction.Source) throws -> RemoteSources.Found {
+    private func fetched(_ source: CopyAction.Source) throws -> RemoteSources.Found {
         guard let found = remote[source] else { throw EngineError(.notFound, "\(source) was not fetched") }
         return found
     }
@@ -108,45 +112,37 @@ struct CopyStep: Sendable {
     private func copyRemote(
         _ source: CopyAction.Source, to root: String, _ owner: Owner?, without names: [String]
     ) throws {
-        guard let path = try found(source).path else { throw EngineError(.notFound, "\(source) was not fetched") }
+        guard let path = try fetched(source).path else { throw EngineError(.notFound, "\(source) was not fetched") }
+        let selection = FileSelection(excluded: try excluding(names))
         let merge = TreeMerge(
-            into: try FileTree(root), .init(owner: owner ?? (0, 0), mode: action.mode, excluded: try excluding(names)))
+            into: try FileTree(root), .init(owner: owner ?? (0, 0), mode: action.mode, selection: selection))
         let file = try Files.open(path, O_RDONLY)
-        let keepsName = try !Files.isDirectory(path) && isDirectory(root)
-        try merge.copy(file.rawValue, to: target + (keepsName ? FileTree.names(path.utf8).suffix(1) : []))
+        let place = Files.isDirectory(path) ? target : try destination(of: FileTree.names(path.utf8), in: root)
+        try merge.copy(file.rawValue, to: place)
     }
 
     private func copy(
-        _ text: String, from tree: consuming FileTree, to root: String, _ merge: TreeMerge, _ owner: Owner?,
-        _ isContext: Bool
+        _ text: String, from tree: consuming FileTree, to root: String, _ owner: Owner?, _ isContext: Bool
     ) throws {
-        let matches = try SourceFiles.find(text, in: tree)
-        guard matches.count == 1 || action.target.hasSuffix("/") else {
-            throw EngineError(
-                .invalid,
-                "\(text.prefix(200)) means \(matches.count) files: the destination must be a directory and end with a /"
-            )
-        }
-        for match in matches {
-            let source = try tree.open(match.path[...], O_RDONLY | O_NONBLOCK)
+        let found = try find(text, in: tree)
+        let merge = TreeMerge(
+            into: try FileTree(root),
+            .init(owner: owner ?? (isContext ? (0, 0) : nil), mode: action.mode, selection: found.selection))
+        for path in found.paths {
+            let source = try tree.open(path[...], O_RDONLY | O_NONBLOCK)
             var status = stat()
             try checked(fstat(source.rawValue, &status), "fstat")
             let isFile = status.st_mode & S_IFMT == S_IFREG
             guard isFile || status.st_mode & S_IFMT == S_IFDIR else {
                 throw EngineError(.invalid, "\(text.prefix(200)) is neither a file nor a directory")
             }
-            if isFile, action.unpacks, isContext, let path = try tree.hostPath(match.path[...]),
-                ArchiveFile.isArchive(path)
+            if isFile, action.unpacks, isContext, let archive = try tree.hostPath(path[...]),
+                ArchiveFile.isArchive(archive)
             {
-                try unpack(path, root, owner)
+                try unpack(archive, root, owner)
                 continue
             }
-            var place = target
-            if action.keepsParents {
-                place += match.path
-            } else if isFile, try isDirectory(root), let name = match.name {
-                place.append(name)
-            }
+            let place = isFile ? try destination(of: path, in: root, count: found.paths.count) : target
             try merge.copy(source.rawValue, to: place)
         }
     }

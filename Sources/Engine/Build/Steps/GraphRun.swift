@@ -31,6 +31,8 @@ final class GraphRun: Sendable {
         /// Whether the last of them is its own.
         var hasLayer: Bool
         var created: String
+        /// Identifies the result in the keys of later steps.
+        var identity: BuildKey
     }
 
     /// Steps that run at the same time.
@@ -101,6 +103,11 @@ final class GraphRun: Sendable {
         }
     }
 
+    private func identity(of files: BuildGraph.Files) async throws -> BuildKey {
+        if case .step(let number) = files { return try await outcomes[number].value.get().identity }
+        return BuildKey(["layers"] + (try await layers(of: files)).map(\.diffID.hex))
+    }
+
     // MARK: One step
 
     private func perform(_ step: BuildGraph.Step) async throws -> Outcome {
@@ -115,14 +122,15 @@ final class GraphRun: Sendable {
         listener.begin(step.instruction)
         let folder = try StepFolder(in: surroundings.workshop)
         let remote = RemoteSources(node, in: folder)
+        let previous = try await identity(of: step.base)
         var keys: [BuildKey] = []
-        for key in [quickKey, contentKey] {
-            guard let key = try await key(step, inputs, folder, remote) else { continue }
+        for identify in [inputsByIdentity, inputsByContent] {
+            guard let read = try await identify(step, inputs, folder, remote) else { continue }
+            let key = BuildKey(step.action, after: previous, reading: read)
             keys.append(key)
             guard let entry = try await find(key) else { continue }
             await listener.foundInCache(step.instruction)
-            return Outcome(
-                layers: base + (entry.layer.map { [$0] } ?? []), hasLayer: entry.layer != nil, created: entry.created)
+            return Self.outcome(of: step, entry, on: base, previous, keys)
         }
         let layer = try await make(step, base, inputs, folder, remote)
         let created = WallClock.now().description
@@ -130,7 +138,18 @@ final class GraphRun: Sendable {
             layer: layer, created: created, text: String(graph.instructions[step.instruction].text.prefix(200)))
         let (cache, content, settled) = (surroundings.cache, node.images.content, keys)
         try await runOnThread(named: "build") { cache.store(entry, as: settled, from: content) }
-        return Outcome(layers: base + (layer.map { [$0] } ?? []), hasLayer: layer != nil, created: created)
+        return Self.outcome(of: step, entry, on: base, previous, keys)
+    }
+
+    private static func outcome(
+        of step: BuildGraph.Step, _ entry: BuildCache.Entry, on base: Layers, _ previous: BuildKey, _ keys: [BuildKey]
+    ) -> Outcome {
+        var parts = [previous.text, entry.layer?.diffID.hex ?? ""]
+        // A command also has effects outside its layer, such as in a cache mount. If it changes, the later steps run again.
+        if case .run = step.action { parts += keys.map(\.text) }
+        return Outcome(
+            layers: base + (entry.layer.map { [$0] } ?? []), hasLayer: entry.layer != nil, created: entry.created,
+            identity: BuildKey(parts))
     }
 
     private func make(
@@ -178,64 +197,47 @@ final class GraphRun: Sendable {
         return try await runOnThread(named: "build") { cache.find(key, in: content) }
     }
 
-    /// Names a step by the layers that it needs. Nil for one that copies from the context, or from elsewhere.
-    private func quickKey(
+    /// Identifies a step's inputs without reading the files of any stage. Nil for a copy from the context or from a server.
+    private func inputsByIdentity(
         _ step: BuildGraph.Step, _ inputs: [BuildGraph.Files: Layers], _ folder: StepFolder, _ remote: RemoteSources
-    ) async throws -> BuildKey? {
-        let below = (inputs[step.base] ?? []).map(\.diffID.hex)
+    ) async throws -> [String]? {
+        var result = ["identities"]
         switch step.action {
-        case .makeDirectory(let path, let owner): return BuildKey(["directory", path, owner] + below)
-        case .run(let action): return try await key(of: action, below, inputs)
-        case .copy(let action):
-            var parts = Self.parts(of: action, below)
-            for source in action.sources {
-                guard source.files != .context, !source.isRemote else { return nil }
-                parts.append("\(source)")
-                if let files = source.files { parts += (inputs[files] ?? []).map(\.diffID.hex) }
+        case .makeDirectory: break
+        case .run(let action):
+            for mount in action.mounts {
+                guard let files = mount.files, case .bind(let path) = mount.kind else { continue }
+                result.append(files == .context ? try await contextDigest(path) : try await identity(of: files).text)
             }
-            return BuildKey(["layers"] + parts)
+        case .copy(let action):
+            guard !action.sources.contains(where: { $0.files == .context || $0.isRemote }) else { return nil }
+            for files in action.sources.compactMap(\.files) { result.append(try await identity(of: files).text) }
         }
+        return result
     }
 
-    /// Names a copy by what is copied, wherever it comes from. Nil for other steps.
-    private func contentKey(
+    /// Identifies the inputs of a copy by their content, so that it stays cached when other files of a stage change. Nil for other steps.
+    private func inputsByContent(
         _ step: BuildGraph.Step, _ inputs: [BuildGraph.Files: Layers], _ folder: StepFolder, _ remote: RemoteSources
-    ) async throws -> BuildKey? {
+    ) async throws -> [String]? {
         guard case .copy(let action) = step.action else { return nil }
         let work = try await copyStep(action, [], inputs, folder, try await remote.identities(of: action))
-        let digest = try await runOnThread(named: "build") { try work.digest() }
-        return BuildKey(["content", digest] + Self.parts(of: action, (inputs[step.base] ?? []).map(\.diffID.hex)))
+        return try await runOnThread(named: "build") { ["contents"] + (try work.digests()) }
     }
 
-    private static func parts(of action: CopyAction, _ below: [String]) -> [String] {
-        let parts = [action.target, action.owner ?? "", "\(action.mode ?? 0o10000)", "\(action.isLinked)"]
-        return parts + ["\(action.keepsParents)", "\(action.unpacks)"] + action.excluded
-            + (action.isLinked ? [] : below)
-    }
-
-    private func key(
-        of action: RunAction, _ below: [String], _ inputs: [BuildGraph.Files: Layers]
-    ) async throws -> BuildKey {
-        var parts = ["run", action.workingDirectory, action.user, action.network ?? ""] + below
-        parts += ["arguments"] + action.arguments + ["environment"] + action.environment
-        if !action.volumes.isEmpty { parts += ["volumes"] + action.volumes }
-        for mount in action.mounts {
-            parts.append("\(mount.kind) \(mount.target)")
-            guard let files = mount.files else { continue }
-            guard files == .context, case .bind(let path, _) = mount.kind else {
-                parts += (inputs[files] ?? []).map(\.diffID.hex)
-                continue
+    /// The digest of the source of a bind mount in the context.
+    private func contextDigest(_ path: String) async throws -> String {
+        let context = surroundings.context
+        return try await runOnThread(named: "build") {
+            let tree = try FileTree(context)
+            let names = FileTree.names(path.utf8)
+            guard try tree.status(names[...]) != nil else {
+                throw EngineError(.notFound, "\"\(path.prefix(200))\" does not exist, or .dockerignore leaves it out")
             }
-            let context = surroundings.context
-            parts.append(
-                try await runOnThread(named: "build") {
-                    let tree = try FileTree(context)
-                    var digest = FileDigest(ignoresOwners: false)
-                    for match in try SourceFiles.find(path, in: tree) { try digest.add(match, in: tree) }
-                    return digest.finish()
-                })
+            var digest = FileDigest(ignoresOwners: false)
+            try digest.add(names, in: tree)
+            return digest.finish()
         }
-        return BuildKey(parts)
     }
 
     // MARK: RUN

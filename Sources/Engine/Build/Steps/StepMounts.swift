@@ -35,7 +35,11 @@ final class StepMounts: Sendable {
         switch mount.kind {
         case .secret: return
         case .temporary(let bytes):
-            put(ContainerMount(type: "tmpfs", target: mount.target, sizeBytes: bytes))
+            var tmpfs = ContainerMount(
+                type: "tmpfs", target: mount.target, isReadOnly: mount.isReadOnly, sizeBytes: bytes)
+            // Installers and compilers run programs from their temporary directory.
+            tmpfs.tmpfsOptions = ["exec"]
+            put(tmpfs)
         case .script(let text):
             let path = "\(folder.path)/script"
             try Files.write(path, Array(text.utf8), mode: 0o755)
@@ -57,10 +61,10 @@ final class StepMounts: Sendable {
             // First: the cache counts the use before it can fail.
             state.withLock { $0.folders.append(name) }
             let path = try cache.folder(name, mode: mode, user: user, group: group)
-            put(ContainerMount(type: "bind", source: path, target: mount.target))
-        case .bind(let path, let isWritable):
+            put(ContainerMount(type: "bind", source: path, target: mount.target, isReadOnly: mount.isReadOnly))
+        case .bind(let path):
             var top = context
-            if mount.files != .context || isWritable {
+            if mount.files != .context || !mount.isReadOnly {
                 // What is written there is thrown away.
                 let place = "\(folder.path)/mount-\(state.withLock { $0.all.count })"
                 let root = StepRoot(mount.files == .context ? LayerDirectories(folder: context) : lower, in: place)
@@ -71,7 +75,7 @@ final class StepMounts: Sendable {
             guard let source = try FileTree(top).hostPath(FileTree.names(path.utf8)[...]) else {
                 throw EngineError(.notFound, "the source \(path.prefix(200)) of --mount does not exist")
             }
-            put(ContainerMount(type: "bind", source: source, target: mount.target, isReadOnly: !isWritable))
+            put(ContainerMount(type: "bind", source: source, target: mount.target, isReadOnly: mount.isReadOnly))
         }
     }
 

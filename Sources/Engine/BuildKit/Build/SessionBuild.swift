@@ -199,7 +199,7 @@ extension BuildGraph {
                 for case .paths(.context, let path) in copy.sources { paths.insert(path) }
             case .run(let run):
                 for mount in run.mounts where mount.files == .context {
-                    if case .bind(let path, _) = mount.kind { paths.insert(path) }
+                    if case .bind(let path) = mount.kind { paths.insert(path) }
                 }
             case .makeDirectory: break
             }
