@@ -1,3 +1,4 @@
+import Channels
 import Glibc
 public import Platform
 import Synchronization
@@ -150,7 +151,8 @@ public final class HTTPClient: Sendable {
     }
 
     private func explain(_ error: any Error) -> any Error {
-        guard let error = error as? SystemError else { return error }
+        // A TLS server that is killed sends no close_notify.
+        guard error is SystemError || error as? TLSError == .truncated else { return error }
         return HTTPError(.badGateway, "the connection to \(name) failed", cause: error)
     }
 }
