@@ -41,6 +41,8 @@ public struct ClusterTask: ClusterObject {
     public var genericResources: [GenericResource]?
     /// Tasks of lower priority that stop so that this one gets its node. An extra field.
     public var displaces: [String]?
+    /// The ID of the task that runs until this one has its image, and that stops before this one starts. An extra field.
+    public var replaces: String?
     /// Set on the tasks of a service that belongs to another one. An extra field.
     public var mainTask: MainTask?
     /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
@@ -99,6 +101,7 @@ public struct ClusterTask: ClusterObject {
         case quickEnds = "QuickEnds"
         case genericResources = "GenericResources"
         case displaces = "Displaces"
+        case replaces = "Replaces"
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"
     }
@@ -121,6 +124,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
     public var portStatus: PortStatus?
     /// Whether it runs and is unhealthy: its node stops it, and nobody sends it requests any more. Nil for no. An extra field.
     public var isUnhealthy: Bool?
+    /// One line of the output of its failing health check, while it starts and after it failed as unhealthy. An extra field.
+    public var failedCheck: String?
 
     public init(
         timestamp: Timestamp, state: TaskState, message: String? = nil, error: String? = nil,
@@ -141,6 +146,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         case containerStatus = "ContainerStatus"
         case portStatus = "PortStatus"
         case isUnhealthy = "Unhealthy"
+        case failedCheck = "FailedCheck"
     }
 
     /// The task's container: its id, its process, how it ended.

@@ -37,6 +37,8 @@ public struct JobRun: Codable, Sendable, Equatable {
     public var taskID: String?
     /// How many were skipped in a row for this reason; nil for one.
     public var times: Int?
+    /// The `JobRunRequest.key` that started it.
+    public var key: String?
 
     public init(number: UInt64, cause: Cause, state: State = .running, startedAt: Timestamp) {
         self.number = number
@@ -64,6 +66,7 @@ public struct JobRun: Codable, Sendable, Equatable {
         case message = "Message"
         case taskID = "TaskID"
         case times = "Times"
+        case key = "Key"
     }
 }
 
@@ -111,8 +114,16 @@ public struct JobSummary: Codable, Sendable, Equatable {
 /// The body of `POST /cluster/jobs/{id}/runs`.
 public struct JobRunRequest: Codable, Sendable, Equatable {
     public var parameters: [String: String]?
+    /// Makes the request safe to repeat: if a run in the job's history has this key, the answer names that run and none is started.
+    public var key: String?
 
-    public init(parameters: [String: String]) { self.parameters = parameters }
+    public init(parameters: [String: String], key: String? = nil) {
+        self.parameters = parameters
+        self.key = key
+    }
 
-    enum CodingKeys: String, CodingKey { case parameters = "Parameters" }
+    enum CodingKeys: String, CodingKey {
+        case parameters = "Parameters"
+        case key = "Key"
+    }
 }

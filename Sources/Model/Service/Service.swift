@@ -156,6 +156,8 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
     public var message: String?
     /// Whether it is paused until somebody promotes its canaries. An extra field; nil for no.
     public var awaitsPromotion: Bool?
+    /// Whether it has had more replicas than canaries. It then needs a promotion, however the service is scaled later. An extra field.
+    public var hasCanaryStage: Bool?
 
     public init(state: String, startedAt: Timestamp? = nil, completedAt: Timestamp? = nil, message: String? = nil) {
         self.state = state
@@ -170,6 +172,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
         case completedAt = "CompletedAt"
         case message = "Message"
         case awaitsPromotion = "AwaitsPromotion"
+        case hasCanaryStage = "HasCanaryStage"
     }
 }
 

@@ -2,7 +2,7 @@
 /// announces its own; a kind is proposed only once all of them have reached its level, or one that does not know it would stop.
 public enum CommandLevel {
     /// This version's. Raised by whoever adds a kind, and given to that kind.
-    public static let current = 12
+    public static let current = 13
     /// Of the first version whose managers seal their keys when the state says so; another would drop the word of it.
     public static let autolock = 3
     /// Of the first version whose managers hold tokens to the labels in their policies.
@@ -39,6 +39,10 @@ public enum CommandLevel {
     public static let namedRights = 12
     /// Of the first version whose managers give tasks IPv6 addresses, and place them on nodes that have IPv6.
     public static let ipv6 = 12
+    /// Of the first version whose managers keep a new task from starting while the task that it replaces still runs.
+    public static let heldTasks = 13
+    /// Of the first version whose managers start only one run of a job for each key.
+    public static let runKeys = 13
     /// The level of managers that announce none.
     public static let first = 1
 }
