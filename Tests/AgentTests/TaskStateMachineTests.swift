@@ -112,6 +112,10 @@ struct TaskStateMachineTests {
                 network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")),
             image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
             state: .running, arguments: [], stopSignal: 15, createdAt: .zero)
+        var early = TaskStateMachine(
+            restoring: machine.task, status: machine.status, container: container, containerID: "c1")
+        _ = early.handle(.health(.starting, failedCheck: "refused"))
+        #expect(early.status.state == .starting, "a check may fail before the machine is resumed")
         for (status, runsAgain) in [(begun, true), (machine.status, false)] {
             var next = TaskStateMachine(
                 restoring: machine.task, status: status, container: container, containerID: "c1")
@@ -298,6 +302,42 @@ struct TaskStateMachineTests {
         #expect(never.handle(.health(.unhealthy)) == [.stop])
         #expect(never.handle(.exited(exit(0))) == [.report, .release])
         #expect(never.status.error == "task: unhealthy container")
+    }
+
+    @Test("the output of a failing check is reported while the task starts, and when it has failed as unhealthy")
+    func failedCheck() {
+        var machine = machine()
+        _ = machine.handle(.assign(machine.task))
+        _ = machine.handle(.prepared)
+        _ = machine.handle(.started(pid: 7, isChecked: true))
+        #expect(machine.handle(.health(.starting, failedCheck: "refused")) == [.report])
+        #expect(machine.status.state == .starting && machine.status.failedCheck == "refused")
+        #expect(machine.handle(.health(.starting, failedCheck: "refused")) == [], "the same output is no news")
+        var crashed = machine
+        _ = crashed.handle(.exited(exit(2)))
+        #expect(crashed.status.error == "task: non-zero exit (2)" && crashed.status.failedCheck == nil)
+        _ = machine.handle(.health(.healthy))
+        #expect(machine.status.state == .running && machine.status.failedCheck == nil)
+        _ = machine.handle(.health(.unhealthy, failedCheck: "HTTP 500"))
+        _ = machine.handle(.drained)
+        _ = machine.handle(.exited(exit(0)))
+        #expect(machine.status.error == "task: unhealthy container: HTTP 500")
+        #expect(machine.status.failedCheck == "HTTP 500")
+    }
+
+    @Test(
+        "a task that is being stopped is complete only if it belongs to a job and exits with 0",
+        arguments: [(true, 0, .complete), (true, 143, .shutdown), (false, 0, .shutdown)] as [(Bool, Int32, TaskState)])
+    func endWhileStopping(isJob: Bool, code: Int32, state: TaskState) {
+        var machine = machine()
+        var task = machine.task
+        task.jobIteration = isJob ? ObjectVersion() : nil
+        _ = machine.handle(.assign(task))
+        _ = machine.handle(.prepared)
+        _ = machine.handle(.started(pid: 7))
+        #expect(machine.handle(wanting(.shutdown, machine)) == [.stop])
+        _ = machine.handle(.exited(exit(code)))
+        #expect(machine.status.state == state)
     }
 
     @Test("a health that is heard of before the start is answered counts")

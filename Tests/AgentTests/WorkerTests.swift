@@ -132,12 +132,12 @@ struct WorkerTests {
         let (first, _) = try await openWorker(node)
         var task = makeTask("trap 'exit 0' TERM; while :; do sleep 0.02; done")
         task.spec.containerSpec?.healthcheck = HealthCheck(
-            test: ["CMD-SHELL", "test -e /well"], interval: 100_000_000, timeout: 600_000_000_000,
+            test: ["CMD-SHELL", "cat /well"], interval: 100_000_000, timeout: 600_000_000_000,
             startPeriod: 3_600_000_000_000,
             startInterval: 100_000_000, retries: 1)
         await first.apply(AssignmentSet(sequence: 1, tasks: [task], networkState: NetworkState(revision: 1)))
         let id = Worker.containerID(task.id)
-        try await eventually { (try? await node.engine.record(id))?.health?.checks.isEmpty == false }
+        try await eventually { await first.tasks().first?.status.failedCheck?.contains("/well") == true }
         #expect(await taskState(first, task.id) == .starting)
         let (second, _) = try await openWorker(node)
         #expect(await taskState(second, task.id) == .starting)
@@ -147,7 +147,7 @@ struct WorkerTests {
         try Files.unlink(well)
         try await eventually { await taskState(second, task.id) == .failed }
         let error = await second.tasks().first?.status.error
-        #expect(error?.hasSuffix("unhealthy container") == true)
+        #expect(error?.contains("unhealthy container: cat: can't open '/well'") == true)
         await node.close()
     }
 

@@ -12,6 +12,19 @@ import Testing
         return ContainerHealth.Check(start: instant, end: instant, code: code, output: "\(seconds)")
     }
 
+    @Test(arguments: [
+        ("not ready:\r\n\tno database\n", "not ready: no database"), (" \n", "exit status 1, no output"),
+        ("\u{1b}[2Jgone", "[2Jgone"), (String(repeating: "  File app.py\n", count: 30) + "KeyError\n", "KeyError"),
+        ("a" + String(repeating: "é", count: 500), "a" + String(repeating: "é", count: 99)),
+    ])
+    func aFailedCheckIsSummedUpInOneShortLine(output: String, line: String) {
+        var health = ContainerHealth()
+        health.take(.init(start: start, end: start, code: 1, output: output), of: HealthCheck(), startedAt: start)
+        #expect(health.lastFailure == line)
+        health.take(check(0, at: 1), of: HealthCheck(), startedAt: start)
+        #expect(health.lastFailure == nil)
+    }
+
     /// scenarios-node.md, Health and restart: `start-period 30s`, `retries 3`.
     @Test func failuresCountAfterTheStartPeriodOrTheFirstSuccess() {
         let settings = HealthCheck(startPeriod: 30_000_000_000, retries: 3)

@@ -22,7 +22,8 @@ public protocol TaskEngine: Sendable {
     func remove(_ id: String, force: Bool, withVolumes: Bool) async throws
     /// Returns once it has ended.
     func wait(_ id: String) async throws -> ContainerExit
-    /// Waits until its health is another than `known`; nil once it does not run, or where nothing is checked.
+    /// Waits until its health is another than `known`, or a check fails while it starts; nil once it does not run, or where nothing is
+    /// checked.
     func health(of id: String, besides known: ContainerHealth.Status?) async -> ContainerHealth.Status?
 
     /// Where its output is kept.

@@ -21,8 +21,8 @@ struct TaskStateMachine: Sendable, Equatable {
         case started(pid: Int32, isChecked: Bool = false)
         /// `prime` is done; the reason where a command has failed.
         case primed(String?)
-        /// Its health is another than before.
-        case health(ContainerHealth.Status)
+        /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
+        case health(ContainerHealth.Status, failedCheck: String? = nil)
         /// The pause after `.drain` is over.
         case drained
         /// The work under way has failed.
@@ -81,6 +81,8 @@ struct TaskStateMachine: Sendable, Equatable {
     private(set) var isRunning = false
     /// As it was last heard of, which may be before the start is answered.
     private var health = ContainerHealth.Status.starting
+    /// The output of the last health check, if that failed.
+    private var failedCheck: String?
     /// Its checks have failed, so that it has to go, whatever is wanted.
     private var isUnhealthy = false
     /// Whether somebody checks its health.
@@ -132,7 +134,7 @@ struct TaskStateMachine: Sendable, Equatable {
             isPriming = hasHooks && status.state < .running && status.message != Self.awaitsHealth
             let isKnown = isChecked && status.state >= .running
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
-            health = container.health?.status ?? .starting
+            (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
             return begun + followHealth(at: now) + step(at: now)
         }
         if let exit = container?.exit, status.state >= .starting { return ended(exit, at: now) + step(at: now) }
@@ -173,8 +175,9 @@ struct TaskStateMachine: Sendable, Equatable {
             guard isPriming else { break }
             if let failure { primingFailure = failure } else { isPriming = false }
             if failure == nil, isRunning { actions += nowStarted(nil, at: now) + followHealth(at: now) }
-        case .health(let health):
+        case .health(let health, let failedCheck):
             self.health = health
+            if !isUnhealthy { self.failedCheck = failedCheck }
             actions += followHealth(at: now)
         case .drained:
             isDraining = false
@@ -217,13 +220,13 @@ struct TaskStateMachine: Sendable, Equatable {
     private mutating func followHealth(at now: Timestamp = WallClock.now()) -> [Action] {
         guard isRunning, !isUnhealthy else { return [] }
         switch health {
-        case .starting: return []
+        case .starting: return status.message == Self.awaitsHealth ? become(.starting, Self.awaitsHealth, at: now) : []
         case .healthy: return isPriming ? [] : become(.running, "started", at: now)
         case .unhealthy:
             isUnhealthy = true
             guard status.state == .running else { return [] }
             isDraining = true
-            status.isUnhealthy = true
+            (status.isUnhealthy, status.failedCheck) = (true, failedCheck)
             status.timestamp = now
             return [.report, .drain]
         }
@@ -307,9 +310,12 @@ struct TaskStateMachine: Sendable, Equatable {
 
     /// Handles the end of the container. Its meaning depends on what was wanted.
     private mutating func ended(_ exit: ContainerExit, at now: Timestamp = WallClock.now()) -> [Action] {
-        if !isWanted { return become(.shutdown, "shutdown", exit: exit, at: now) }
+        // A job's task may finish its work within the grace period. It would be run again if it counted as shut down.
+        let isWorkDone = task.jobIteration != nil && exit.code == 0 && exit.error == nil && !isUnhealthy && !isPriming
+        if !isWanted, !isWorkDone { return become(.shutdown, "shutdown", exit: exit, at: now) }
         if isUnhealthy {
-            let error = "task: " + (exit.code == 0 ? "" : "non-zero exit (\(exit.code)): ") + "unhealthy container"
+            let code = exit.code == 0 ? "" : "non-zero exit (\(exit.code)): "
+            let error = "task: \(code)unhealthy container" + (failedCheck.map { ": \($0)" } ?? "")
             return become(.failed, "started", error: error, exit: exit, at: now)
         }
         if isPriming, exit.code == 0 || primingFailure != nil {
@@ -336,10 +342,11 @@ struct TaskStateMachine: Sendable, Equatable {
             if let exit { container?.exitCode = Int(exit.code) }
             if state.isTerminal { container?.pid = nil }
         }
-        let changed = TaskStatus(
+        var changed = TaskStatus(
             timestamp: now, state: state, message: message, error: error, containerStatus: container)
+        if state == .starting || state == .failed && isUnhealthy { changed.failedCheck = failedCheck }
         if changed.state == status.state, changed.error == status.error, changed.message == status.message,
-            changed.containerStatus == status.containerStatus
+            changed.containerStatus == status.containerStatus, changed.failedCheck == status.failedCheck
         {
             return []
         }

@@ -326,7 +326,8 @@ public actor Worker {
             var known: ContainerHealth.Status?
             while let health = await engine.health(of: Self.containerID(taskID), besides: known) {
                 known = health
-                handle(.health(health), of: taskID)
+                let record = health == .healthy ? nil : try? await engine.record(Self.containerID(taskID))
+                handle(.health(health, failedCheck: record?.health?.lastFailure), of: taskID)
             }
         }
         // Ends with the container; holds nothing but the worker.

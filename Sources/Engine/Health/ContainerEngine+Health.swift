@@ -61,6 +61,7 @@ extension ContainerEngine {
         health.take(check, of: settings, startedAt: startedAt)
         entry.record.health = health
         entries[id] = entry
+        if health.status == .starting { tellHealth(id) }
         // A result that changes nothing is not worth a write.
         guard health.status != former.status || health.failures != former.failures else { return }
         do { try store.save(entry.record) } catch {
@@ -84,11 +85,13 @@ extension ContainerEngine {
 
     // MARK: Waiting callers
 
-    /// Waits until a container's health is another than `known`; nil once it does not run, or where nothing is checked.
+    /// Waits until a container's health is another than `known`, or a check fails while it starts. Nil once it does not run, or where
+    /// nothing is checked.
     public func health(of id: String, besides known: ContainerHealth.Status?) async -> ContainerHealth.Status? {
+        let lastCheck = entries[id]?.record.health?.checks.last
         while let record = entries[id]?.record, record.isAlive, record.healthCheck?.isActive == true {
             let status = record.health?.status ?? .starting
-            if status != known { return status }
+            if status != known || status == .starting && record.health?.checks.last != lastCheck { return status }
             await withCheckedContinuation { continuation in
                 // Looked at here, where nothing comes in between (see EventLoop).
                 guard let now = entries[id]?.record, now.isAlive, now.health?.status ?? .starting == known else {

@@ -34,6 +34,8 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
         static let checks = 5
         /// Bytes that are kept of what a check prints.
         static let outputBytes = 4_096
+        /// Bytes of `lastFailure`.
+        static let summaryBytes = 200
     }
 
     enum Defaults {
@@ -51,6 +53,18 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
 
     /// A container that has just started. Results of an earlier run stay.
     init(after former: ContainerHealth? = nil) { checks = former?.checks ?? [] }
+
+    /// The output of the last check as one short line; nil if that check succeeded. Of a long output it is the last line, where programs
+    /// put their error.
+    public var lastFailure: String? {
+        guard let check = checks.last, check.code != 0 else { return nil }
+        let lines = check.output.utf8.split { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+            .map { Terminal.harmless(String(decoding: $0, as: UTF8.self)).split(byte: " ").joined(separator: " ") }
+            .filter { !$0.isEmpty }
+        guard let last = lines.last else { return "exit status \(check.code), no output" }
+        let whole = lines.joined(separator: " ")
+        return whole.utf8.count <= Limits.summaryBytes ? whole : Self.text(Array(last.utf8), limit: Limits.summaryBytes)
+    }
 
     /// Takes in what a check gave.
     mutating func take(_ check: Check, of settings: HealthCheck, startedAt: Timestamp) {
@@ -78,13 +92,13 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
     }
 
     /// The output of a check as text, cut at the limit.
-    static func text(_ bytes: [UInt8]) -> String {
+    static func text(_ bytes: [UInt8], limit: Int = Limits.outputBytes) -> String {
         var text = String.UnicodeScalarView()
         var length = 0
         // Bytes that are no text become longer.
         for scalar in String(decoding: bytes.prefix(Limits.outputBytes), as: UTF8.self).unicodeScalars {
             length += UTF8.width(scalar)
-            if length > Limits.outputBytes { break }
+            if length > limit { break }
             text.append(scalar)
         }
         return String(text)

@@ -1,4 +1,5 @@
 import Model
+import Platform
 import Testing
 
 @testable import clusterctl
@@ -32,6 +33,26 @@ struct ExplainTests {
                   1 task: no suitable node
 
                 """)
+    }
+
+    @Test func failingChecksAreShownUntilALaterTaskIsHealthy() {
+        func task(_ age: Int64, slot: Int, _ state: TaskState, _ output: String? = nil) -> ClusterTask {
+            var task = ClusterTask(
+                id: "\(slot)-\(age)", createdAt: Timestamp(seconds: age), spec: TaskSpec(containerSpec: nil),
+                serviceID: "s",
+                serviceName: "web", slot: slot)
+            (task.status.state, task.status.failedCheck) = (state, output)
+            return task
+        }
+        let listed = [task(2, slot: 1, .ready), task(2, slot: 2, .running), task(2, slot: 3, .starting, "refused")]
+        let ended = (1...3).map { task(1, slot: $0, .failed, "HTTP 500") }
+        let report = PlacementReport(
+            serviceID: "s", serviceName: "web", priority: 50, taskName: nil,
+            tasks: listed.map {
+                .init(id: $0.id, name: $0.shortName(nodes: [:]), state: $0.status.state, node: nil, reason: nil)
+            }, nodes: [], sections: [])
+        #expect(Explain.failingChecks(ended + listed, in: report) == ["web.1: HTTP 500", "web.3: refused"])
+        #expect(listed[2].trouble == "health check: refused")
     }
 
     @Test func aMoveThatFailedSaysWhy() {

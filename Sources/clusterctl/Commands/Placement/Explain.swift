@@ -18,8 +18,26 @@ enum Explain: Command {
         guard case .table = session.format else {
             return try session.show([try await session.engine.fetch(JSONValue.self, path)])
         }
-        let report = try await session.engine.fetch(PlacementReport.self, path)
+        var report = try await session.engine.fetch(PlacementReport.self, path)
+        // A token may have the right to read services but not tasks.
+        let tasks = try? await session.engine.fetch(
+            [ClusterTask].self, ["tasks"], query: [Engine.filters(["service": [report.serviceID]])])
+        let checks = failingChecks(tasks ?? [], in: report)
+        if !checks.isEmpty { report.sections.insert(.init("Failing health checks", checks), at: 0) }
         session.console.write(text(of: report, width: session.console.width))
+    }
+
+    /// For each task of the report, the last output of a failing check in its slot, unless a later task there is healthy.
+    static func failingChecks(_ tasks: [ClusterTask], in report: PlacementReport) -> [String] {
+        let slots = Dictionary(grouping: tasks, by: \.place)
+        let places = Dictionary(tasks.map { ($0.id, $0.place) }) { first, _ in first }
+        var seen: Set<String> = []
+        return report.tasks.compactMap { listed in
+            guard let place = places[listed.id], seen.insert(place).inserted else { return nil }
+            let judged = slots[place]?.filter { $0.status.failedCheck != nil || $0.status.state == .running }
+            let last = judged?.max { $0.createdAt < $1.createdAt }
+            return last?.status.failedCheck.map { Terminal.harmless("\(listed.name): \($0)") }
+        }
     }
 
     static func text(of report: PlacementReport, width: Int?) -> String {

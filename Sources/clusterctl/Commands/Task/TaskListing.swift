@@ -19,7 +19,8 @@ enum TaskListing {
                 let value = task.value
                 let node = value.nodeID.map { nodes[$0] ?? $0 } ?? ""
                 let name = value.shortName(nodes: nodes)
-                let why = value.trouble
+                // In a short cell, the start of the error would leave no room for the check's output.
+                let why = (isTruncated ? value.healthTrouble : nil) ?? value.trouble
                 let image = value.spec.containerSpec?.image ?? ""
                 return .init(
                     cells: [
@@ -76,9 +77,13 @@ extension ClusterTask {
     /// The service and its slot or node: where a task is replaced by another.
     var place: String { "\(serviceID)/\(slot.map { "\($0)" } ?? nodeID ?? id)" }
 
+    /// The output of its failing health check; nil if none fails.
+    var healthTrouble: String? { status.failedCheck.map { "health check: \($0)" } }
+
     /// Why it does not run, in the words of the manager or the agent; empty if it does.
     var trouble: String {
         if let error = status.error, !error.isEmpty { return error }
+        if let healthTrouble { return healthTrouble }
         if status.state == .failed, let code = status.containerStatus?.exitCode { return "exit status \(code)" }
         // Preparing says more than its name only while it fetches the image.
         let tells = status.state == .pending || status.state == .preparing && status.message != "preparing"
