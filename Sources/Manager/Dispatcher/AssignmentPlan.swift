@@ -149,7 +149,8 @@ struct AssignmentPlan: Sendable {
         var own: [PublishedPort] = []
         for task in tasks where task.status.state.isOnNode && task.desiredState <= .running {
             let ports = (task.ports ?? []).filter { $0.publishMode == .host }
-            if ports.isEmpty { continue }
+            // The task that it replaces may still have the same ports.
+            if ports.isEmpty || task.replaces != nil && task.desiredState == .ready { continue }
             let local = snapshot.get(Service.self, task.serviceID).flatMap { LocalPorts(of: $0.spec) }
             for port in ports {
                 if let port = Self.port(port, of: task.serviceID, host: task.id, local) { own.append(port) }

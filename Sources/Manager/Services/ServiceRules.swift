@@ -116,14 +116,13 @@ struct ServiceRules: Sendable {
     func promote(_ service: Service, at now: Timestamp) throws -> Service {
         try view.check(.write, service)
         let name = service.spec.name ?? service.id
-        guard let status = service.updateStatus, status.awaitsPromotion == true, let canaries = service.openCanaries
+        guard let status = service.updateStatus, status.awaitsPromotion == true, let wanted = service.canaryLimit
         else {
             throw Refusal(.invalid, "service \(name) has no canaries that wait to be promoted")
         }
         let running = view.snapshot.tasks(ofService: service.id).count { task in
             task.isServing && !isOutdated(task, in: service)
         }
-        let wanted = min(canaries, service.spec.replicas.map { Int(clamping: $0) } ?? canaries)
         guard running >= wanted else {
             throw Refusal(
                 .invalid,
@@ -155,8 +154,25 @@ struct ServiceRules: Sendable {
         result.spec = spec
         if worked(spec, in: service) { result.promotedVersion = result.specVersion }
         result.specBase = service.version
-        result.updateStatus = nil
+        result.updateStatus = Self.continuedUpdate(of: service, in: result)
         return result
+    }
+
+    /// The status of an update that goes on after a change which needs no other tasks; nil if the planners are to begin again.
+    /// Without its status, an update would forget which new tasks it watches, and that it is paused.
+    private static func continuedUpdate(of service: Service, in changed: Service) -> UpdateStatus? {
+        guard changed.specVersion == service.specVersion, var status = service.updateStatus,
+            ![UpdateState.completed, UpdateState.rollbackCompleted].contains(status.state)
+        else { return nil }
+        guard changed.openCanaries == service.openCanaries else {
+            status.hasCanaryStage = nil
+            return status.state == UpdateState.updating ? status : nil
+        }
+        if status.state == UpdateState.updating || status.awaitsPromotion == true { return status }
+        // Any change but scaling resumes a paused update, as in Docker.
+        let isOnlyScaled =
+            changed.spec.replicas != service.spec.replicas && changed.spec.isSameVersion(as: service.spec)
+        return isOnlyScaled ? status : nil
     }
 
     /// Whether tasks like these ran before in the service: they need no canaries.

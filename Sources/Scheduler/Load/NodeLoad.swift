@@ -57,6 +57,9 @@ public struct NodeLoad: Sendable, Equatable {
         hold(task.reservation, task.hostPorts)
     }
 
+    /// Takes a running task that is about to be replaced out of the spread. It keeps its resources and ports.
+    public mutating func discount(_ task: ClusterTask) { count(serviceID: task.serviceID, by: -1) }
+
     private mutating func count(serviceID: String, by number: Int) {
         taskCount += number
         tasksByService[serviceID, default: 0] += number

@@ -107,6 +107,14 @@ struct InvariantWatch {
                 !main.status.state.isTerminal
             else { return true }
         }
+        let others = before.tasks(ofService: service.id).filter { Slot.key(of: $0) == Slot.key(of: task) }
+        if others.contains(where: { $0.replaces == task.id && $0.status.state == .ready }) { return true }
+        // The task before it has done the job's work after all.
+        if service.spec.isJob, task.desiredState == .ready,
+            others.contains(where: { $0.status.state == .complete && $0.jobIteration == task.jobIteration })
+        {
+            return true
+        }
         // Its next run may be due.
         if service.spec.isScheduled, service.spec.replacesRuns { return true }
         let slots = Slot.group(before.tasks(ofService: service.id)).filter(\.hasActive)
@@ -145,7 +153,11 @@ struct InvariantWatch {
 
     private func checkSlots(of service: Service, _ tasks: [ClusterTask], most: Int) {
         for slot in Slot.group(tasks) {
-            let live = slot.active.filter { !$0.status.state.isTerminal }
+            // A held task is only prepared beside the one that it replaces.
+            let isHeld = { (task: ClusterTask) in
+                task.desiredState == .ready && slot.active.contains { $0.id == task.replaces }
+            }
+            let live = slot.active.filter { !$0.status.state.isTerminal && !isHeld($0) }
             if live.count > most { fail("\(live.count) live tasks in slot \(slot.key)") }
         }
         // Those that are to stop have one until they have.

@@ -22,6 +22,8 @@ struct World {
     var failures = 0
     /// Images whose tasks fail as they start.
     var broken: Set<String> = []
+    /// Images that no node can get.
+    var missing: Set<String> = []
     /// Images whose tasks start and are not healthy yet.
     var unhealthy: Set<String> = []
     /// Images whose tasks run to an end, and do not fail.
@@ -173,7 +175,7 @@ struct World {
         switch task.status.state {
         case .assigned: return .accepted
         case .accepted: return .preparing
-        case .preparing: return .ready
+        case .preparing: return missing.contains(task.spec.containerSpec?.image ?? "") ? .rejected : .ready
         case .ready: return task.desiredState == .running ? .starting : nil
         case .starting: return unhealthy.contains(task.spec.containerSpec?.image ?? "") ? nil : .running
         case .running: return finite.contains(task.spec.containerSpec?.image ?? "") ? .complete : nil

@@ -121,10 +121,11 @@ struct ServiceGroups: Sendable {
         }
     }
 
-    /// The slots of a service's group that get no requests because another service of the group is being updated there.
+    /// The slots of a service's group that get no requests, or soon will not, because another service of the group is being updated there.
     func slotsInterrupted(byOthersThan serviceID: String, in snapshot: Snapshot) -> Set<SlotKey> {
         let main = mains[serviceID] ?? serviceID
         var slots: Set<SlotKey> = []
+        var held: Set<SlotKey> = []
         for id in [main] + beside(main) where id != serviceID {
             guard let status = snapshot.get(Service.self, id)?.updateStatus, UpdateState.isUnderWay(status.state),
                 let startedAt = status.startedAt
@@ -134,10 +135,11 @@ struct ServiceGroups: Sendable {
                 $0.desiredState <= .running && $0.createdAt >= startedAt && $0.notBefore == nil
             }
             slots.formUnion(new.compactMap(Slot.key))
+            held.formUnion(new.filter { Succession.predecessor(of: $0, in: snapshot) != nil }.compactMap(Slot.key))
         }
         guard !slots.isEmpty else { return [] }
         let serving = snapshot.taskSet(ofService: main).filter { $0.isServing && !isMissing(beside: $0, in: snapshot) }
-        return slots.subtracting(serving.compactMap(Slot.key))
+        return slots.subtracting(serving.compactMap(Slot.key)).union(held)
     }
 }
 

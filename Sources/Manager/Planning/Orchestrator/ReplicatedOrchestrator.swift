@@ -21,7 +21,9 @@ enum ReplicatedOrchestrator {
             fill(service, empty: empty, known: known, missing: wanted - occupied, &draft)
         } else if occupied > wanted {
             let slots = Slot.group(Array(tasks.tasks)).filter { $0.hasActive || $0.isSettled(for: service) }
-            for slot in surplus(slots, wanted: wanted, in: service) {
+            let canaries = surplusCanaries(slots, in: service, draft).prefix(occupied - wanted)
+            let keys = Set(canaries.map(\.key))
+            for slot in canaries + surplus(slots.filter { !keys.contains($0.key) }, wanted: wanted) {
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }
@@ -49,9 +51,17 @@ enum ReplicatedOrchestrator {
         }
     }
 
+    /// The canaries that a smaller service has too many of. They go before any task of the former version.
+    private static func surplusCanaries(_ slots: [Slot], in service: Service, _ draft: Draft) -> ArraySlice<Slot> {
+        guard service.needsPromotion, let limit = service.canaryLimit else { return [] }
+        return slots.filter { slot in
+            (slot.active.last ?? slot.newest).map { !TaskFactory.isDirty($0, in: service, draft.snapshot) } ?? false
+        }.dropFirst(limit)
+    }
+
     /// The slots to give up: first those that do not run, then those on nodes that have most of the service's tasks, the
     /// highest numbers first.
-    private static func surplus(_ slots: [Slot], wanted: Int, in service: Service) -> ArraySlice<Slot> {
+    private static func surplus(_ slots: [Slot], wanted: Int) -> ArraySlice<Slot> {
         let runsFirst = slots.sorted { left, right in
             (isRunning(left) ? 0 : 1, left.key) < (isRunning(right) ? 0 : 1, right.key)
         }

@@ -15,7 +15,7 @@ enum StartGate {
         var room = JobRoom(tasks, stopping, in: service)
         let lost = slotsOnLostNodes(tasks, draft)
         let orphaned = Set(tasks.filter { $0.status.state == .orphaned }.compactMap(Slot.key))
-        for task in waiting {
+        for task in waiting where Succession.predecessor(of: task, in: draft.snapshot) == nil {
             if let notBefore = task.notBefore, isAhead(notBefore, of: task, in: service, draft.now) {
                 draft.wake(service.id, at: notBefore)
                 continue

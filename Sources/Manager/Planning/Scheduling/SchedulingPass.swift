@@ -60,6 +60,7 @@ struct SchedulingPass {
             waiting.removeAll { $0.nodeID == nil }
         }
         guard !waiting.isEmpty else { return }
+        pass.discountPredecessors(of: waiting)
         var unplaced = pass.placeMembers(waiting, &draft)
         unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }), &draft)
         if hold == nil { DisplacementPass.plan(unplaced, context, &draft) }
@@ -195,10 +196,14 @@ struct SchedulingPass {
             for (task, nodeID) in zip(group.tasks, placement.nodeIDs) {
                 assign(task, to: nodeID, note: group.note, &draft)
             }
+        }
+        for (group, placement) in zip(groups, placements) {
             guard let reason = placement.explanation else { continue }
             let explanation = (group.wait ?? "") + reason
             var rest = group
             rest.tasks.removeFirst(placement.nodeIDs.count)
+            rest.tasks.removeAll { placeOverPredecessor($0, of: group, &draft) }
+            if rest.tasks.isEmpty { continue }
             for var task in rest.tasks where isNews(explanation, to: task, among: rest.tasks.count) {
                 task.status.error = explanation
                 draft.put(task)
@@ -206,6 +211,30 @@ struct SchedulingPass {
             unplaced.append(rest)
         }
         return unplaced
+    }
+
+    /// Spreads the new tasks of updates as if the tasks that they replace were gone.
+    private mutating func discountPredecessors(of waiting: [ClusterTask]) {
+        for old in waiting.flatMap({ Succession.leaving(for: $0, in: snapshot) }) {
+            if let index = old.nodeID.flatMap({ indices[$0] }) { loads[index].discount(old) }
+        }
+    }
+
+    /// Gives a task that fits nowhere else the room of the task that it replaces. False if there is none, or that is not enough.
+    private func placeOverPredecessor(_ task: ClusterTask, of group: Group, _ draft: inout Draft) -> Bool {
+        guard let nodeID = Succession.inheritedNode(of: task, asking: group.pending, context, draft.snapshot) else {
+            return false
+        }
+        // A node is never promised more than it has. This task is placed when the old one has stopped.
+        guard
+            Succession.inheritedNode(of: task, asking: group.pending, keepsReservations: true, context, draft.snapshot)
+                != nil
+        else {
+            for old in Succession.leaving(for: task, in: draft.snapshot) { draft.desire(.shutdown, of: old) }
+            return false
+        }
+        assign(task, to: nodeID, note: group.note, &draft)
+        return true
     }
 
     /// Decides between equal nodes. It does not depend on the revision, so that a plan names the nodes that the change will take. Each

@@ -22,7 +22,20 @@ struct FormerVersion {
         }
         // Among them may be canaries of a version that was given up.
         let oldest = present.min { ($0.specVersion ?? .init(), $0.id) < ($1.specVersion ?? .init(), $1.id) }
-        model = oldest ?? Self.lastEnded(of: service, draft)
+        model = oldest ?? Self.lastEnded(of: service, draft) ?? Self.fromPreviousSpec(of: service, draft)
+    }
+
+    /// A service that was scaled to 0 before the promotion has no task of the former version left.
+    private static func fromPreviousSpec(of service: Service, _ draft: Draft) -> ClusterTask? {
+        guard service.needsPromotion, let spec = service.previousSpec, service.specVersion.index > 0,
+            VersionHistory.missing(spec, in: draft.snapshot).isEmpty
+        else { return nil }
+        // Its own `specVersion` is not recorded. Any earlier one marks the task as outdated.
+        var task = ClusterTask(
+            id: "", createdAt: draft.now, spec: spec.effectiveTaskSpec, serviceID: service.id, serviceName: "",
+            slot: nil, specVersion: ObjectVersion(index: service.specVersion.index - 1))
+        task.labels = spec.labels
+        return task
     }
 
     /// All tasks beside the canaries may end at once. Their slots still wait for the promotion.

@@ -5,7 +5,8 @@ internal import Scheduler
 internal import Store
 
 /// An update that starts first needs room for two tasks of a slot. Where a node fits only one (a port of the host, one task for
-/// each node, most of the memory) or a subnet is full, the new task would wait for ever for what the old one holds.
+/// each node, most of the memory), the new task would wait for ever for what the old one holds. If a subnet is full, so would the new
+/// task of an update that stops first.
 struct RoomForBoth {
     /// A slot whose new task waits for a node or an address.
     struct Wait {
@@ -29,7 +30,7 @@ struct RoomForBoth {
         let isNodeAwaited = snapshot.all(Node.self).contains { $0.isActive && $0.status.isDoubted }
         let pending = waits.filter { $0.new.status.state == .pending && (!isNodeAwaited || $0.new.nodeID != nil) }
         let soon = placeable(pending, without: [], snapshot)
-        let stuck = pending.filter { !soon.contains($0.new.id) }
+        let stuck = pending.filter { !soon.contains($0.new.id) && !inheritsRoom($0.new, snapshot) }
         let afterwards = placeable(stuck, without: Set(stuck.flatMap(\.old).map(\.id)), snapshot)
         return stuck.filter { afterwards.contains($0.new.id) }
             + waits.filter { $0.new.status.state == .new && lacksAddress($0.new, snapshot) }
@@ -48,17 +49,30 @@ struct RoomForBoth {
         }
         let context = PlacementContext(snapshot)
         var homes = VolumeHome(snapshot, context)
-        let tasks = waits.map { wait in
-            var pending = context.pending(wait.new)
-            pending.nodeID = pending.nodeID ?? homes.node(of: wait.new)
-            return pending
-        }
+        let tasks = waits.map { pending($0.new, context, &homes) }
         let placements = Scheduler.place(
             tasks, on: NodeLoad.loads(of: nodes, with: staying))
         return Set(
             placements.compactMap { placement in
                 if case .placed = placement.outcome { placement.taskID } else { nil }
             })
+    }
+
+    /// Whether the scheduler will give a held task the room of its predecessor.
+    private static func inheritsRoom(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+        guard task.replaces != nil else { return false }
+        let context = PlacementContext(snapshot)
+        var homes = VolumeHome(snapshot, context)
+        let pending = pending(task, context, &homes)
+        return Succession.inheritedNode(of: task, asking: pending, afterStops: true, context, snapshot) != nil
+    }
+
+    private static func pending(_ task: ClusterTask, _ context: PlacementContext, _ homes: inout VolumeHome)
+        -> PendingTask
+    {
+        var pending = context.pending(task)
+        pending.nodeID = pending.nodeID ?? homes.node(of: task)
+        return pending
     }
 
     /// Whether a network of the task has no address left, and gets none back soon.

@@ -78,6 +78,18 @@ extension Service {
     /// How many tasks try the present version before the others get it; nil: none do, or they have.
     var openCanaries: Int? { promotedVersion == specVersion ? nil : spec.canaries }
 
+    /// Whether the present version reaches all replicas only when a user promotes it.
+    var needsPromotion: Bool {
+        openCanaries != nil && (updateStatus?.hasCanaryStage == true || updateStatus?.awaitsPromotion == true)
+    }
+
+    /// How many slots may have the present version now; nil: all. A service that is scaled down before the promotion keeps at least one
+    /// replica of the former version.
+    var canaryLimit: Int? {
+        guard needsPromotion, let canaries = openCanaries, let replicas = spec.replicas else { return openCanaries }
+        return min(canaries, max(0, Int(clamping: replicas) - 1))
+    }
+
     /// Whether tasks of the former version may be replaced by the same, because an update leaves them up for now.
     var isStaged: Bool {
         openCanaries != nil || serving?.until != nil || spec.isBlueGreen

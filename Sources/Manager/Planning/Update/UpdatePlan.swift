@@ -31,7 +31,7 @@ struct UpdatePlan {
             default: .pause
             }
         startsFirst = config?.order == "start-first"
-        canaries = service.openCanaries
+        canaries = service.canaryLimit
     }
 }
 

@@ -22,8 +22,13 @@ extension UpdateSupervisor {
         let updated = slots.count { slot in (slot.active.last ?? slot.newest).map { !isDirty($0, draft) } ?? false }
         guard updated >= min(canaries, slots.count) else {
             let state = plan.isRollback ? UpdateState.rollbackStarted : UpdateState.updating
-            return setStatus(UpdateStatus(state: state, startedAt: draft.now, message: "update in progress"), &draft)
+            var status = UpdateStatus(state: state, startedAt: draft.now, message: "update in progress")
+            status.hasCanaryStage = true
+            return setStatus(status, &draft)
         }
+        // The numbers change when the service is scaled.
+        let message = UpdateState.awaitsPromotion(service.spec.name ?? service.id, canaries: updated, of: slots.count)
+        write(&draft) { $0.updateStatus?.message = message }
         guard plan.failureAction == .rollback, service.previousSpec != nil else { return }
         _ = failed(slots, &draft)
     }

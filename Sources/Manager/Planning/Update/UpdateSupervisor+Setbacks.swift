@@ -45,10 +45,16 @@ extension UpdateSupervisor {
         return Array(failures.dropLast().prefix(Setback.attempts - 1) + failures.suffix(1))
     }
 
-    /// Starts another new task beside the old one, after the restart delay.
+    /// Makes another new task beside the old one, which starts after the restart delay.
     func retry(_ setback: Setback, _ draft: inout Draft) {
-        guard setback.slot.newest?.id == setback.task.id else { return replace(setback.slot, &draft) }
+        guard setback.slot.newest?.id == setback.task.id else { return replace([setback.slot], &draft) }
         RestartSupervisor.replace(setback.task, in: service, &draft)
+        guard !plan.startsFirst, let old = setback.slot.active.last else { return }
+        let made = draft.tasks(of: service.id) {
+            Slot.key(of: $0) == setback.slot.key && $0.mainTask?.id == old.mainTask?.id
+                && $0.createdAt > setback.task.createdAt
+        }
+        for task in made { draft.hold(task, behind: old) }
     }
 
     /// How many of the slots still hold their place, because the update's delay also follows a failure.

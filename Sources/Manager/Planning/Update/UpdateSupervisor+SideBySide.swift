@@ -39,6 +39,9 @@ extension UpdateSupervisor {
     }
 
     func advanceSideBySide(_ draft: inout Draft) {
+        // Left over from a rolling update that this one supersedes. Nothing here would let them start.
+        let held = draft.tasks(of: service.id) { Succession.predecessor(of: $0, in: draft.snapshot) != nil }
+        for task in held { draft.desire(.shutdown, of: task) }
         let (sides, slots) = (sides(draft), slots(draft))
         let reachable = Set(slots.flatMap(\.active).map(\.id))
         if sides.serving.isEmpty, sides.former.contains(where: { reachable.contains($0.id) }) {

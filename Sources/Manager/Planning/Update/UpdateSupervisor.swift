@@ -67,23 +67,14 @@ struct UpdateSupervisor {
         }
         guard isUnderWay || !outdated.isEmpty || underWay > 0 && service.updateStatus != nil else { return }
         if isUnderWay, failed(slots, &draft) { return }
-        if !isUnderWay && !outdated.isEmpty {
-            // After a completed update, this one is for nodes that were away.
-            let completedAt = service.updateStatus?.completedAt
-            setStatus(
-                UpdateStatus(
-                    state: UpdateState.updating, startedAt: draft.now, completedAt: completedAt,
-                    message: "update in progress"), &draft)
-        }
+        if !outdated.isEmpty { noteStart(slotCount: slots.count, &draft) }
         let updated = slots.count - outdated.count
         let untried = order(outdated).prefix(plan.canaries.map { max(0, $0 - updated) } ?? outdated.count)
         let delayed = untried.isEmpty ? 0 : countDelayed(setbacks, &draft)
         let room = plan.parallelism.map { max(0, $0 - underWay - delayed - interrupted.count) } ?? slots.count
         // An interrupted slot has no requests to lose, and may be waiting for this very update.
         let isInterrupted = { (slot: Slot) in interrupted.contains(slot.key) }
-        for slot in untried.filter(isInterrupted) + untried.filter({ !isInterrupted($0) }).prefix(room) {
-            replace(slot, &draft)
-        }
+        replace(untried.filter(isInterrupted) + untried.filter { !isInterrupted($0) }.prefix(room), &draft)
         for setback in setbacks.filter(\.needsRetry).prefix(max(0, room - untried.count)) { retry(setback, &draft) }
         // What holds up the new tasks may change without a word of this service.
         if !waiting.isEmpty { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
@@ -92,11 +83,24 @@ struct UpdateSupervisor {
         guard isUnderWay, underWay == 0, untried.isEmpty else { return }
         if !setbacks.isEmpty {
             if setbacks.allSatisfy(\.isFinal) { pause(for: setbacks.map(\.task), of: slots.count, &draft) }
-        } else if outdated.isEmpty {
+        } else if outdated.isEmpty, !service.needsPromotion {
             complete(slots, &draft)
         } else {
             awaitPromotion(slots, updated: updated, &draft)
         }
+    }
+
+    /// Records in the service that an update is under way, and whether it has a canary stage.
+    private func noteStart(slotCount: Int, _ draft: inout Draft) {
+        var status = service.updateStatus
+        if !isUnderWay {
+            // After a completed update, this one is for nodes that were away.
+            status = UpdateStatus(
+                state: UpdateState.updating, startedAt: draft.now, completedAt: status?.completedAt,
+                message: "update in progress")
+        }
+        if let canaries = plan.canaries, canaries < slotCount { status?.hasCanaryStage = true }
+        setStatus(status, &draft)
     }
 
     var isUnderWay: Bool { UpdateState.isUnderWay(service.updateStatus?.state) }
@@ -122,7 +126,16 @@ struct UpdateSupervisor {
     private func stopFirst(_ waiting: [RoomForBoth.Wait], _ draft: inout Draft) {
         let blocked = RoomForBoth.blocked(waiting, draft)
         guard !blocked.isEmpty else { return }
-        for task in blocked.flatMap(\.old) { draft.desire(.shutdown, of: task) }
+        let mayHold = Succession.isSupported(in: draft.snapshot)
+        for wait in blocked {
+            if mayHold, wait.new.replaces == nil, wait.new.status.state == .pending, let old = wait.old.last {
+                draft.hold(wait.new, behind: old)
+            } else {
+                // It cannot be prepared before the old tasks are gone.
+                for task in wait.old { draft.desire(.shutdown, of: task) }
+            }
+        }
+        guard plan.startsFirst else { return }
         var status = draft.snapshot.get(Service.self, service.id)?.updateStatus
         status?.message = UpdateState.stopsFirst
         setStatus(status, &draft)
@@ -151,9 +164,12 @@ struct UpdateSupervisor {
             last.status.state == .running && last.desiredState == .running
             && !draft.groups.isMissing(beside: last, in: draft.snapshot)
         // One beside another main task goes with that one.
-        let old = active.dropLast().filter { $0.mainTask?.id == last.mainTask?.id && isDirty($0, draft) }
+        let old = active.dropLast().filter {
+            $0.id == last.replaces || $0.mainTask?.id == last.mainTask?.id && isDirty($0, draft)
+        }
         if !old.isEmpty {
-            if isRunning { for task in old { draft.desire(.shutdown, of: task) } }
+            let isPrepared = last.replaces != nil && last.status.state == .ready
+            if isRunning || isPrepared { for task in old { draft.desire(.shutdown, of: task) } }
             return RoomForBoth.Wait(last, besides: old).map(Progress.waiting) ?? .underWay
         }
         guard service.updateStatus != nil else { return .done }
@@ -168,17 +184,24 @@ struct UpdateSupervisor {
         return .underWay
     }
 
-    func replace(_ slot: Slot, _ draft: inout Draft) {
+    func replace(_ slots: [Slot], _ draft: inout Draft) {
+        guard !slots.isEmpty else { return }
+        let keepsOldTask = plan.startsFirst || Succession.isSupported(in: draft.snapshot)
+        for slot in slots { replace(slot, keepsOldTask: keepsOldTask, &draft) }
+    }
+
+    private func replace(_ slot: Slot, keepsOldTask: Bool, _ draft: inout Draft) {
         let active = slot.active
-        // An update that starts first is taken back while both run: what was there before stays.
+        // The update was taken back before the old task stopped: that task stays.
         if let kept = active.last(where: { $0.status.state == .running && !isDirty($0, draft) }) {
             for other in active where other.id != kept.id { draft.desire(.shutdown, of: other) }
             return
         }
-        let task = TaskFactory.make(
+        var task = TaskFactory.make(
             for: service, slot: slot.number, nodeID: slot.nodeID, after: slot.newest, &draft)
-        // Only a task that runs is worth keeping until the new one does, and only one.
-        let kept = plan.startsFirst ? active.last { $0.status.state == .running } : nil
+        // Only a task that runs is worth keeping, and only one.
+        let kept = keepsOldTask ? active.last { $0.status.state == .running } : nil
+        if !plan.startsFirst { task.replaces = kept?.id }
         for old in active where old.id != kept?.id { draft.desire(.shutdown, of: old) }
         draft.put(task)
     }

@@ -23,13 +23,16 @@ enum ConvergenceWait {
     ]
 
     /// Waits for several services at once; the first failure is thrown when all have an end.
-    static func run(_ ids: [String], _ arguments: Arguments, in session: Session) async throws {
+    ///
+    /// - Parameter isScaling: whether only the number of replicas is wanted, whichever version an update under way leaves.
+    static func run(_ ids: [String], _ arguments: Arguments, in session: Session, isScaling: Bool = false) async throws
+    {
         let progress = arguments.flag("quiet") ? nil : session.console.progress().map { JointProgress($0) }
         let results = await withTaskGroup(of: (Int, (any Error)?).self) { group in
             for (index, id) in ids.enumerated() {
                 group.addTask {
                     do {
-                        try await run(id, arguments, in: session, progress: progress?.part(index))
+                        try await run(id, arguments, in: session, isScaling: isScaling, progress: progress?.part(index))
                         return (index, nil)
                     } catch { return (index, error) }
                 }
@@ -56,7 +59,7 @@ enum ConvergenceWait {
 
     private static func run(
         _ id: String, _ arguments: Arguments, in session: Session, isRollback: Bool = false,
-        before: Service? = nil, progress: JointProgress.Part?
+        isScaling: Bool = false, before: Service? = nil, progress: JointProgress.Part?
     ) async throws {
         guard !arguments.flag("detach") else { return }
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
@@ -91,7 +94,7 @@ enum ConvergenceWait {
             let since = last?.since ?? clock.now
             var failure: String?
             switch convergence.verdict {
-            case .converged where !isRollback && service.updateStatus?.state == "rollback_completed":
+            case .converged where !isRollback && !isScaling && service.updateStatus?.state == "rollback_completed":
                 failure = "was rolled back: new tasks failed, and the previous settings are in use again"
             case .converged:
                 // Whoever gives less time than that is content with what holds at its end.
@@ -105,6 +108,7 @@ enum ConvergenceWait {
                 for warning in service.portWarnings(nodes: nodes) { session.console.warn("Warning: \(warning)") }
                 return
             case .promotable(let text):
+                if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }
                 progress?.finish()
                 session.console.line("\(service.name ?? id) waits for its canaries to be promoted: \(text)")
                 return

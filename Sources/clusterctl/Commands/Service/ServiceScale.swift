@@ -28,14 +28,17 @@ enum ServiceScale: Command {
                     Service.self, ["services", name], query: [("insertDefaults", "false")])
                 var spec = service.spec
                 try spec.scale(to: replicas)
-                // Meant as a change also where the managers choose the number.
-                try await service.update(to: spec, session, query: [("scale", "1")])
+                // An update that changes nothing would resume a paused one.
+                if spec.mode != service.spec.mode || service.updateStatus == nil {
+                    // Meant as a change also where the managers choose the number.
+                    try await service.update(to: spec, session, query: [("scale", "1")])
+                }
                 return (service.id, ScalingText.afterScaling(service, to: replicas))
             }
             session.console.line("\(name) scaled to \(replicas)")
             if let note { session.console.line(note) }
             ids.append(id)
         }
-        try await ConvergenceWait.run(ids, arguments, in: session)
+        try await ConvergenceWait.run(ids, arguments, in: session, isScaling: true)
     }
 }

@@ -91,7 +91,8 @@ import Testing
         }
         try web.fail(late)
         try web.world.settle()
-        #expect(web.images == ["bb:2", "bb:2", "bb:2"])
+        // The new task failed before it was prepared, so that node keeps its old one.
+        #expect(web.state == "paused" && web.images == ["bb:1", "bb:2", "bb:2"])
     }
 
     @Test func anUpdateIsNotCompleteBeforeAllTasksWereHealthy() throws {
@@ -195,7 +196,8 @@ import Testing
         try web.world.settle()
         try web.rollBack()
         try web.world.reconcile()
-        #expect(web.world.running("web").isEmpty, "all at once")
+        let new = web.world.snapshot.tasks(ofService: "web").filter { $0.desiredState == .ready }
+        #expect(new.count == 3, "all at once")
         try web.world.settle()
         #expect(web.images == ["bb:1", "bb:1", "bb:1"])
     }
