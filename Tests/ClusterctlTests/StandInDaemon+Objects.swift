@@ -20,18 +20,28 @@ extension StandInDaemon {
         }
         router.get("/cluster/jobs/{id}") { [unowned self] _ in try .json(job) }
         router.post("/cluster/jobs/{id}/runs") { [unowned self] request in
-            let parameters = try await request.decode(JobRunRequest.self).parameters
+            let given = try await request.decode(JobRunRequest.self)
+            let parameters = given.parameters
+            if given.key != nil, !state.withLock({ $0.knowsRunKeys }) { throw RequestJSON.unsupported("Key") }
+            let known = state.withLock { $0.jobRuns.first { $0.key != nil && $0.key == given.key } }
             let number = state.withLock { state in
+                if let known { return known.number }
                 let number = UInt64(state.jobRuns.count + 1)
                 var run = JobRun(
                     number: number, cause: .request, state: parameters?["RESULT"] == "fail" ? .failed : .complete,
                     startedAt: Timestamp(seconds: 100))
                 (run.endedAt, run.parameters, run.taskID) = (Timestamp(seconds: 165), parameters, "task1")
                 if run.state == .failed { (run.attempts, run.message) = (3, "exit status 4") }
+                run.key = given.key
                 state.jobRuns.insert(run, at: 0)
                 return number
             }
-            return try .json(JSONValue.object(["Number": .integer(Int64(number))]), status: .created)
+            try state.withLock { state in
+                guard state.lostRunAnswers > 0 else { return }
+                state.lostRunAnswers -= 1
+                throw HTTPError(.badGateway, "the leader is gone")
+            }
+            return try .json(JSONValue.object(["Number": .integer(Int64(number)), "New": .bool(known == nil)]))
         }
     }
 

@@ -55,6 +55,10 @@ final class StandInDaemon: Sendable {
         var versionCalls: [String] = []
         /// Of the only job; each is over at once.
         var jobRuns: [JobRun] = []
+        /// Requests for runs that are carried out and then answered as if the leader was lost.
+        var lostRunAnswers = 0
+        /// False for managers of an earlier version.
+        var knowsRunKeys = true
         /// The state, as `/swarm/backup` gives it and as `/swarm/restore` took it to its end.
         var backup: [UInt8] = []
         var restored: [UInt8]?

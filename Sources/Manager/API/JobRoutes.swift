@@ -10,10 +10,13 @@ struct JobRoutes: Sendable {
     private struct Begun: Encodable {
         let number: UInt64
         let id: String
+        /// False if an earlier request with the same key has started it.
+        let isNew: Bool
 
         enum CodingKeys: String, CodingKey {
             case number = "Number"
             case id = "ID"
+            case isNew = "New"
         }
     }
 
@@ -29,16 +32,17 @@ struct JobRoutes: Sendable {
             return try .json(summary(service, view.snapshot))
         }
         router.post("/cluster/jobs/{id}/runs") { request in
-            try await checkLevel()
             let (id, given) = (try request.capture("id"), try await request.decode(JobRunRequest.self))
+            try await checkLevel(for: given)
             let begun = try await api.update { transaction in
                 let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
-                let (changed, number) = try rules.run(service, with: given.parameters ?? [:], at: transaction.now)
+                let (changed, number) = try rules.run(
+                    service, with: given.parameters ?? [:], key: given.key, at: transaction.now)
                 try transaction.put(changed)
-                return Begun(number: number, id: JobRun.id(number, of: service.id))
+                return Begun(number: number, id: JobRun.id(number, of: service.id), isNew: changed != service)
             }
-            return try .json(begun, status: .created)
+            return try .json(begun, status: begun.isNew ? .created : .ok)
         }
         router.delete("/cluster/jobs/{id}/runs/{number}") { request in
             let id = try request.capture("id")
@@ -54,9 +58,12 @@ struct JobRoutes: Sendable {
         }
     }
 
-    /// A leader of an earlier version would forget the run.
-    private func checkLevel() async throws {
-        guard await api.operations.commandLevel() < CommandLevel.workloads else { return }
+    /// A leader of an earlier version would forget the run, or its key.
+    private func checkLevel(for request: JobRunRequest) async throws {
+        let level = await api.operations.commandLevel()
+        // The answer of an earlier manager itself, so that clients need to know only one.
+        if request.key != nil, level < CommandLevel.runKeys { throw RequestJSON.unsupported("Key") }
+        guard level < CommandLevel.workloads else { return }
         throw HTTPError(
             .serviceUnavailable, "not all managers can start runs of jobs yet. Upgrade clusterd on all managers first")
     }

@@ -135,7 +135,7 @@ struct Engine: Sendable {
         if let error = error as? HTTPError, !error.isUnsent, method != .get {
             return Failure(
                 "the connection to the daemon at \(endpoint) was lost, so the change may or may not have been made",
-                hint: "Check before you try again.", exitStatus: Failure.Exit.unreachable)
+                hint: "Check before you try again.", exitStatus: Failure.Exit.unreachable, isOutcomeUnknown: true)
         }
         var cause = error
         while let http = cause as? HTTPError, let inner = http.cause { cause = inner }

@@ -17,11 +17,14 @@ struct Failure: Error, CustomStringConvertible {
     /// Advice for the user.
     var hint: String?
     var exitStatus = Exit.failed
+    /// Whether a change was sent and its answer was lost.
+    var isOutcomeUnknown = false
 
-    init(_ message: String, hint: String? = nil, exitStatus: Int32 = Exit.failed) {
+    init(_ message: String, hint: String? = nil, exitStatus: Int32 = Exit.failed, isOutcomeUnknown: Bool = false) {
         self.message = message
         self.hint = hint
         self.exitStatus = exitStatus
+        self.isOutcomeUnknown = isOutcomeUnknown
     }
 
     var description: String { hint.map { "\(message)\n\($0)" } ?? message }

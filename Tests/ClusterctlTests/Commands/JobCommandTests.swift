@@ -22,6 +22,31 @@ import Testing
         }
     }
 
+    @Test func aRequestWhoseAnswerIsLostIsRepeatedWithoutASecondRun() async throws {
+        let daemon = try StandInDaemon()
+        daemon.state.withLock { $0.lostRunAnswers = 1 }
+        #expect(await daemon.run("job", "run", "import").output == "import run 1 started\n")
+
+        daemon.state.withLock { $0.lostRunAnswers = .max }
+        let unknown = await daemon.run("job", "run", "import")
+        let key = try #require(daemon.state.withLock { $0.jobRuns.first?.key })
+        #expect(unknown.status == 69 && unknown.error.contains("may or may not have started"), "\(unknown)")
+        #expect(unknown.error.contains("--key \(key)"))
+
+        daemon.state.withLock { $0.lostRunAnswers = 0 }
+        #expect(await daemon.run("job", "run", "import", "--key", key).output == "import run 2 was started earlier\n")
+        #expect(daemon.state.withLock { $0.jobRuns.count } == 2)
+    }
+
+    @Test func aRequestToManagersWithoutKeysIsNotRepeated() async throws {
+        let daemon = try StandInDaemon()
+        daemon.state.withLock { ($0.knowsRunKeys, $0.lostRunAnswers) = (false, 1) }
+        let unknown = await daemon.run("job", "run", "import")
+        #expect(unknown.status == 69 && unknown.error.contains("job history import"), "\(unknown)")
+        #expect(await daemon.run("job", "run", "import", "--key", "k").error.contains("Upgrade clusterd"))
+        #expect(await daemon.run("job", "run", "import").output == "import run 2 started\n")
+    }
+
     /// scenarios-services.md, Jobs, 12: the listing says that the tag has moved.
     @Test func runsAreListed() async throws {
         let daemon = try StandInDaemon()

@@ -34,6 +34,24 @@ import Testing
         }
     }
 
+    @Test func aRequestWithTheSameKeyStartsNoSecondRun() async throws {
+        try await TestAPI.run { api in
+            api.cluster.members.set(level: CommandLevel.runKeys - 1)
+            _ = try await api.create("import", more: Self.job)
+            let (path, body) = ("/cluster/jobs/import/runs", #"{"Parameters":{"A":"1"},"Key":"monday"}"#)
+            #expect(try await api.call(.post, path, body).status == 501)
+            api.cluster.members.set(level: CommandLevel.runKeys)
+            let (first, second) = (try await api.call(.post, path, body), try await api.call(.post, path, body))
+            #expect(first.status == 201 && second.status == 200 && first.member("ID") == second.member("ID"))
+            let other = try await api.call(.post, path, #"{"Parameters":{"A":"2"},"Key":"monday"}"#)
+            #expect(other.status == 400 && other.text.contains("other parameters"), "\(other.text)")
+            for key in ["", "a b", String(repeating: "k", count: 129)] {
+                #expect(try await api.call(.post, path, #"{"Key":"\#(key)"}"#).status == 400)
+            }
+            #expect(try await api.get("/cluster/jobs/import").decode(JobSummary.self).runs.map(\.key) == ["monday"])
+        }
+    }
+
     @Test func aScheduledJobShowsWhenItRunsNext() async throws {
         try await TestAPI.run { api in
             api.cluster.members.set(level: CommandLevel.workloads)

@@ -36,6 +36,22 @@ import Testing
         world.snapshot.tasks(ofService: "job").filter { $0.desiredState <= .running && !$0.status.state.isTerminal }
     }
 
+    @Test(arguments: [TaskState.complete, .shutdown])
+    func aDrainedTaskRunsAgainOnlyIfItDidNotComplete(end: TaskState) throws {
+        var world = try world(.replicatedJob(total: 1, atOnce: 1))
+        world.finite = []
+        try world.settle()
+        let first = try #require(world.running("job").first)
+        try world.change(Node.self, try #require(first.nodeID)) { $0.spec.availability = .drain }
+        try world.reconcile()
+        try world.change(ClusterTask.self, first.id) { $0.status.state = end }
+        world.finite = ["bb:1"]
+        try world.settle()
+        #expect(completed(world).map { $0.id == first.id } == [end == .complete])
+        let run = world.snapshot.get(Service.self, "job")?.jobRuns?.first
+        #expect(run?.state == .complete && run?.attempts == (end == .complete ? 1 : 2))
+    }
+
     @Test func soManyCompleteAndSoManyRunAtOnce() throws {
         var world = try world(.replicatedJob(total: 10, atOnce: 3))
         var most = 0

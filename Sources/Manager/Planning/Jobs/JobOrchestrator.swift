@@ -39,6 +39,7 @@ enum JobOrchestrator {
     private static func planRun(_ service: Service, _ tasks: [ClusterTask], _ draft: inout Draft) {
         let slots = Slot.group(tasks).map { Place($0, in: service) }
         for task in slots.flatMap(\.former) { draft.desire(.shutdown, of: task) }
+        for task in slots.flatMap(\.needless) { draft.desire(.remove, of: task) }
         if let (total, atOnce) = service.spec.completions {
             planReplicated(service, slots, total: total, atOnce: atOnce, &draft)
         } else {
@@ -86,6 +87,8 @@ enum JobOrchestrator {
         let slot: Slot
         /// Active tasks of earlier runs.
         let former: [ClusterTask]
+        /// Successors that wait for a task which has completed after all, while it was being stopped.
+        let needless: [ClusterTask]
         let isActive: Bool
         /// Whether its work is done, or given up.
         let isSettled: Bool
@@ -94,9 +97,11 @@ enum JobOrchestrator {
             self.slot = slot
             let present = slot.tasks.filter { $0.jobIteration == service.jobStatus?.iteration }
             former = slot.active.filter { $0.jobIteration != service.jobStatus?.iteration }
-            isActive = present.contains { $0.desiredState <= .running }
+            let isComplete = present.contains { $0.status.state == .complete }
+            needless = isComplete ? present.filter { $0.desiredState == .ready } : []
+            isActive = present.contains { $0.desiredState == .running || $0.desiredState == .ready && !isComplete }
             isSettled =
-                present.contains { $0.status.state == .complete }
+                isComplete
                 || !isActive && present.last.map { !RestartPolicy.wantsReplacement(of: $0, in: service) } ?? false
         }
     }

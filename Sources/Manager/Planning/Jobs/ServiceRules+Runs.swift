@@ -6,12 +6,18 @@ internal import Store
 extension ServiceRules {
     /// Runs of one job that may go on beside each other.
     private static let runsAtOnce = 100
+    private static let keyBytes = 128
 
-    /// The job with one more run, and the number of that.
+    /// The job with one more run, and the number of that. If a run in its history has the key, the job as it is and that run's number.
     ///
     /// - Throws: `Refusal` that names the parameter.
-    func run(_ service: Service, with parameters: [String: String], at now: Timestamp) throws -> (Service, UInt64) {
+    func run(
+        _ service: Service, with parameters: [String: String], key: String? = nil, at now: Timestamp
+    ) throws -> (Service, UInt64) {
         var service = try job(service)
+        if let key, let earlier = try Self.run(withKey: key, and: parameters, of: service) {
+            return (service, earlier.number)
+        }
         // The label was checked when it was written.
         try JobParameters.check(parameters, against: try? service.spec.jobParameters())
         let going = service.jobRuns?.count { $0.cause == .request && !$0.isOver } ?? 0
@@ -24,8 +30,20 @@ extension ServiceRules {
         service.jobStatus = status
         var run = JobRun(number: number, cause: .request, startedAt: now)
         run.parameters = parameters.isEmpty ? nil : parameters
+        run.key = key
         service.begin(run)
         return (service, number)
+    }
+
+    private static func run(withKey key: String, and parameters: [String: String], of job: Service) throws -> JobRun? {
+        guard (1...keyBytes).contains(key.utf8.count), key.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+            throw Refusal(.invalid, "the key of a run must be 1 to \(keyBytes) ASCII characters without spaces")
+        }
+        guard let run = job.jobRuns?.first(where: { $0.key == key }) else { return nil }
+        guard run.parameters ?? [:] == parameters else {
+            throw Refusal(.invalid, "run \(run.number) has the key \(key) and other parameters. Use another key")
+        }
+        return run
     }
 
     /// The job without a run that was started beside the present one.

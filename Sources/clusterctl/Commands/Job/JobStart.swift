@@ -15,28 +15,25 @@ enum JobStart: Command {
         options: [
             .flag("wait", short: "w", "Wait until the run is over. The exit status is 0 if all its tasks completed"),
             .value("timeout", "DURATION", "How long to wait (default unlimited)"),
+            .value("key", "KEY", "Start no run if one in the job's history has this key, and report that run instead"),
             .flag("quiet", short: "q", "Print only the number of the run"),
         ],
         notes: [
             "Runs that are started like this go on beside each other and beside those of a schedule. "
-                + "The variable MARTLET_RUN_ID tells the program in which run it is."
+                + "The variable MARTLET_RUN_ID tells the program in which run it is.",
+            "If it stays unknown whether the run has started, the exit status is 69, and the error names the --key with which the command "
+                + "is safe to repeat.",
         ],
         examples: [.init("clusterctl job run import DATE=yesterday --wait", "Run a job for one day and wait for it")])
 
-    private struct Begun: Decodable, Sendable {
-        var number: UInt64
-
-        enum CodingKeys: String, CodingKey { case number = "Number" }
-    }
-
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
-        let parameters = try parameters(arguments)
-        let begun = try await session.engine.fetch(
-            Begun.self, ["cluster", "jobs", name, "runs"], method: .post, json: JobRunRequest(parameters: parameters))
-        session.console.line(arguments.flag("quiet") ? "\(begun.number)" : "\(name) run \(begun.number) started")
-        guard arguments.flag("wait") else { return }
         let limit = try arguments.nanoseconds("timeout").map { Duration.nanoseconds($0) }
+        let request = RunRequest(job: name, parameters: try parameters(arguments), key: arguments.value("key"))
+        let begun = try await request.send(session)
+        let news = begun.isNew == false ? "was started earlier" : "started"
+        session.console.line(arguments.flag("quiet") ? "\(begun.number)" : "\(name) run \(begun.number) \(news)")
+        guard arguments.flag("wait") else { return }
         let run = try await wait(for: begun.number, of: name, limit, session)
         guard run.state != .complete else {
             guard !arguments.flag("quiet") else { return }
