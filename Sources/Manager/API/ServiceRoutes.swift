@@ -130,7 +130,7 @@ struct ServiceRoutes: Sendable {
             return snapshot.get(Node.self, nodeID)?.status.state != .down
         }
         let running = tasks.filter { $0.status.state == .running && $0.desiredState == .running && isUp($0) }.count
-        let completed = tasks.filter { $0.status.state == .complete }.count
+        let completed = completedCount(tasks, in: service)
         let active = tasks.filter { $0.desiredState <= .running && !$0.status.state.isTerminal }.count
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
@@ -139,6 +139,13 @@ struct ServiceRoutes: Sendable {
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes))
+    }
+
+    /// The completed tasks of a job. Of other services, the slots whose last task has completed.
+    private static func completedCount(_ tasks: [ClusterTask], in service: Service) -> Int {
+        let completed = tasks.count { $0.status.state == .complete }
+        guard completed > 0, !service.spec.isJob else { return completed }
+        return Slot.group(tasks).count { $0.newest?.status.state == .complete }
     }
 
     private func create(_ given: ServiceSpec, for request: HTTPRequest) async throws -> String {

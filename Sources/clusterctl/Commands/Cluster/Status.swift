@@ -47,8 +47,8 @@ enum Status: Command {
             ["cluster", info.swarm.cluster?.id ?? ""],
             ["managers", "\(reachable) of \(managers.count) reachable, leader: \(leader?.displayName ?? "none")"],
             ["nodes", "\(ready) of \(nodes.count) ready"],
-            ["services", summary(services)],
         ]
+        rows += ServiceOverview(services).rows
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
         let nodeRows = nodes.sorted { $0.displayName < $1.displayName }.map { node in
@@ -90,15 +90,6 @@ enum Status: Command {
         var table = Table(headings)
         for row in rows { table.add(row) }
         return table.render()
-    }
-
-    private static func summary(_ services: [Service]) -> String {
-        let short = services.filter { service in
-            service.serviceStatus.map { $0.runningTasks < $0.desiredTasks } ?? false
-        }
-        if short.isEmpty { return services.isEmpty ? "none" : "\(services.count), all running" }
-        let names = short.compactMap(\.name).sorted().joined(separator: ", ")
-        return "\(services.count), not fully running: \(names)"
     }
 
     private static func local(_ info: SystemInfo) -> String {

@@ -1,0 +1,72 @@
+import Model
+import Platform
+
+/// The lines of `status` about services, jobs and updates. For services that were read with `status=true`.
+struct ServiceOverview {
+    /// Those whose tasks run all the time, sorted by name.
+    private let services: [Service]
+    /// Those whose tasks are meant to end, sorted by name.
+    private let jobs: [Service]
+
+    init(_ all: [Service]) {
+        let sorted = all.sorted { ($0.name ?? "") < ($1.name ?? "") }
+        services = sorted.filter { !$0.isMeantToEnd }
+        jobs = sorted.filter(\.isMeantToEnd)
+    }
+
+    /// A label and a text each. Those about jobs and updates are left out if there are none.
+    var rows: [[String]] {
+        let short = Self.names("not fully running", services.filter(\.lacksTasks))
+        var rows = [["services", services.isEmpty ? "none" : "\(services.count), \(short ?? "all running")"]]
+        if !jobs.isEmpty {
+            let troubles = [
+                Self.names("last run failed", jobs.filter { $0.lastResult?.state == .failed }),
+                Self.names("waiting for tasks to start", jobs.filter { $0.isInRun && $0.lacksTasks }),
+            ].compactMap(\.self)
+            rows.append([
+                "jobs", "\(jobs.count), \(troubles.isEmpty ? "none failed" : troubles.joined(separator: "; "))",
+            ])
+        }
+        let updates = services.compactMap(\.updateText)
+        return rows + updates.enumerated().map { [$0.offset == 0 ? "updates" : "", $0.element] }
+    }
+
+    private static func names(_ what: String, _ services: [Service]) -> String? {
+        services.isEmpty ? nil : "\(what): \(services.compactMap(\.name).joined(separator: ", "))"
+    }
+}
+
+extension Service {
+    /// A job, an init service, or a service whose tasks have all completed and are not restarted.
+    fileprivate var isMeantToEnd: Bool {
+        if spec.isJob || spec.group?.role == .before { return true }
+        guard spec.taskTemplate.restartPolicy?.condition ?? .any != .any, let status = serviceStatus else {
+            return false
+        }
+        return status.runningTasks == 0 && status.completedTasks >= max(1, status.desiredTasks)
+    }
+
+    fileprivate var lacksTasks: Bool { serviceStatus.map { $0.runningTasks < $0.desiredTasks } ?? false }
+
+    /// Whether the run goes on that `serviceStatus` counts the tasks of.
+    fileprivate var isInRun: Bool { jobRuns?.contains { !$0.isOver && $0.cause != .request } ?? false }
+
+    /// The latest run that has completed or failed.
+    fileprivate var lastResult: JobRun? { jobRuns?.first { $0.state == .complete || $0.state == .failed } }
+
+    /// Nil unless an update or a rollback is under way or paused.
+    fileprivate var updateText: String? {
+        guard let status = updateStatus else { return nil }
+        let name = name ?? id
+        if status.awaitsPromotion == true {
+            return "\(name) waits for its canaries to be promoted. Run 'clusterctl service promote \(name)' or "
+                + "'clusterctl service rollback \(name)'"
+        }
+        switch status.state {
+        case "updating": return "\(name) is being updated"
+        case "rollback_started": return "\(name) is being rolled back"
+        case "paused", "rollback_paused": return Terminal.harmless("\(name): \(status.message ?? "paused")")
+        default: return nil
+        }
+    }
+}
