@@ -14,6 +14,9 @@ public struct Image: Sendable {
     public let tags: [String]
     /// The manifests under which registries have it, as Docker shows them (`nginx@sha256:...`), sorted.
     public let repoDigests: [String]
+    /// The digest of its manifest, and those of `repoDigests`. A service names the image by one of them.
+    public internal(set) var manifests: Set<ContentDigest> = []
+    public internal(set) var provenance = ImageProvenance()
 
     /// Names of its unpacked layers, each together with all below it, lowest first. Images that share one share its files.
     public var layerIDs: [ContentDigest] { LayerChain(layers).ids }

@@ -15,14 +15,18 @@ struct ImageRecord: Codable, Sendable {
     var manifest: ContentDigest?
     /// Where it came from, with the manifest there: whole names such as `docker.io/library/nginx@sha256:...`.
     var origins: [String]?
+    var provenance: ImageProvenance?
 
-    /// All blobs that it needs, and the lists of manifests by which registries know it.
-    var content: Set<ContentDigest> {
+    /// The digest of its manifest, and those by which registries know it.
+    var manifests: Set<ContentDigest> {
         let lists = (origins ?? []).compactMap { name in
             name.utf8.lastIndex(of: UInt8(ascii: "@")).flatMap { ContentDigest(String(name[$0...].dropFirst())) }
         }
-        return Set(blobs + [id] + (manifest.map { [$0] } ?? []) + lists)
+        return Set((manifest.map { [$0] } ?? []) + lists)
     }
+
+    /// All blobs that it needs, and the lists of manifests by which registries know it.
+    var content: Set<ContentDigest> { manifests.union(blobs + [id]) }
 
     /// Whether this is the digest of a manifest of the image, here or where it came from.
     func hasManifest(_ digest: ContentDigest) -> Bool {

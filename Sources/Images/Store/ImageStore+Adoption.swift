@@ -109,9 +109,12 @@ extension ImageStore {
                 origins.insert(repository.originKey(repository.digest ?? manifest))
             }
             if !origins.isEmpty { record.origins = origins.sorted() }
+            record.provenance = changed.images[record.id]?.provenance
+            // The image is the user's now, unless `recording` says otherwise.
+            record.provenance?.source = nil
             changed.images[record.id] = record
-            for reference in references where reference.digest == nil { changed.tags[reference.tagKey] = record.id }
-            return record
+            for reference in references where reference.digest == nil { changed.tag(record.id, as: reference) }
+            return changed.images[record.id] ?? record
         }
         log.info("image stored", ["image": record.id, "names": references.map(\.description).joined(separator: ",")])
         guard let image = image(record) else { throw Self.missing(record.id.description) }

@@ -19,6 +19,8 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     /// An agent says which images its node has, serves them where it takes `callContainers`, finds a service's image by its digest,
     /// and takes `serviceImages`. A manager takes `images` and serves the purpose `images`.
     public static let images = DispatchFeatures(rawValue: 1 << 5)
+    /// A manager's `serviceImages` has the images of all kept versions of services, so that a node may remove the others.
+    public static let imageVersions = DispatchFeatures(rawValue: 1 << 26)
 
     /// A manager takes `attach`. An agent takes `attachmentRefused`.
     public static let attachments = DispatchFeatures(rawValue: 1 << 8)
@@ -50,6 +52,7 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
 
     /// All that this version takes.
     public static let current: DispatchFeatures = [
+        .imageVersions,
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6,

@@ -1,3 +1,4 @@
+public import DockerAPI
 public import Platform
 
 /// An image of a node, as its agent describes it to the managers.
@@ -15,6 +16,12 @@ public struct HeldImage: Codable, Sendable, Equatable {
     public var storedAt: Timestamp
     /// Nil: the node has no more of it than it runs. Otherwise it keeps all of it for the cluster's registry, with these other manifests.
     public var manifests: [String]?
+    /// When it got each of `names`. Earlier versions do not record it.
+    public var taggedAt: [String: Timestamp]?
+    /// The names under which services run it, where a user gave them on some node.
+    public var serviceNames: [String: ImageNaming]?
+    /// True if it came from another node, so that `origins` does not mean a registry; nil for no or unknown.
+    public var isCopy: Bool?
 
     public init(
         digest: String, origins: [String] = [], id: String, names: [String], size: Int64, storedAt: Timestamp
@@ -25,6 +32,12 @@ public struct HeldImage: Codable, Sendable, Equatable {
         self.names = names
         self.size = size
         self.storedAt = storedAt
+    }
+
+    /// When a user gave it this name on its node. Nil if it lacks the name, or was fetched from the name's repository.
+    public func namedAt(_ name: String) -> Timestamp? {
+        guard names.contains(name), !PinnedImage(name).isAmong(origins: origins ?? []) else { return nil }
+        return taggedAt?[name] ?? storedAt
     }
 }
 
@@ -55,8 +68,11 @@ public struct ServiceImage: Codable, Sendable, Hashable {
     public var name: String
     /// Whether the node is to keep all of it for the cluster's registry, for every platform; nil for no. For agents that take `.registry`.
     public var isPushed: Bool?
+    /// Where the image got this name; nil for the image of a registry.
+    public var naming: ImageNaming?
 
-    public init(digest: String, name: String, isPushed: Bool = false) {
+    public init(digest: String, name: String, isPushed: Bool = false, naming: ImageNaming? = nil) {
+        self.naming = naming
         self.digest = digest
         self.name = name
         self.isPushed = isPushed ? true : nil

@@ -1,3 +1,5 @@
+public import Platform
+
 /// An image somewhere in the cluster (`GET /cluster/images`), with the members that Docker gives the images of one node.
 public struct ClusterImage: Codable, Sendable, Equatable {
     public var id: String
@@ -10,6 +12,12 @@ public struct ClusterImage: Codable, Sendable, Equatable {
     public var size: Int64
     /// IDs of the nodes that have it, sorted.
     public var nodes: [String]
+    /// When a user gave it the name that was asked for; nil if it has that name from a registry, or no name was asked for.
+    public var namedAt: Timestamp?
+    /// True if it has the name that was asked for in the cluster's registry.
+    public var isPushed: Bool?
+    /// True if every node that has it got it from another node.
+    public var isCopy: Bool?
 
     enum CodingKeys: String, CodingKey {
         case id = "Id"
@@ -18,6 +26,9 @@ public struct ClusterImage: Codable, Sendable, Equatable {
         case origins = "RepoDigests"
         case size = "Size"
         case nodes = "Nodes"
+        case namedAt = "NamedAt"
+        case isPushed = "Pushed"
+        case isCopy = "Copy"
     }
 
     public init(_ image: HeldImage, nodes: [String]) {
@@ -26,6 +37,18 @@ public struct ClusterImage: Codable, Sendable, Equatable {
         names = image.names
         origins = image.origins ?? []
         size = image.size
+        isCopy = image.isCopy
         self.nodes = nodes
     }
+
+    /// Whether this is the digest of its manifest, or of the list of manifests that it was chosen from.
+    public func has(digest: String) -> Bool {
+        self.digest == digest || origins.contains { PinnedImage($0).digest == digest }
+    }
+
+    /// Whether it was built, loaded or pushed in the cluster, rather than fetched from the repository of this name.
+    public func isMade(as name: String) -> Bool { namedAt != nil || !PinnedImage(name).isAmong(origins: origins) }
+
+    /// Whether a node has pulled it from the registry of this name.
+    public func isPulled(as name: String) -> Bool { !isMade(as: name) && isCopy != true }
 }

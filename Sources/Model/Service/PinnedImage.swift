@@ -5,6 +5,9 @@ public struct PinnedImage: Sendable, Hashable, CustomStringConvertible {
     /// In a call to the leader: the image of the service as the manager that was asked knows it, a whole name with or without a digest.
     public static let field = "X-Martlet-Service-Image"
 
+    /// A label of the services of a stack whose image the stack builds.
+    public static let builtLabel = "martlet.stack.built"
+
     public var name: String
     /// `sha256:...`; nil if only the name is known.
     public var digest: String?
@@ -28,6 +31,24 @@ public struct PinnedImage: Sendable, Hashable, CustomStringConvertible {
     /// As nodes find it that know images by tags and IDs only. A name without a tag that is no ID means nothing there without the digest,
     /// which may be an ID.
     public var withoutManifest: String { isTagged || isID ? name : description }
+
+    /// The name as nodes list it: without `docker.io/` and `library/`, and with a tag.
+    public var familiarName: String {
+        var name = isTagged ? name : name + ":latest"
+        for prefix in ["docker.io/", "index.docker.io/", "library/"] {
+            name = name.after(bytes: prefix).map(String.init) ?? name
+        }
+        return name
+    }
+
+    /// `familiarName` without the tag.
+    public var repository: String {
+        let name = familiarName
+        return String(name[..<(name.lastIndex(byte: ":") ?? name.endIndex)])
+    }
+
+    /// Whether one of an image's origins (`nginx@sha256:...`) is in this repository.
+    public func isAmong(origins: [String]) -> Bool { origins.contains { PinnedImage($0).repository == repository } }
 
     private var isTagged: Bool {
         guard let colon = name.utf8.lastIndex(of: UInt8(ascii: ":")) else { return false }

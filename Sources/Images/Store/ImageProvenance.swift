@@ -1,0 +1,27 @@
+public import DockerAPI
+public import Platform
+
+/// How an image and its names came to this node. Names are written as Docker shows them.
+public struct ImageProvenance: Codable, Sendable, Equatable {
+    /// How the cluster brought an image here.
+    public enum Source: String, Codable, Sendable {
+        case built
+        /// From another node, or from the cluster's registry.
+        case copied
+        /// From its registry, for a service.
+        case pulled
+    }
+
+    /// Nil if a user loaded, imported, committed or pulled the image, or an earlier version stored it.
+    public var source: Source?
+    /// When it last got each tag.
+    public var taggedAt: [String: Timestamp] = [:]
+    /// Tags that it took over from another node. They follow the name in the cluster.
+    public var copiedTags: [String] = []
+    /// The repository under which a service last named it; nil if none ever did.
+    public var deployedAs: String?
+    /// The names under which services run it, where a user gave them on some node.
+    public var serviceNames: [String: ImageNaming] = [:]
+
+    public init() {}
+}
