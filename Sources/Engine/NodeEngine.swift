@@ -52,10 +52,13 @@ public struct NodeEngine: Sendable {
     public var registries = Registries()
     /// Images of services, which a prune leaves.
     public private(set) var keptImages = KeptImages()
+    /// Finds images that other nodes have built or loaded.
+    public let clusterNames = ClusterNames()
     public let containers: ContainerEngine
     /// Answers tasks and other containers of this node by name.
     public let resolver: ResolverClient
     let networks: LocalNetworks
+    let workplace: BuildWorkplace
 
     /// Opens images and containers, and adopts the containers that an earlier daemon left running.
     ///
@@ -83,7 +86,8 @@ public struct NodeEngine: Sendable {
         return NodeEngine(
             configuration: configuration, images: images, registries: Registries(configuration.registries),
             keptImages: KeptImages(path: configuration.dataDirectory + "/service-images.json"),
-            containers: containers, resolver: resolver, networks: networks)
+            containers: containers, resolver: resolver, networks: networks,
+            workplace: BuildWorkplace(directory: configuration.dataDirectory + "/build"))
     }
 
     private static func networks(

@@ -63,7 +63,7 @@ struct ArchiveTests {
         let other = try await NodeEngine.open(configuration, loop: node.loop)
         let engine = NodeEngine(
             configuration: configuration, images: node.images, containers: node.engine, resolver: other.resolver,
-            networks: other.networks)
+            networks: other.networks, workplace: other.workplace)
         ContainerRoutes(node: engine).register(in: &router)
         return Site(node: node, router: router)
     }

@@ -55,6 +55,7 @@ public struct ContainerRoutes: Sendable {
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
         let wish = try await request.decode(ContainerRequest.self)
+        try await node.refreshCopy(named: wish.image)
         try await checkPlatform(wish.image, request.query["platform"])
         let taken = Set(await engine.list().map(\.name))
         var name = request.query["name"] ?? ""

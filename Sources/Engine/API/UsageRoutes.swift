@@ -32,7 +32,7 @@ public struct UsageRoutes: Sendable {
         if has("container") { result.containers = await containers(records) }
         if has("volume") { result.volumes = await volumes(records) }
         if has("build-cache") {
-            let cache = BuildCache(directory: node.buildDirectory + "/cache")
+            let cache = node.workplace.cache
             let items = (try? await runOnThread(named: "usage") { cache.items() }) ?? []
             result.buildCache = items.map(EngineBuildCacheItem.init)
         }
@@ -120,7 +120,7 @@ public struct UsageRoutes: Sendable {
         var deleted: [[String: String]] = []
         for image in await node.images.list() where !used.contains(image.id) && (image.tags.isEmpty || !onlyUntagged) {
             let labels = image.configuration.execution?.labels ?? [:]
-            guard filters.match(createdAt: image.createdAt, labels: labels), await !node.isKept(image) else { continue }
+            guard filters.match(createdAt: image.createdAt, labels: labels), !node.isKept(image) else { continue }
             do {
                 let removal = try await node.removeImage(
                     image.id.description, force: true, collects: false)

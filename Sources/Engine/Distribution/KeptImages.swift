@@ -43,11 +43,9 @@ public final class KeptImages: Sendable {
 }
 
 extension NodeEngine {
-    /// Whether a service of the cluster names the image.
-    func isKept(_ image: Image) async -> Bool {
-        guard !keptImages.isEmpty else { return false }
-        // One without a manifest was never offered to other nodes, but a service may still name it.
-        guard let manifest = try? await images.manifest(of: image.id.description) else { return true }
-        return keptImages.contains(manifest.digest)
+    /// Whether a service of the cluster names the image, in any of its kept versions.
+    public func isKept(_ image: Image) -> Bool {
+        // An image of the first format has no manifest until it is reported, but a service may still name it.
+        image.manifests.isEmpty ? !keptImages.isEmpty : image.manifests.contains(where: keptImages.contains)
     }
 }

@@ -5,16 +5,22 @@ extension NodeEngine {
     /// For a registry.
     public typealias Credentials = RegistryCredentials
 
-    /// Brings an image from its registry to this node, and tells so to who listens for events.
+    /// Pulls an image from its registry, or else copies the one that another node has built or loaded under the name. Posts an event.
     ///
     /// - Throws: `ImageError` that names the image and the registry.
     public func pull(
         _ reference: ImageReference, platform: ImagePlatform? = nil, _ credentials: RegistryCredentials? = nil,
         progress: @escaping @Sendable (PullEvent) -> Void = { _ in }
     ) async throws -> Image {
-        let image = try await registries.pull(
-            reference, platform: platform, credentials, into: images, progress: progress)
-        tell("pull", image, name: reference.withDefaultTag.description)
+        let reference = reference.withDefaultTag
+        let image: Image
+        if let copy = try await copyFromCluster(reference, platform: platform, credentials, progress: progress) {
+            image = copy
+        } else {
+            image = try await registries.pull(
+                reference, platform: platform, credentials, into: images, progress: progress)
+        }
+        tell("pull", image, name: reference.description)
         return image
     }
 }

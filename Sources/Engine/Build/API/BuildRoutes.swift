@@ -13,10 +13,9 @@ struct BuildRoutes: Sendable {
     let workplace: BuildWorkplace
     private let buildKit: BuildKit
 
-    /// Also clears what builds of an earlier daemon have left on disk.
     init(node: NodeEngine) {
         self.node = node
-        workplace = BuildWorkplace(directory: node.buildDirectory)
+        workplace = node.workplace
         buildKit = BuildKit(node: node, workplace: workplace)
     }
 
@@ -139,9 +138,4 @@ struct BuildError: Encodable {
         error = failure.description
         errorDetail = Detail(code: failure.exitCode, message: failure.description)
     }
-}
-
-extension NodeEngine {
-    /// Where builds work and keep their cache.
-    var buildDirectory: String { configuration.dataDirectory + "/build" }
 }

@@ -40,6 +40,7 @@ struct ImageBuild: Sendable {
     ) async throws -> Image {
         let reference = try ImageReference(name).withDefaultTag
         if !request.pulls {
+            try await node.refreshCopy(named: name)
             do { return try await node.images.image(named: name) } catch let error as ImageError
                 where error.code == .notFound
             {}
@@ -72,7 +73,9 @@ struct ImageBuild: Sendable {
             let (layers, steps) = try await run.run()
             let configuration = try await configuration(plan.graph, layers, steps)
             guard let names = try await names(BuildBase(configuration, .layers(layers))) else { return nil }
-            let image = try await node.images.make(configuration, layers: layers.map(\.blob), as: names)
+            let image = try await node.images.recording(.built) {
+                try await node.images.make(configuration, layers: layers.map(\.blob), as: names)
+            }
             node.tell("build", image)
             for name in names { node.tell("tag", image, name: name.description) }
             return image
