@@ -44,12 +44,20 @@ extension Manager {
         return store.snapshot.get(Node.self, nodeID) != nil
     }
 
-    /// All images of the nodes that are connected, or those of a name with its tag; the one first that was stored last.
-    public func clusterImages(named name: String?) -> [ClusterImage] {
-        guard let directory = dispatcher?.images.directory else { return [] }
+    /// All images of the nodes that are connected, or those of a name with its tag, or those with some digests; the newest first.
+    /// A new leader waits a moment for the reports of the nodes: an older image must not win because its node was quicker.
+    public func clusterImages(named name: String?, digests: Set<String> = []) async -> [ClusterImage] {
+        guard let dispatcher else { return [] }
+        let end = ContinuousClock.now + Self.reportWait
+        while name != nil, await !dispatcher.hasHeardOfAllImages, ContinuousClock.now < end, !Task.isCancelled {
+            try? await Task.sleep(for: Self.reportWait / 40)
+        }
+        let directory = dispatcher.images.directory
         return PushedImages(store.snapshot, directory).adding(
-            to: directory.all(named: name).map { ClusterImage($0.image, nodes: $0.nodes) }, named: name)
+            to: digests.isEmpty ? directory.all(named: name) : directory.all(withDigests: digests), named: name)
     }
+
+    private static let reportWait: Duration = .seconds(2)
 
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.
     public func knowsAllImages() async throws -> Bool {

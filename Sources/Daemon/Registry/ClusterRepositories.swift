@@ -13,6 +13,8 @@ struct ClusterRepositories: RepositoryIndex {
     private enum Limits {
         /// How long a leader is waited for that can write.
         static let leader: Duration = .seconds(10)
+        /// How long other nodes may take to copy a pushed manifest.
+        static let copies: Duration = .seconds(900)
         static let pause: Duration = .milliseconds(100)
         /// How long the state may take to follow the leader's.
         static let reach: Duration = .seconds(5)
@@ -103,11 +105,12 @@ struct ClusterRepositories: RepositoryIndex {
         try await change(.remove(reference, repository: repository)).isChanged
     }
 
-    /// Repeated while no leader answers: each change can be made twice.
+    /// Repeated while no leader answers, or the leader still waits for copies: each change can be made twice.
     private func change(_ change: RepositoryChange) async throws -> RepositoryState {
         let role = try await role()
         let body = HTTPBody(try HTTPJSON.encode(change))
-        let deadline = ContinuousClock.now + Limits.leader
+        let begin = ContinuousClock.now
+        var deadline = begin + Limits.leader
         while true {
             do {
                 let request = HTTPRequest(
@@ -119,7 +122,11 @@ struct ClusterRepositories: RepositoryIndex {
                     await role.store.reach(revision: state.revision)
                 }
                 return state
-            } catch let error as HTTPError where error.status.code >= 502 && ContinuousClock.now < deadline {
+            } catch let error as HTTPError where error.status.code >= 502 {
+                if error.status == .gatewayTimeout {
+                    deadline = min(ContinuousClock.now + Limits.leader, begin + Limits.copies)
+                }
+                guard ContinuousClock.now < deadline else { throw error }
                 try await Task.sleep(for: Limits.pause)
             }
         }

@@ -38,7 +38,8 @@ public struct ClusterAPI: Sendable {
         TokenRoutes(api: self).register(in: &router)
         PlacementRoutes(api: self).register(in: &router)
         router.get("/cluster/images") { request in
-            try .json(operations.clusterImages(named: request.query["name"]))
+            let digests = Set(request.query.values(of: "digest"))
+            return try .json(await operations.clusterImages(named: request.query["name"], digests: digests))
         }
         return router
     }

@@ -16,8 +16,8 @@ public protocol ClusterOperations: Sendable {
     /// The digest of the image that a name with a tag stands for on the nodes that are connected; nil if none has it.
     func imageDigest(of name: String) -> String?
 
-    /// All images of the nodes that are connected, or those of a name with its tag; the one first that was stored last.
-    func clusterImages(named name: String?) -> [ClusterImage]
+    /// All images of the nodes that are connected, or those of a name with its tag, or those with some digests; the newest first.
+    func clusterImages(named name: String?, digests: Set<String>) async -> [ClusterImage]
 
     /// Usage of nodes and tasks, as far as their agents have told this leader.
     var usage: UsageFigures { get }
@@ -44,7 +44,7 @@ extension ClusterOperations {
     /// Without nodes there is no image.
     public func imageDigest(of name: String) -> String? { nil }
     /// The same.
-    public func clusterImages(named name: String?) -> [ClusterImage] { [] }
+    public func clusterImages(named name: String?, digests: Set<String>) async -> [ClusterImage] { [] }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

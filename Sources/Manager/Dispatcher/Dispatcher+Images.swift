@@ -4,38 +4,97 @@ internal import Store
 
 /// Images on the nodes: who has which, and which are to stay.
 extension Dispatcher {
-    /// From one look at all copies to the next: nodes that a deployment has fetch the image need no more of them.
-    private static let imagePause: Duration = .seconds(2)
+    private enum ImageLimits {
+        /// Between two plans of all copies. Nodes that fetch an image for a deployment meanwhile make further copies unnecessary.
+        static let pause: Duration = .seconds(2)
+        /// The longest time without a plan, which notices overdue copies.
+        static let interval: Duration = .seconds(60)
+        /// Between two looks whether a pushed manifest has been copied.
+        static let poll: Duration = .milliseconds(20)
+    }
 
     /// Whether all nodes that are up have said which images they have. Agents of earlier versions say nothing of them.
     var hasHeardOfAllImages: Bool {
-        !store.snapshot.contains(Node.self) { node in
-            if node.status.state == .down || images.hasHeard(of: node.id) { return false }
-            guard let session = sessions[node.id], let delivery = deliveries[session.id] else { return true }
-            return delivery.features.contains(.images)
-        }
+        !store.snapshot.contains(Node.self) { !images.hasHeard(of: $0.id) && mayTake(.images, $0) }
+    }
+
+    /// Whether a node is not down and takes these messages. One without a session may turn out to take them.
+    private func mayTake(_ features: DispatchFeatures, _ node: Node) -> Bool {
+        guard node.status.state != .down else { return false }
+        guard let session = sessions[node.id], let delivery = deliveries[session.id] else { return true }
+        return delivery.features.contains(features)
     }
 
     /// Tells each agent which images its node is to keep, or to fetch because too few have them.
     func keepImages() async {
-        for await _ in images.changes.wakes {
-            try? await clock.sleep(for: Self.imagePause)
-            if Task.isCancelled { return }
-            // Those that were not heard of yet wake this once more.
-            guard hasHeardOfAllImages else { continue }
-            let members = sessions.values.filter { images.hasHeard(of: $0.nodeID) }
-            let keepers = members.filter { deliveries[$0.id]?.features.contains(.registry) == true }
-            let snapshot = store.snapshot
-            let plan = ImageCopies(of: snapshot.all(Service.self), pushed: snapshot.all(RepositoryManifest.self))
-                .plan(
-                    images.directory, on: members.map(\.nodeID).sorted(), keepers: keepers.map(\.nodeID).sorted())
-            for session in members {
-                let kept = plan[session.nodeID] ?? []
-                guard keptImages[session.id, default: []] != kept else { continue }
-                keptImages[session.id] = kept
-                // An agent that is gone hears it when it is back.
-                try? await session.connection.send(.serviceImages(kept))
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { [clock, images] in
+                while (try? await clock.sleep(for: ImageLimits.interval)) != nil { images.changes.wake() }
             }
+            await planCopies()
+            group.cancelAll()
+        }
+    }
+
+    private func planCopies() async {
+        var requests = CopyRequests()
+        for await _ in images.changes.wakes {
+            try? await clock.sleep(for: ImageLimits.pause)
+            if Task.isCancelled { return }
+            guard hasHeardOfAllImages else {
+                // The silent node either reports its images or is marked down.
+                images.changes.wake()
+                continue
+            }
+            let members = sessions.values.filter { images.hasHeard(of: $0.nodeID) }
+            let (snapshot, directory) = (store.snapshot, images.directory)
+            let copies = ImageCopies(
+                of: snapshot.all(Service.self), versions: snapshot.all(ServiceVersion.self),
+                pushed: snapshot.all(RepositoryManifest.self))
+            let plan = copies.plan(
+                directory, on: members.map(\.nodeID), keepers: members.filter(isKeeper).map(\.nodeID),
+                overdue: requests.overdue(at: clock.monotonic))
+            requests.note(plan, directory, at: clock.monotonic)
+            for session in members { await send(plan[session.nodeID] ?? [], to: session) }
+        }
+    }
+
+    private func isKeeper(_ session: AgentSession) -> Bool {
+        deliveries[session.id]?.features.contains(.registry) == true
+    }
+
+    private func send(_ kept: [ServiceImage], to session: AgentSession) async {
+        guard deliveries[session.id] != nil, keptImages[session.id] != kept else { return }
+        keptImages[session.id] = kept
+        // An agent that is gone hears it when it is back.
+        try? await session.connection.send(.serviceImages(kept))
+    }
+
+    /// Waits until a pushed manifest survives the loss of as many nodes as the managers' quorum does, and of at least one. If
+    /// fewer nodes are up, all of them must have it. The copies are requested at once, without waiting for the next plan.
+    ///
+    /// - Returns: false if the time was not enough. The copies go on.
+    func awaitCopies(of image: ServiceImage, within limit: Duration) async throws -> Bool {
+        let end = clock.monotonic + limit
+        let managers = store.snapshot.all(Node.self) { $0.spec.role == .manager }.count
+        let wanted = min(max(2, (managers + 1) / 2), ImageCopies.Limits.copies)
+        while true {
+            let holders = images.directory.keepers(of: image.digest)
+            if holders.count >= wanted { return true }
+            let hasOthers = store.snapshot.contains(Node.self) {
+                !holders.contains($0.id) && mayTake([.images, .registry], $0)
+            }
+            if !holders.isEmpty, !hasOthers { return true }
+            guard clock.monotonic < end else { return false }
+            // A list replaces the former one, so only agents that already have their whole list can be asked.
+            let keepers = sessions.values.filter { isKeeper($0) && keptImages[$0.id] != nil }.map(\.nodeID)
+            for node in ImageCopies.more(beside: holders, of: keepers, for: image.digest) {
+                guard let session = sessions[node], let kept = keptImages[session.id],
+                    !kept.contains(where: { $0.isPushed == true && $0.digest == image.digest })
+                else { continue }
+                await send([image] + kept, to: session)
+            }
+            try await clock.pause(for: ImageLimits.poll)
         }
     }
 }

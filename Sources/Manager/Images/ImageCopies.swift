@@ -7,6 +7,14 @@ struct ImageCopies {
     enum Limits {
         /// Nodes that are to have an image that a service names.
         static let copies = 3
+        /// How many more nodes are asked at most, in place of those that fail to make their copy.
+        static let substitutes = 3
+    }
+
+    /// An image on a node.
+    struct Copy: Hashable {
+        var nodeID: String
+        var digest: String
     }
 
     /// An image as a service names it.
@@ -15,7 +23,10 @@ struct ImageCopies {
         var digest: String
     }
 
+    /// Images of the present and the previous spec of each service. They stay on every node that has them.
     private let wanted: Set<Wanted>
+    /// Images that only older versions of services name. They stay on three nodes.
+    private let older: Set<Wanted>
     /// Services without a digest: any image of that name may be the one.
     private let names: Set<String>
     /// Manifests of the cluster's registry, without those that are parts of a list.
@@ -23,8 +34,9 @@ struct ImageCopies {
 
     /// - Parameters:
     ///   - services: the spec of each service, and the one that a rollback would bring back.
+    ///   - versions: the kept versions of the services.
     ///   - pushed: the manifests of the cluster's registry.
-    init(of services: [Service], pushed: [RepositoryManifest] = []) {
+    init(of services: [Service], versions: [ServiceVersion] = [], pushed: [RepositoryManifest] = []) {
         let parts = Set(pushed.flatMap(\.manifests))
         var known: Set<String> = []
         self.pushed = pushed.compactMap { row in
@@ -32,10 +44,21 @@ struct ImageCopies {
             return (!parts.contains(digest) || !row.tags.isEmpty) && known.insert(digest).inserted
                 ? Wanted(name: row.repository, digest: digest) : nil
         }
-        let specs = services.flatMap { [$0.spec, $0.previousSpec].compactMap { $0 } }
-        let images = Set(specs.compactMap { $0.taskTemplate.containerSpec?.image }).map { PinnedImage($0) }
-        wanted = Set(images.compactMap { image in image.digest.map { Wanted(name: image.name, digest: $0) } })
-        names = Set(images.filter { $0.digest == nil }.map(\.name))
+        let (recent, all) = (
+            Self.images(of: services.flatMap { [$0.spec, $0.previousSpec].compactMap { $0 } }),
+            Self.images(of: versions.map(\.spec))
+        )
+        wanted = Self.pinned(recent)
+        older = Self.pinned(all).subtracting(wanted)
+        names = Set(recent.filter { $0.digest == nil }.map(\.name))
+    }
+
+    private static func images(of specs: [ServiceSpec]) -> [PinnedImage] {
+        Set(specs.compactMap { $0.taskTemplate.containerSpec?.image }).map { PinnedImage($0) }
+    }
+
+    private static func pinned(_ images: [PinnedImage]) -> Set<Wanted> {
+        Set(images.compactMap { image in image.digest.map { Wanted(name: image.familiarName, digest: $0) } })
     }
 
     /// By node what it is to keep, sorted. Those that it lacks it is to fetch.
@@ -43,20 +66,31 @@ struct ImageCopies {
     /// - Parameters:
     ///   - nodes: those that can fetch images now.
     ///   - keepers: those of them that can keep content for the cluster's registry.
+    ///   - overdue: copies that were asked for long ago. They are still asked for, but do not count.
     func plan(
-        _ directory: ImageDirectory, on nodes: [String], keepers: [String] = []
+        _ directory: ImageDirectory, on nodes: [String], keepers: [String] = [], overdue: Set<Copy> = []
     ) -> [String: [ServiceImage]] {
         var plan: [String: Set<ServiceImage>] = [:]
         for node in nodes { plan[node] = [] }
-        for image in wanted {
-            let kept = ServiceImage(digest: image.digest, name: image.name)
-            let holders = nodes.filter { directory.has($0, image.digest) }
-            for node in holders + Self.more(beside: holders, of: nodes, for: image) { plan[node]?.insert(kept) }
+        for image in wanted.union(older) {
+            let naming = directory.naming(of: image.digest, as: image.name)
+            let kept = ServiceImage(digest: image.digest, name: image.name, naming: naming)
+            var holders = directory.holders(of: image.digest).filter { plan[$0] != nil }
+            if older.contains(image), holders.count > Limits.copies {
+                holders = Set(Self.ranked(holders, for: image.digest).prefix(Limits.copies))
+            }
+            for node in holders.union(Self.more(beside: holders, of: nodes, for: image.digest, overdue: overdue)) {
+                plan[node]?.insert(kept)
+            }
         }
         for image in pushed {
             let kept = ServiceImage(digest: image.digest, name: image.name, isPushed: true)
-            let holders = keepers.filter { directory.keeps($0, image.digest) }
-            for node in holders + Self.more(beside: holders, of: keepers, for: image) { plan[node]?.insert(kept) }
+            let holders = directory.holders(of: image.digest).filter {
+                plan[$0] != nil && directory.keeps($0, image.digest)
+            }
+            for node in holders.union(Self.more(beside: holders, of: keepers, for: image.digest, overdue: overdue)) {
+                plan[node]?.insert(kept)
+            }
         }
         if !names.isEmpty {
             for node in nodes {
@@ -69,13 +103,25 @@ struct ImageCopies {
         return plan.mapValues { $0.sorted { ($0.digest, $0.name) < ($1.digest, $1.name) } }
     }
 
-    /// Nodes that are to fetch an image which too few have: the same ones each time, and others for each image.
-    private static func more(beside holders: [String], of nodes: [String], for image: Wanted) -> [String] {
-        guard !holders.isEmpty, holders.count < Limits.copies else { return [] }
-        return nodes.filter { !holders.contains($0) }
-            .map { (Digest.sha256(Array((image.digest + $0).utf8)), $0) }
-            .sorted { $0.0.lexicographicallyPrecedes($1.0) }
-            .prefix(Limits.copies - holders.count).map(\.1)
+    /// Nodes that are to fetch an image which too few have.
+    static func more(
+        beside holders: Set<String>, of nodes: [String], for digest: String, overdue: Set<Copy> = []
+    ) -> [String] {
+        var missing = Limits.copies - holders.count
+        guard !holders.isEmpty, missing > 0 else { return [] }
+        var chosen: [String] = []
+        for node in ranked(nodes.filter { !holders.contains($0) }, for: digest).prefix(missing + Limits.substitutes)
+        where missing > 0 {
+            chosen.append(node)
+            if !overdue.contains(Copy(nodeID: node, digest: digest)) { missing -= 1 }
+        }
+        return chosen
+    }
+
+    /// The same order each time, and another one for each image.
+    private static func ranked(_ nodes: some Collection<String>, for digest: String) -> [String] {
+        nodes.map { (Digest.sha256(Array((digest + $0).utf8)), $0) }
+            .sorted { $0.0.lexicographicallyPrecedes($1.0) }.map(\.1)
     }
 
     /// Whether a service names the image; one without a tag means `latest`.

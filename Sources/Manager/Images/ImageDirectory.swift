@@ -1,4 +1,6 @@
+internal import DockerAPI
 internal import Model
+internal import Platform
 
 /// Which node has which images, as the agents report them. The leader keeps it in memory: a new one hears it again. Pure.
 struct ImageDirectory {
@@ -11,11 +13,14 @@ struct ImageDirectory {
     private var images: [String: [String: HeldImage]] = [:]
     /// Nodes by each digest of an image that they have.
     private var nodes: [String: Set<String>] = [:]
+    /// By node, then by a name that a user gave there: the digests that have it. Two only within one report.
+    private var named: [String: [String: Set<String>]] = [:]
     /// Digests of images that are on their way from a registry, by node.
     private var coming: [String: [String]] = [:]
 
     mutating func apply(_ report: ImageReport, from nodeID: String) {
         if report.isWhole { forget(nodeID) }
+        if images[nodeID] == nil { images[nodeID] = [:] }
         for digest in report.removed { remove(digest, from: nodeID) }
         for image in report.images { add(image, to: nodeID) }
         coming[nodeID] = report.coming
@@ -26,6 +31,9 @@ struct ImageDirectory {
         remove(image.digest, from: nodeID)
         images[nodeID, default: [:]][image.digest] = image
         for digest in image.digests { nodes[digest, default: []].insert(nodeID) }
+        for name in image.names where image.namedAt(name) != nil {
+            named[nodeID, default: [:]][name, default: []].insert(image.digest)
+        }
     }
 
     /// Notes that a node keeps all of a manifest, before it says so itself.
@@ -39,6 +47,7 @@ struct ImageDirectory {
     mutating func forget(_ nodeID: String) {
         for digest in (images[nodeID] ?? [:]).keys { remove(digest, from: nodeID) }
         images[nodeID] = nil
+        named[nodeID] = nil
         coming[nodeID] = nil
     }
 
@@ -47,6 +56,10 @@ struct ImageDirectory {
         for digest in image.digests {
             nodes[digest]?.remove(nodeID)
             if nodes[digest]?.isEmpty == true { nodes[digest] = nil }
+        }
+        for name in image.names {
+            named[nodeID]?[name]?.remove(digest)
+            if named[nodeID]?[name]?.isEmpty == true { named[nodeID]?[name] = nil }
         }
     }
 
@@ -58,36 +71,71 @@ struct ImageDirectory {
     /// Whether a node keeps all of this manifest for the cluster's registry.
     func keeps(_ nodeID: String, _ digest: String) -> Bool { images[nodeID]?[digest]?.manifests != nil }
 
+    /// Nodes that keep all of this manifest, for itself or as a part of a list.
+    func keepers(of digest: String) -> Set<String> {
+        holders(of: digest).filter { node in
+            keeps(node, digest) || images(of: node).values.contains { $0.manifests?.contains(digest) == true }
+        }
+    }
+
     /// Whether a node is getting the image from its registry.
     func isComing(_ digest: String) -> Bool { coming.values.contains { $0.contains(digest) } }
 
     /// Images of a node, by digest.
     func images(of nodeID: String) -> [String: HeldImage] { images[nodeID] ?? [:] }
 
-    /// The digest that a name with a tag stands for, or an image's ID. Where nodes have different images under one name, the one
-    /// counts that was stored last.
-    func digest(of name: String) -> String? {
-        images.values.flatMap(\.values).filter { $0.names.contains(name) || $0.id == name }.max {
-            $0.isOlder(than: $1)
-        }?
-        .digest
+    /// When and where a user last gave the image this name; nil for the image of a registry.
+    func naming(of digest: String, as name: String) -> ImageNaming? {
+        holders(of: digest).compactMap { node in images[node]?[digest].flatMap { naming(of: $0, on: node, as: name) } }
+            .max { ($0.time, $0.nodeID) < ($1.time, $1.nodeID) }
     }
 
-    /// All images, or those of a name, with the nodes that have them; the one first that was stored last.
-    func all(named name: String? = nil) -> [(image: HeldImage, nodes: [String])] {
-        var found: [String: (image: HeldImage, nodes: [String])] = [:]
+    private func naming(of image: HeldImage, on nodeID: String, as name: String) -> ImageNaming? {
+        if let time = image.namedAt(name) { return ImageNaming(nodeID: nodeID, time: time) }
+        guard let naming = image.serviceNames?[name] else { return nil }
+        // A user who removes the name where it was given takes it from the copies too.
+        let isRemoved = images[naming.nodeID] != nil && named[naming.nodeID]?[name] == nil
+        return isRemoved ? nil : naming
+    }
+
+    /// The digest that a name with a tag stands for, or an image's ID. Of several images with one name, the newest counts.
+    func digest(of name: String) -> String? {
+        all(named: name).first?.digest ?? list { image, _ in image.id == name }.first?.digest
+    }
+
+    /// All images, or those of a name, with the nodes that have them; the newest first.
+    func all(named name: String? = nil) -> [ClusterImage] {
+        guard let name else { return list { _, _ in true } }
+        return list(as: name) { $0.names.contains(name) || naming(of: $0, on: $1, as: name) != nil }
+    }
+
+    /// The images that have one of these digests, with the nodes that have them.
+    func all(withDigests digests: Set<String>) -> [ClusterImage] {
+        list { image, _ in !image.digests.isDisjoint(with: digests) }
+    }
+
+    /// - Parameter name: an image that a user has given this name is as new as the name.
+    private func list(as name: String? = nil, where isListed: (HeldImage, String) -> Bool) -> [ClusterImage] {
+        var found: [String: (image: ClusterImage, time: Timestamp)] = [:]
         for (node, held) in images {
-            for (digest, image) in held where name.map(image.names.contains) ?? true {
-                var entry = found[digest] ?? (image, [])
-                if entry.image.isOlder(than: image) { entry.image.storedAt = image.storedAt }
+            for (digest, image) in held where isListed(image, node) {
+                var entry = found[digest] ?? (ClusterImage(image, nodes: []), image.storedAt)
+                entry.time = max(entry.time, image.storedAt)
                 // One node got it from another, and that one made it.
-                if image.origins == nil { entry.image.origins = nil }
+                if image.origins == nil { entry.image.origins = [] }
+                if image.isCopy != true { entry.image.isCopy = nil }
                 entry.image.names = Set(entry.image.names + image.names).sorted()
-                entry.nodes.append(node)
+                entry.image.nodes.append(node)
                 found[digest] = entry
             }
         }
-        return found.values.map { ($0.image, $0.nodes.sorted()) }.sorted { $1.image.isOlder(than: $0.image) }
+        return found.values.map { entry -> (image: ClusterImage, time: Timestamp) in
+            var image = entry.image
+            image.nodes.sort()
+            image.namedAt = name.flatMap { naming(of: image.digest, as: $0)?.time }
+            return (image, image.namedAt ?? entry.time)
+        }
+        .sorted { ($0.time, $0.image.digest) > ($1.time, $1.image.digest) }.map(\.image)
     }
 }
 
@@ -95,9 +143,5 @@ extension HeldImage {
     /// Its own, those by which registries know it, and those of the manifests that it lists.
     fileprivate var digests: Set<String> {
         Set([digest] + (origins ?? []).compactMap { PinnedImage($0).digest } + (manifests ?? []))
-    }
-
-    fileprivate func isOlder(than other: HeldImage) -> Bool {
-        (storedAt, digest) < (other.storedAt, other.digest)
     }
 }

@@ -13,7 +13,7 @@ struct PushedImages {
         self.directory = directory
     }
 
-    /// Adds names to images that nodes report, and images that were pushed under `name` and that no node has by that name.
+    /// Adds names to images that nodes report. Adds the image that was pushed under `name`, before those that got the name earlier.
     func adding(to images: [ClusterImage], named name: String?) -> [ClusterImage] {
         var images = images.map { image in
             var image = image
@@ -21,9 +21,14 @@ struct PushedImages {
             image.names = Set(image.names + names).sorted()
             return image
         }
-        if let name, let pushed = image(named: name), !images.contains(where: { $0.digest == pushed.digest }) {
-            images.append(pushed)
+        guard let name, var pushed = image(named: name) else { return images }
+        if let place = images.firstIndex(where: { $0.digest == pushed.digest }) {
+            let known = images.remove(at: place)
+            pushed.names = known.names
+            pushed.namedAt = [pushed.namedAt, known.namedAt].compactMap { $0 }.max()
         }
+        let time = pushed.namedAt ?? .zero
+        images.insert(pushed, at: images.firstIndex { $0.namedAt ?? .zero < time } ?? images.endIndex)
         return images
     }
 
@@ -37,7 +42,9 @@ struct PushedImages {
         }
         var held = Self.held(row.manifest, at: row.updatedAt)
         held.names = [name]
-        return ClusterImage(held, nodes: directory.holders(of: row.digest).sorted())
+        var image = ClusterImage(held, nodes: directory.holders(of: row.digest).sorted())
+        (image.namedAt, image.isPushed) = (row.updatedAt, true)
+        return image
     }
 
     /// A manifest as a node that keeps it would report it.

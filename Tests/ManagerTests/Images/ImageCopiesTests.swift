@@ -49,6 +49,32 @@ import Testing
         #expect(copies.plan(holdings, on: ["d", "e"]) == ["d": [], "e": []], "nobody can send it")
     }
 
+    @Test func imagesOfOlderVersionsStayOnExactlyThreeNodes() {
+        let versions = ["web:1@oldest", "web:1@rare", "web:1@x"].map {
+            ServiceVersion(of: Self.service($0), number: 1, createdAt: .zero, author: nil, reason: "updated")
+        }
+        var holdings = Dictionary(uniqueKeysWithValues: Self.nodes.map { ($0, ["dropped", "oldest", "x"]) })
+        holdings["a"]?.append("rare")
+        let plan = ImageCopies(of: [Self.service("web:1@x")], versions: versions)
+            .plan(Self.directory(holdings), on: Self.nodes)
+        let counts = ["dropped", "oldest", "rare", "x"].map { digest in
+            plan.values.count { $0.contains { $0.digest == digest } }
+        }
+        #expect(counts == [0, 3, 3, 5])
+    }
+
+    @Test func nodesThatFailToCopyGetABoundedNumberOfSubstitutes() {
+        let (nodes, directory) = ((0..<20).map { "n\($0)" }, Self.directory(["n0": ["x"]]))
+        let copies = ImageCopies(of: [Self.service("web:1@x")])
+        var requests = CopyRequests()
+        let asked = [0, 299, 300, 600, 900].map { (seconds: Int) in
+            let plan = copies.plan(directory, on: nodes, overdue: requests.overdue(at: .seconds(seconds)))
+            requests.note(plan, directory, at: .seconds(seconds))
+            return plan.values.count { !$0.isEmpty } - 1
+        }
+        #expect(asked == [2, 2, 4, 5, 5])
+    }
+
     @Test func aNameWithoutADigestKeepsWhatHasIt() {
         let copies = ImageCopies(of: [Self.service("x")])
         let plan = copies.plan(Self.directory(["a": ["x"], "b": ["y"]]), on: ["a", "b"])

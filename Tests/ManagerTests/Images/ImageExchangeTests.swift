@@ -81,7 +81,7 @@ import Testing
                 image.origins = node == "a" ? nil : ["app@own"]
                 directory.apply(ImageReport(isWhole: true, images: [image]), from: node)
             }
-            #expect(directory.all(named: "app:1").map(\.image.origins) == [nil])
+            #expect(directory.all(named: "app:1").map(\.origins) == [[]])
         }
     }
 
