@@ -7,31 +7,13 @@ import Synchronization
 
 /// Images that the managers have this node keep: those of services, and content of the cluster's registry.
 extension ClusterImages {
-    /// How long content stays of which the managers say nothing: a push may not be complete.
-    private static let grace: Duration = .seconds(600)
     /// Tries after content that arrived damaged.
     private static let repairs = 3
 
     func keep(_ images: [ServiceImage]) {
-        let (kept, digests) = (engine.keptImages, Set(images.compactMap { ContentDigest($0.digest) }))
-        kept.set(digests)
-        // Beside the copies, which may take long.
-        Task { [log] in
-            do { try await runOnThread(named: "images") { try kept.save() } } catch {
-                log.warning("cannot note which images services use", ["error": "\(error)"])
-            }
-            await release(besides: Set(images.filter { $0.isPushed == true }.compactMap { ContentDigest($0.digest) }))
-        }
-        copies.replace(by: images)
-    }
-
-    private func release(besides wanted: Set<ContentDigest>) async {
-        let end = WallClock.now() + (.zero - Self.grace)
-        do {
-            if try await engine.images.release(where: { !wanted.contains($0.digest) && $0.heldAt < end }) { changed() }
-        } catch {
-            log.warning("cannot remove content of the registry", ["error": "\(error)"])
-        }
+        engine.keptImages.set(Set(images.compactMap { ContentDigest($0.digest) }))
+        upkeep.keep(images)
+        copy(images)
     }
 
     /// Fetches an image that is missing.
@@ -42,7 +24,7 @@ extension ClusterImages {
             } else if let digest = ContentDigest(image.digest), await engine.images.holds(digest) {
                 // It is safe here, and unpacked when a task needs it.
             } else {
-                try await provide(PinnedImage(name: image.name, digest: image.digest).description, login: nil) { _ in }
+                try await obtain(PinnedImage(name: image.name, digest: image.digest).description, login: nil) { _ in }
             }
         } catch {
             if Task.isCancelled { return }
@@ -77,10 +59,10 @@ extension ClusterImages {
     /// Makes an image of content that this node keeps for the registry; false if it has none.
     func unpackHeld(_ reference: ImageReference) async throws -> Bool {
         guard let digest = reference.digest, await engine.images.holds(digest) else { return false }
-        let image = try await ImagePull(
+        let pull = ImagePull(
             reference.with(digest: digest), from: HeldContent(of: engine.images), into: engine.images,
-            sharing: engine.registries.downloads
-        ).run()
+            sharing: engine.registries.downloads)
+        let image = try await engine.images.recording(.copied) { try await pull.run() }
         engine.tell("pull", image, name: reference.description)
         return true
     }

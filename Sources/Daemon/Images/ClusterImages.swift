@@ -29,7 +29,9 @@ final class ClusterImages: NodeImages {
     let answer: HTTPHandler
     private let coming = ComingImages()
     private let listener = Listener()
-    private let keeping = Mutex<KeptCopies?>(nil)
+    /// Pushed manifests have a queue of their own: a push waits for its copies.
+    private let queues = Mutex<(services: KeptCopies, pushed: KeptCopies)?>(nil)
+    let upkeep: ImageUpkeep
     let log = Logger("images.cluster")
 
     init(engine: NodeEngine, loop: EventLoop) {
@@ -38,10 +40,17 @@ final class ClusterImages: NodeImages {
         self.nodes = nodes
         answer = OwnImages(DistributionRoutes(images: engine.images), nodes: nodes).respond
         let (events, listener) = (engine.containers.events, listener)
+        let upkeep = ImageUpkeep(engine: engine, changed: listener.wake) { await nodes.leaderHas(.imageVersions) }
+        self.upkeep = upkeep
+        // Lives as long as the process.
+        Task { [weak self] in await upkeep.run { [weak self] in self?.copy($0) } }
         // Lives as long as the process. A reader that was too slow begins anew.
         Task {
             while true {
-                for await event in events.listen().following where event.type == "image" { listener.wake() }
+                for await event in events.listen().following where event.type == "image" {
+                    listener.wake()
+                    if event.action == "pull" { upkeep.noteNewImage() }
+                }
                 listener.wake()
             }
         }
@@ -50,11 +59,21 @@ final class ClusterImages: NodeImages {
     func provide(
         _ image: String, login: RegistryCredentials?, progress: @escaping @Sendable (String) -> Void
     ) async throws {
+        // Before the image is looked for, and again for the time until the task has its container.
+        upkeep.spare(image)
+        try await obtain(image, login: login, progress: progress)
+        upkeep.spare(image)
+    }
+
+    /// Returns once this node has the image.
+    func obtain(
+        _ image: String, login: RegistryCredentials?, progress: @escaping @Sendable (String) -> Void
+    ) async throws {
         if await has(image) { return }
         let reference = try ImageReference(image).withDefaultTag
         if try await unpackHeld(reference) { return }
         // Managers of earlier versions have the node say what it lacks.
-        if await nodes.isServed() == false { return }
+        if await nodes.leaderHas(.images) == false { return }
         let isMeant = login.map { $0.server.isEmpty || RegistryName.of(login: $0.server) == reference.domain } ?? false
         try await get(reference, searching: Limits.search, isMeant ? login : nil, progress)
     }
@@ -161,8 +180,10 @@ final class ClusterImages: NodeImages {
         progress("pulling the image from \(reference.domain)")
         let telling = Telling(progress)
         do {
-            _ = try await engine.pull(reference, credentials) { event in
-                telling.take(event, sizes: [:]) { "pulling the image from \(reference.domain), \($0.megabytes) MB" }
+            _ = try await engine.images.recording(.pulled) {
+                try await engine.pull(reference, credentials) { event in
+                    telling.take(event, sizes: [:]) { "pulling the image from \(reference.domain), \($0.megabytes) MB" }
+                }
             }
         } catch let error as ImageError {
             throw ImageError(
@@ -172,19 +193,23 @@ final class ClusterImages: NodeImages {
         }
     }
 
-    /// Images that this node is to keep for others.
-    var copies: KeptCopies {
-        keeping.withLock { keeping in
-            let copies = keeping ?? KeptCopies { [weak self] in await self?.copy($0) }
-            keeping = copies
-            return copies
+    /// Fetches those of the kept images that are missing.
+    func copy(_ images: [ServiceImage]) {
+        let (services, pushed) = queues.withLock { queues in
+            let copy: KeptCopies.Copy = { [weak self] in await self?.copy($0) }
+            let known = queues ?? (KeptCopies(copy), KeptCopies(copy))
+            queues = known
+            return known
         }
+        services.replace(by: images.filter { $0.isPushed != true })
+        pushed.replace(by: images.filter { $0.isPushed == true })
     }
 
     // MARK: Names
 
-    /// An image of this node; nil if it has none of that name or ID.
+    /// An image of this node; nil if it has none of that name or ID, or has only copied the name from another node.
     func image(named name: String) async -> HeldImage? {
+        if let reference = try? ImageReference(name), await engine.images.hasCopiedTag(reference) { return nil }
         guard let image = try? await engine.images.image(named: name) else { return nil }
         return try? await held(image)
     }
@@ -210,11 +235,12 @@ final class ClusterImages: NodeImages {
         _ reference: ImageReference, from source: NodeImageSource, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> Image {
         let telling = Telling(progress)
-        return try await ImagePull(
-            reference, from: source, into: engine.images, sharing: engine.registries.downloads
-        ).run { event in
-            let sizes = source.layerSizes
-            telling.take(event, sizes: sizes) { $0.words(sizes: sizes) }
+        let pull = ImagePull(reference, from: source, into: engine.images, sharing: engine.registries.downloads)
+        return try await engine.images.recording(.copied) {
+            try await pull.run { event in
+                let sizes = source.layerSizes
+                telling.take(event, sizes: sizes) { $0.words(sizes: sizes) }
+            }
         }
     }
 
@@ -245,13 +271,24 @@ final class ClusterImages: NodeImages {
     }
 
     private func held(_ image: Image) async throws -> HeldImage {
-        HeldImage(
+        let provenance = image.provenance
+        // A copied tag may be outdated, so other nodes must not take their meaning of the name from it.
+        let names = image.tags.filter { !provenance.copiedTags.contains($0) }
+        var held = HeldImage(
             digest: try await engine.images.manifest(of: image.id.description).digest.description,
-            origins: image.repoDigests, id: image.id.description, names: image.tags, size: image.size,
+            origins: image.repoDigests, id: image.id.description, names: names, size: image.size,
             storedAt: image.loadedAt)
+        held.taggedAt = names.isEmpty ? nil : provenance.taggedAt.filter { names.contains($0.key) }
+        held.serviceNames = provenance.serviceNames.isEmpty ? nil : provenance.serviceNames
+        held.isCopy = provenance.source == .copied ? true : nil
+        return held
     }
 
-    func report(to listener: Signal) { self.listener.set(listener) }
+    func report(to listener: Signal) {
+        self.listener.set(listener)
+        // Only a node that shares its images takes those of others.
+        engine.clusterNames.connect(to: nodes)
+    }
 
     /// The managers are told what this node has now.
     func changed() { listener.wake() }

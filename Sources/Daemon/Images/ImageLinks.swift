@@ -40,11 +40,11 @@ final class ImageLinks: ImageNodes {
         state.withLock { $0 = State(route: Route(links: links, find: find)) }
     }
 
-    /// Whether the leader is of a version that has nodes get images from each other; nil while none is known.
-    func isServed() async -> Bool? {
+    /// Whether the leader has a feature; nil while no leader is known.
+    func leaderHas(_ feature: DispatchFeatures) async -> Bool? {
         guard let route = state.withLock({ $0.route }) else { return false }
         guard let leader = await route.find() else { return nil }
-        return leader.features.contains(.images)
+        return leader.features.contains(feature)
     }
 
     /// See `ImageNodes`.

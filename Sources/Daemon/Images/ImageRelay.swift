@@ -44,6 +44,7 @@ struct ImageRelay: Sendable {
             return HTTPResponse(try manager.isMember(member) ? .noContent : .notFound)
         }
         if request.path == Self.repositoriesPath { return try await repositories(request, for: nodeID) }
+        if request.path == ClusterNames.path { return try await made(as: request.query["name"] ?? "") }
         guard request.path.hasPrefix(NodeImageSource.clusterPrefix) else {
             guard let own else { throw HTTPError(.forbidden, "this node does not share its images") }
             return try await own.respond(to: request)
@@ -66,6 +67,15 @@ struct ImageRelay: Sendable {
     private func repositories(_ request: HTTPRequest, for nodeID: String) async throws -> HTTPResponse {
         guard request.method == .post else { return try .json(try manager.repositoryState()) }
         return try .json(try await manager.change(try await request.decode(RepositoryChange.self), by: nodeID))
+    }
+
+    /// The newest image that was built, loaded or pushed under a name.
+    private func made(as name: String) async throws -> HTTPResponse {
+        let images = await manager.clusterImages(named: name)
+        guard let digest = images.first(where: { $0.isMade(as: name) }).flatMap({ ContentDigest($0.digest) }) else {
+            throw HTTPError(.notFound, "no node has built or loaded \(name)")
+        }
+        return try .json(ClusterNames.Answer(digest: digest, isAlsoPulled: images.contains { $0.isPulled(as: name) }))
     }
 
     private static let noSuchPage = HTTPError(.notFound, "page not found")

@@ -22,8 +22,10 @@ final class KeptCopies: Sendable {
     /// Replaces the list.
     func replace(by images: [ServiceImage]) {
         let (begins, unwanted) = state.withLock { state -> (Bool, Task<Void, Never>?) in
-            state.waiting = images.filter { $0 != state.current?.image }
-            let unwanted = state.current.flatMap { images.contains($0.image) ? nil : $0.task }
+            state.waiting = images.filter { $0.digest != state.current?.image.digest }
+            let unwanted = state.current.flatMap { current in
+                images.contains { $0.digest == current.image.digest } ? nil : current.task
+            }
             defer { state.isRunning = true }
             return (!state.isRunning, unwanted)
         }

@@ -13,8 +13,9 @@ struct ServiceImageNames: Sendable {
         /// How long a registry may take to say what a name means: where a node has the image, and where none has.
         static let registry: Duration = .seconds(4)
         static let onlyRegistry: Duration = .seconds(10)
-        static let imagesBytes = 16 << 20
-        static let servicesBytes = 64 << 20
+        static let listBytes = 64 << 20
+        /// Digests in one query.
+        static let digests = 32
     }
 
     private struct Spec: Decodable {
@@ -24,10 +25,18 @@ struct ServiceImageNames: Sendable {
                 enum CodingKeys: String, CodingKey { case image = "Image" }
             }
             var container: Container?
-            enum CodingKeys: String, CodingKey { case container = "ContainerSpec" }
+            var forceUpdate: UInt64?
+            enum CodingKeys: String, CodingKey {
+                case container = "ContainerSpec"
+                case forceUpdate = "ForceUpdate"
+            }
         }
         var task: Task?
-        enum CodingKeys: String, CodingKey { case task = "TaskTemplate" }
+        var labels: [String: String]?
+        enum CodingKeys: String, CodingKey {
+            case task = "TaskTemplate"
+            case labels = "Labels"
+        }
     }
 
     /// The leader's, to a creation or an update.
@@ -74,16 +83,24 @@ struct ServiceImageNames: Sendable {
             return try await describe(reference.with(digest: digest))
         }
         let full = reference.withDefaultTag.description
-        let own = await images.image(named: full)
-        let made = await made(reference, own).digest
-        if made != nil, made == own?.digest { return try await images.describe(full) }
-        if let digest = made.flatMap({ ContentDigest($0) }) {
-            return try await describe(reference.with(digest: digest))
+        let choice = await choice(of: full, own: await images.image(named: full), for: nil, Spec())
+        var build = choice.withoutRegistry?.digest
+        if build == nil {
+            do {
+                let limit = choice.buildAfterRegistry == nil ? Limits.onlyRegistry : Limits.registry
+                let late = ImageError(.unavailable, "\(reference.domain) does not answer within \(limit)")
+                return try await withTimeLimit(limit, orThrow: late) { [images] in
+                    try await images.registries.describe(reference, credentials)
+                }
+            } catch {
+                guard let digest = choice.buildAfterRegistry else { throw error }
+                build = digest
+            }
         }
-        let late = ImageError(.unavailable, "\(reference.domain) does not answer within \(Limits.onlyRegistry)")
-        return try await withTimeLimit(Limits.onlyRegistry, orThrow: late) { [images] in
-            try await images.registries.describe(reference, credentials)
+        guard build != choice.own?.digest, let digest = build.flatMap({ ContentDigest($0) }) else {
+            return try await images.describe(full)
         }
+        return try await describe(reference.with(digest: digest))
     }
 
     /// Description of an image that nodes have under a digest.
@@ -106,7 +123,7 @@ struct ServiceImageNames: Sendable {
         guard await takesDigests() else { return (request, nil) }
         let body = try await given.body.collect(upTo: Limits.specBytes)
         request.body = HTTPBody(body)
-        guard let name = (try? HTTPJSON.decode(Spec.self, from: body))?.task?.container?.image,
+        guard let spec = try? HTTPJSON.decode(Spec.self, from: body), let name = spec.task?.container?.image,
             let reference = try? ImageReference(name)
         else { return (request, nil) }
         let credentials = try RegistryRoutes.credentials(request)
@@ -116,86 +133,69 @@ struct ServiceImageNames: Sendable {
             return (request, nil)
         }
         let (image, warning) = await resolve(
-            name, reference.withDefaultTag, of: service, credentials, fetches: fetches)
+            name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches)
         request.headers[PinnedImage.field] = image.description
         return (request, warning)
     }
 
     /// - Parameter service: that is to be updated; nil for a new one.
     private func resolve(
-        _ name: String, _ reference: ImageReference, of service: String?, _ credentials: NodeEngine.Credentials?,
-        fetches: Bool
+        _ name: String, _ reference: ImageReference, of service: String?, _ spec: Spec,
+        _ credentials: NodeEngine.Credentials?, fetches: Bool
     ) async -> (PinnedImage, warning: String?) {
         let full = reference.description
         if let digest = await pushed(reference) { return (PinnedImage(name: full, digest: digest), nil) }
         let own = await images.image(named: name)
         // It may be an ID, which no registry knows.
         if let own, !own.names.contains(full) { return (PinnedImage(name: name, digest: own.digest), nil) }
-        let (made, others) = await made(reference, own)
-        if let made { return (PinnedImage(name: full, digest: made), nil) }
-        var known = own?.digest ?? others.first?.digest
-        do {
-            let limit = known == nil ? Limits.onlyRegistry : Limits.registry
-            let digest = try await images.digest(of: reference, credentials, within: limit)
-            if fetches { images.pullSoon(reference.with(digest: digest), credentials) }
-            return (PinnedImage(name: full, digest: digest.description), nil)
-        } catch {
-            if known == nil, let service { known = await digest(of: full, in: service) }
-            if known == nil { known = await digestInServices(of: full) }
-            return (PinnedImage(name: full, digest: known), Self.warning(full, isKnown: known != nil, error))
+        let choice = await choice(of: full, own: own, for: service, spec)
+        var outcome = choice.withoutRegistry
+        if outcome == nil {
+            do {
+                let limit = choice.hasFallback ? Limits.registry : Limits.onlyRegistry
+                let digest = try await images.digest(of: reference, credentials, within: limit)
+                if fetches { images.pullSoon(reference.with(digest: digest), credentials) }
+                outcome = choice.registryHas(digest.description)
+            } catch {
+                let code = (error as? ImageError)?.code
+                outcome = choice.registryFails(error, isAnswer: code == .notFound || code == .denied)
+            }
         }
+        return (PinnedImage(name: full, digest: outcome?.digest), outcome?.warning)
     }
 
-    /// The digest of an image that was made or loaded in the cluster, so that no registry is asked for it; this node's own counts first. Nil
-    /// where there is none. And what other nodes have of that name, where that was looked up.
-    private func made(_ reference: ImageReference, _ own: HeldImage?) async -> (digest: String?, others: [ClusterImage])
-    {
-        // A copy from another node, or the same image under another name, does not say where this one came from.
-        let isMade = { (origins: [String]) in
-            !origins.contains { (try? ImageReference($0))?.familiarName == reference.familiarName }
+    /// Collects from the leader what the choice of an image depends on.
+    ///
+    /// - Parameter reference: the ID or name of the service that is to be updated.
+    private func choice(of name: String, own: HeldImage?, for reference: String?, _ spec: Spec) async -> ImageChoice {
+        var choice = ImageChoice(name: name, own: own)
+        var service: Service?
+        if let reference { service = await ask("/services/" + PercentCoding.encode(reference), []) }
+        let image = { (service: Service) in PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "") }
+        if let service, image(service).familiarName == name {
+            choice.service.digest = image(service).digest
+            choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
         }
-        if let own, isMade(own.origins ?? []) { return (own.digest, []) }
-        let others = await others(named: reference.withDefaultTag.description)
-        let made = others.first { isMade($0.origins) && (own == nil || $0.digest == own?.digest) }
-        return (made?.digest, others)
-    }
-
-    private static func warning(_ image: String, isKnown: Bool, _ error: any Error) -> String {
-        isKnown
-            ? "The registry did not say whether there is a newer \(image), so the one that the cluster already has is used: \(error)"
-            : "No node has the image \(image), and its registry does not provide it: \(error). If it exists on another machine, load it "
-                + "on any node with 'clusterctl image load'"
-    }
-
-    /// The digest of a name in a running service: its nodes have the image without the tag.
-    private func digest(of name: String, in service: String) async -> String? {
-        let request = HTTPRequest(.get, "/services/" + PercentCoding.encode(service))
-        guard let answer = try? await cluster.respond(to: request), answer.status == .ok,
-            let found = try? await answer.decode(Service.self)
-        else { return nil }
-        let image = PinnedImage(found.spec.taskTemplate.containerSpec?.image ?? "")
-        return image.name == name ? image.digest : nil
-    }
-
-    /// The same for all services: the one that was changed last counts.
-    private func digestInServices(of name: String) async -> String? {
+        choice.service.isBuilt = spec.labels?[PinnedImage.builtLabel] != nil
         // An older leader ignores the parameter and lists all services.
-        let request = HTTPRequest(.get, "/services", query: [("image", name)])
-        guard let answer = try? await cluster.respond(to: request), answer.status == .ok,
-            let bytes = try? await answer.body.collect(upTo: Limits.servicesBytes),
-            let services = try? HTTPJSON.decode([Service].self, from: bytes)
-        else { return nil }
-        let found = services.sorted { $0.updatedAt > $1.updatedAt }.lazy
-            .map { PinnedImage($0.spec.taskTemplate.containerSpec?.image ?? "") }
-        return found.first { $0.name == name && $0.digest != nil }?.digest
+        let services: [Service] = await ask("/services", [("image", name)]) ?? []
+        choice.others = services.filter { $0.id != service?.id && image($0).familiarName == name }
+            .sorted { $0.updatedAt > $1.updatedAt }
+            .map { .init(digest: image($0).digest, isBuilt: $0.spec.labels?[PinnedImage.builtLabel] != nil) }
+        choice.named = await ask("/cluster/images", [("name", name)]) ?? []
+        var seen = Set(choice.named.map(\.digest))
+        let unknown = ([choice.service] + choice.others).compactMap(\.digest).filter { seen.insert($0).inserted }
+        if !unknown.isEmpty {
+            choice.running = await ask("/cluster/images", unknown.prefix(Limits.digests).map { ("digest", $0) }) ?? []
+        }
+        return choice
     }
 
-    /// As the leader knows them; none if it cannot say so.
-    private func others(named name: String) async -> [ClusterImage] {
-        let request = HTTPRequest(.get, "/cluster/images", query: [("name", name)])
-        guard let answer = try? await cluster.respond(to: request), answer.status == .ok,
-            let bytes = try? await answer.body.collect(upTo: Limits.imagesBytes)
-        else { return [] }
-        return (try? HTTPJSON.decode([ClusterImage].self, from: bytes)) ?? []
+    /// Nil if the leader does not answer with the value.
+    private func ask<Value: Decodable>(_ path: String, _ query: [(String, String?)]) async -> Value? {
+        guard let answer = try? await cluster.respond(to: HTTPRequest(.get, path, query: query)), answer.status == .ok,
+            let bytes = try? await answer.body.collect(upTo: Limits.listBytes)
+        else { return nil }
+        return try? HTTPJSON.decode(Value.self, from: bytes)
     }
 }
