@@ -27,6 +27,7 @@ extension Stack {
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
         services = try Self.ordered(found, settings)
+        labelBuiltImages()
         places = files.places
         for key in usedNetworks.sorted() {
             networks.append(try network(key, settings["networks"]?.fields?[key], names))

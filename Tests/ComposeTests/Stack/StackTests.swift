@@ -293,6 +293,19 @@ struct StackTests {
         #expect(stack["db"]?.dependencies == [:])
     }
 
+    @Test func everyServiceThatNamesABuiltImageIsLabelled() throws {
+        let text = """
+            services:
+              web: {build: {context: ., tags: ["app:2"]}, image: app}
+              same: {image: "docker.io/library/app:latest"}
+              tagged: {image: "app:2"}
+              other: {image: "app:3"}
+            """
+        let services = try ProjectFiles(["compose.yaml": text]).stack().services
+        let labelled = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        #expect(Set(labelled.map(\.key)) == ["web", "same", "tagged"])
+    }
+
     @Test func anImageIsBuiltWhereThereIsNone() throws {
         let text = "services: {web: {build: {context: ./app, target: final, args: [A=1], ssh: [default]}}}"
         let stack = try ProjectFiles(["compose.yaml": text]).stack()

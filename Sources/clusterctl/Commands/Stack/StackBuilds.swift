@@ -4,44 +4,52 @@ import Platform
 
 /// Builds the images of a stack on the node that is asked.
 enum StackBuilds {
-    /// Builds what is missing there, or everything with `--build`.
+    /// Builds the images that are missing, or all with `--build`.
     ///
-    /// - Returns: the services whose images are others than before, by their names in the files.
-    static func run(_ stack: Stack, _ arguments: Arguments, _ session: Session) async throws -> Set<String> {
-        var changed: Set<String> = []
+    /// - Returns: the services that name an image that was built and do not run it yet, by their names in the files.
+    static func run(
+        _ stack: Stack, _ state: StackState, _ arguments: Arguments, _ session: Session
+    ) async throws -> Set<String> {
         // Several services may use one image.
-        var built: [(build: StackBuild, isNew: Bool)] = []
-        for service in stack.services {
-            guard let build = service.build else { continue }
-            if let known = built.first(where: { $0.build == build }) {
-                if known.isNew { changed.insert(service.key) }
-                continue
-            }
-            let former = try await identity(of: build.image, session)
-            guard former == nil || arguments.flag("build") else { continue }
+        var built: [StackBuild] = []
+        for build in stack.services.compactMap(\.build) where !built.contains(build) {
+            if !arguments.flag("build"), try await exists(build, of: stack, state, session) { continue }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             try await Build.run(self.arguments(for: build, dockerfile: draft?.path), in: session)
             withExtendedLifetime(draft) {}
-            let isNew = try await identity(of: build.image, session) != former
-            built.append((build, isNew))
-            if isNew { changed.insert(service.key) }
+            built.append(build)
         }
-        return changed
+        let names = Set(built.flatMap(\.names))
+        var outdated: Set<String> = []
+        for service in stack.services {
+            let image = service.spec.pinnedImage
+            guard image.digest == nil, names.contains(image.familiarName),
+                let running = state.services.first(where: { $0.name == service.spec.name })?.spec.pinnedImage
+            else { continue }
+            if running.digest == nil {
+                session.console.warn(
+                    "the cluster does not know which \(image.name) the tasks of \(service.key) run. Run 'clusterctl service "
+                        + "update --force \(service.spec.name ?? "")' to replace them")
+            } else if try await identity(of: running.description, session) != identity(of: image.name, session) {
+                outdated.insert(service.key)
+            }
+        }
+        return outdated
     }
 
-    /// The builds whose images the node has, and those that a deployment would run. Each image is listed once.
-    static func survey(_ stack: Stack, _ session: Session) async throws -> (
+    /// The builds whose images exist, and those that a deployment would run. Each image is listed once.
+    static func survey(_ stack: Stack, _ state: StackState, _ session: Session) async throws -> (
         present: [StackBuild], missing: [StackBuild]
     ) {
         var (present, missing) = ([StackBuild](), [StackBuild]())
         var seen: Set<String> = []
         for build in stack.services.compactMap(\.build) where seen.insert(build.image).inserted {
             do {
-                if try await identity(of: build.image, session) == nil {
-                    missing.append(build)
-                } else {
+                if try await exists(build, of: stack, state, session) {
                     present.append(build)
+                } else {
+                    missing.append(build)
                 }
             } catch let error as EngineError where error.status == 403 {
                 // A token may plan services without the right to read images.
@@ -49,6 +57,25 @@ enum StackBuilds {
             }
         }
         return (present, missing)
+    }
+
+    /// Whether the node has the image, or the stack runs one that another node has built. An image of the same name that only
+    /// others use does not count.
+    private static func exists(
+        _ build: StackBuild, of stack: Stack, _ state: StackState, _ session: Session
+    ) async throws -> Bool {
+        if try await identity(of: build.image, session) != nil { return true }
+        let name = PinnedImage(build.image).familiarName
+        let running = state.services(of: stack.name).map(\.spec.pinnedImage).filter { $0.familiarName == name }
+        guard !running.isEmpty else { return false }
+        do {
+            let images = try await session.engine.fetch(
+                [ClusterImage].self, ["cluster", "images"], query: [("name", name)])
+            return images.contains { image in image.isMade(as: name) && running.contains { $0.digest == image.digest } }
+        } catch let error as EngineError where error.status == 501 {
+            // The node does not share images.
+            return false
+        }
     }
 
     /// Nil if the node has no such image.
@@ -87,4 +114,8 @@ enum StackBuilds {
     private static func pairs(_ values: [String: String]) -> [String] {
         values.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
     }
+}
+
+extension ServiceSpec {
+    var pinnedImage: PinnedImage { PinnedImage(taskTemplate.containerSpec?.image ?? "") }
 }

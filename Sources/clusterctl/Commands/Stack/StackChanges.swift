@@ -217,16 +217,6 @@ extension PinnedImage {
     /// Whether a file that names an image means this one, whatever it stands for now.
     fileprivate func isSame(as written: String) -> Bool {
         let other = PinnedImage(written)
-        return Self.whole(name) == Self.whole(other.name) && (other.digest == nil || other.digest == digest)
-    }
-
-    /// With the registry, the folder and the tag that users leave out.
-    private static func whole(_ name: String) -> String {
-        guard let image = try? ImageReference(name) else { return name }
-        var repository = image.repository
-        for prefix in ["docker.io/", "index.docker.io/", "library/"] {
-            repository = repository.after(bytes: prefix).map(String.init) ?? repository
-        }
-        return "\(repository):\(image.tag)"
+        return familiarName == other.familiarName && (other.digest == nil || other.digest == digest)
     }
 }

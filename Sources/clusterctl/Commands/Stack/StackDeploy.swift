@@ -38,7 +38,7 @@ enum StackDeploy: Command {
         let prunes = arguments.flag("prune")
         try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
         if stack.services.contains(where: { $0.build != nil }) {
-            let built = try await StackBuilds.run(stack, arguments, session)
+            let built = try await StackBuilds.run(stack, state, arguments, session)
             // Builds take a while, in which the cluster may have changed.
             state = try await StackState.load(session)
             changes = try StackChanges(stack, from: state) { isAlways || built.contains($0.key) }

@@ -24,7 +24,7 @@ enum StackPlan: Command {
         for (name, plan) in tasks.sorted(by: { $0.key < $1.key }) {
             session.console.warn(of: plan.warnings.map { "\(name): \($0)" })
         }
-        let builds = try await StackBuilds.survey(stack, session)
+        let builds = try await StackBuilds.survey(stack, state, session)
         for build in builds.missing {
             session.console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }

@@ -41,7 +41,12 @@ struct StackRollout {
                 isOvertaken = true
             }
             state = try await StackState.load(session)
-            changes = try StackChanges(stack, from: state)
+            // An image that was to be looked up again still is, as long as its service has the former one.
+            let pending = isOvertaken ? changes.services.filter { $0.spec.pinnedImage.digest == nil } : []
+            changes = try StackChanges(stack, from: state) { service in
+                let present = state.services.first { $0.name == service.spec.name }?.spec.pinnedImage
+                return pending.contains { $0.service.key == service.key && $0.existing?.spec.pinnedImage == present }
+            }
             let isDone = changes.files.isEmpty && changes.services.allSatisfy { Self.isFutile($0, after: former) }
             if !isOvertaken, isDone { break }
         }
