@@ -44,17 +44,22 @@ extension Manager {
         return store.snapshot.get(Node.self, nodeID) != nil
     }
 
-    /// All images of the nodes that are connected, or those of a name with its tag, or those with some digests; the newest first.
-    /// A new leader waits a moment for the reports of the nodes: an older image must not win because its node was quicker.
-    public func clusterImages(named name: String?, digests: Set<String> = []) async -> [ClusterImage] {
-        guard let dispatcher else { return [] }
+    /// All images of the nodes that are connected, or those of a name with its tag; the newest first.
+    public func clusterImages(named name: String?) -> [ClusterImage] {
+        guard let directory = dispatcher?.images.directory else { return [] }
+        return PushedImages(store.snapshot, directory).adding(to: directory.all(named: name), named: name)
+    }
+
+    /// The images of a name and those with some digests. A new leader waits a moment for the reports of the nodes: an older image
+    /// must not win because its node was quicker.
+    public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup {
+        guard let dispatcher else { return ImageLookup() }
         let end = ContinuousClock.now + Self.reportWait
-        while name != nil, await !dispatcher.hasHeardOfAllImages, ContinuousClock.now < end, !Task.isCancelled {
+        while await !dispatcher.hasHeardOfAllImages, ContinuousClock.now < end, !Task.isCancelled {
             try? await Task.sleep(for: Self.reportWait / 40)
         }
-        let directory = dispatcher.images.directory
-        return PushedImages(store.snapshot, directory).adding(
-            to: digests.isEmpty ? directory.all(named: name) : directory.all(withDigests: digests), named: name)
+        return ImageLookup(
+            named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests))
     }
 
     private static let reportWait: Duration = .seconds(2)

@@ -71,7 +71,7 @@ struct ImageRelay: Sendable {
 
     /// The newest image that was built, loaded or pushed under a name.
     private func made(as name: String) async throws -> HTTPResponse {
-        let images = await manager.clusterImages(named: name)
+        let images = await manager.lookUpImages(named: name, digests: []).named
         guard let digest = images.first(where: { $0.isMade(as: name) }).flatMap({ ContentDigest($0.digest) }) else {
             throw HTTPError(.notFound, "no node has built or loaded \(name)")
         }

@@ -182,11 +182,14 @@ struct ServiceImageNames: Sendable {
         choice.others = services.filter { $0.id != service?.id && image($0).familiarName == name }
             .sorted { $0.updatedAt > $1.updatedAt }
             .map { .init(digest: image($0).digest, isBuilt: $0.spec.labels?[PinnedImage.builtLabel] != nil) }
-        choice.named = await ask("/cluster/images", [("name", name)]) ?? []
-        var seen = Set(choice.named.map(\.digest))
-        let unknown = ([choice.service] + choice.others).compactMap(\.digest).filter { seen.insert($0).inserted }
-        if !unknown.isEmpty {
-            choice.running = await ask("/cluster/images", unknown.prefix(Limits.digests).map { ("digest", $0) }) ?? []
+        var seen: Set<String> = []
+        let digests = ([choice.service] + choice.others).compactMap(\.digest).filter { seen.insert($0).inserted }
+        let query: [(String, String?)] = [("name", name)] + digests.prefix(Limits.digests).map { ("digest", $0) }
+        if let lookup: ImageLookup = await ask(ImageLookup.path, query) {
+            (choice.named, choice.running) = (lookup.named, lookup.byDigest)
+        } else {
+            // The leader is of an earlier version.
+            choice.named = await ask("/cluster/images", [("name", name)]) ?? []
         }
         return choice
     }

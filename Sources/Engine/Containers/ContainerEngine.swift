@@ -15,6 +15,8 @@ public actor ContainerEngine {
         /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
         public var runtime: String?
         public var conmon = "conmon"
+        /// The paths of the daemon's own sockets, which containers may mount.
+        public var apiSockets: [String] = []
         /// The cgroup above all of the node's, from the hierarchy's root: carries the node's id.
         public var cgroupParent: String
         /// Containers that are made at the same time.
@@ -139,7 +141,7 @@ public actor ContainerEngine {
         starts = Gate(width: configuration.startsAtOnce)
         settlements = Gate(width: configuration.startsAtOnce)
         cgroups = .system
-        conmon = try Conmon(
+        conmon = try await Conmon(
             configuration.conmon, directories: directories, cgroups: cgroups, loop: loop)
         store = try ContainerStore.open(configuration.dataDirectory + "/containers.db")
         volumes = try VolumeStore(

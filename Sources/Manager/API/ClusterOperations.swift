@@ -16,8 +16,11 @@ public protocol ClusterOperations: Sendable {
     /// The digest of the image that a name with a tag stands for on the nodes that are connected; nil if none has it.
     func imageDigest(of name: String) -> String?
 
-    /// All images of the nodes that are connected, or those of a name with its tag, or those with some digests; the newest first.
-    func clusterImages(named name: String?, digests: Set<String>) async -> [ClusterImage]
+    /// All images of the nodes that are connected, or those of a name with its tag; the newest first.
+    func clusterImages(named name: String?) -> [ClusterImage]
+
+    /// The images of a name and those with some digests, once the nodes have had time to report to a new leader.
+    func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup
 
     /// Usage of nodes and tasks, as far as their agents have told this leader.
     var usage: UsageFigures { get }
@@ -44,7 +47,9 @@ extension ClusterOperations {
     /// Without nodes there is no image.
     public func imageDigest(of name: String) -> String? { nil }
     /// The same.
-    public func clusterImages(named name: String?, digests: Set<String>) async -> [ClusterImage] { [] }
+    public func clusterImages(named name: String?) -> [ClusterImage] { [] }
+    /// The same.
+    public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup { ImageLookup() }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

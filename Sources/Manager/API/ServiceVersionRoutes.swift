@@ -3,7 +3,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// Routes that the Engine API does not have: versions of a service, its canaries, and plans and checks of changes.
+/// Routes that the Engine API does not have: versions of a service, its canaries, its image, and plans and checks of changes.
 struct ServiceVersionRoutes: Sendable {
     let api: ClusterAPI
 
@@ -19,6 +19,10 @@ struct ServiceVersionRoutes: Sendable {
         router.post("/cluster/services/{id}/promote") { request in
             try await change(request, "promoted") { try $0.promote($1, at: $2) }
             return HTTPResponse(.ok)
+        }
+        router.get(ImageLookup.path) { request in
+            let digests = Set(request.query.values(of: "digest"))
+            return try .json(await api.operations.lookUpImages(named: request.query["name"] ?? "", digests: digests))
         }
         router.post("/cluster/services/plan") { try .json(try await plan($0)) }
         router.post("/cluster/services/check") { try .json(try await ServiceCheck.objections($0, api)) }

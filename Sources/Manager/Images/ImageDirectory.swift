@@ -111,7 +111,7 @@ struct ImageDirectory {
 
     /// The images that have one of these digests, with the nodes that have them.
     func all(withDigests digests: Set<String>) -> [ClusterImage] {
-        list { image, _ in !image.digests.isDisjoint(with: digests) }
+        digests.isEmpty ? [] : list { image, _ in !image.digests.isDisjoint(with: digests) }
     }
 
     /// - Parameter name: an image that a user has given this name is as new as the name.

@@ -1,0 +1,15 @@
+/// The images that the choice of a service's image depends on. Managers ask the leader for it.
+public struct ImageLookup: Codable, Sendable, Equatable {
+    /// With the query parameters `name` and, any number of times, `digest`.
+    public static let path = "/cluster/images/lookup"
+
+    /// The images of the name, the newest first.
+    public var named: [ClusterImage]
+    /// The images that have one of the digests.
+    public var byDigest: [ClusterImage]
+
+    public init(named: [ClusterImage] = [], byDigest: [ClusterImage] = []) {
+        self.named = named
+        self.byDigest = byDigest
+    }
+}
