@@ -44,12 +44,25 @@ extension Manager {
         return store.snapshot.get(Node.self, nodeID) != nil
     }
 
-    /// All images of the nodes that are connected, or those of a name with its tag; the one first that was stored last.
+    /// All images of the nodes that are connected, or those of a name with its tag; the newest first.
     public func clusterImages(named name: String?) -> [ClusterImage] {
         guard let directory = dispatcher?.images.directory else { return [] }
-        return PushedImages(store.snapshot, directory).adding(
-            to: directory.all(named: name).map { ClusterImage($0.image, nodes: $0.nodes) }, named: name)
+        return PushedImages(store.snapshot, directory).adding(to: directory.all(named: name), named: name)
     }
+
+    /// The images of a name and those with some digests. A new leader waits a moment for the reports of the nodes: an older image
+    /// must not win because its node was quicker.
+    public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup {
+        guard let dispatcher else { return ImageLookup() }
+        let end = ContinuousClock.now + Self.reportWait
+        while await !dispatcher.hasHeardOfAllImages, ContinuousClock.now < end, !Task.isCancelled {
+            try? await Task.sleep(for: Self.reportWait / 40)
+        }
+        return ImageLookup(
+            named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests))
+    }
+
+    private static let reportWait: Duration = .seconds(2)
 
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.
     public func knowsAllImages() async throws -> Bool {

@@ -25,7 +25,7 @@ enum StackPlan: Command {
             plan.warnings.map { Notice($0, subject: name, at: nil) }
         }
         session.console.warn(of: Notice.summary(of: notices))
-        let builds = try await StackBuilds.survey(stack, session)
+        let builds = try await StackBuilds.survey(stack, state, session)
         for build in builds.missing {
             session.console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }
