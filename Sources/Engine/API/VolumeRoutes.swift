@@ -102,14 +102,17 @@ public struct VolumeRoutes: Sendable {
         throw VolumeStore.missing(name)
     }
 
-    /// Removes volumes that no container has: since API 1.42 only anonymous ones, unless `all` is asked for.
+    /// Removes volumes that no container has: since API 1.42 only anonymous ones, unless `all` is asked for. Those that
+    /// pass to the next task of a stack go only with that filter.
     private func prune(_ request: HTTPRequest) async throws -> HTTPResponse {
         let filters = try QueryFilters(request, known: Self.pruneFilters)
         let isNew = ContainerRoutes.isVersion(request.captures["version"], atLeast: 42)
-        let takesAll = try filters.truth("all") ?? !isNew
+        let asksForAll = try filters.truth("all")
+        let takesAll = asksForAll ?? !isNew
         var result = EnginePruned<String>(key: "VolumesDeleted")
         for volume in volumes.all where volume.isLocal && (takesAll || volume.isAnonymous) {
             guard filters.matchLabels(volume.labels), !filters.excludeLabels(volume.labels),
+                volume.owner == nil || asksForAll == true,
                 await engine.users(ofVolume: volume.name).isEmpty
             else { continue }
             let size = await volumes.size(volume) ?? 0

@@ -77,7 +77,8 @@ public actor ContainerEngine {
     public nonisolated let events = EngineEvents()
     nonisolated let runtimes: OCIRuntimes
     nonisolated let cgroups: Cgroups
-    nonisolated let volumes: VolumeStore
+    /// The volumes of this node.
+    public nonisolated let volumes: VolumeStore
     /// Nil if the machine has none.
     nonisolated let appArmor: AppArmor?
     let log = Logger("containers")

@@ -37,6 +37,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var mounts: [ContainerMount] = []
     /// Containers whose volumes and binds it has as well: `ID`, `ID:ro`.
     public var volumesFrom: [String]?
+    /// Containers with the same owner have the same anonymous volumes, which outlive them. The slot of a stack's task is an owner.
+    public var volumeOwner: String?
     public var files: [ContainerFile] = []
 
     public var limits = ContainerLimits()

@@ -25,7 +25,9 @@ extension ContainerEngine {
             inherited += MountPlan.inherited(other.specification.mounts, isReadOnly: mode.isReadOnly)
         }
         let declared = image.execution?.volumes.map { Array($0.keys) } ?? []
-        let plan = MountPlan(imageVolumes: declared, inherited: inherited) { Identifier.randomHex(bytes: 32) }
+        let plan = MountPlan(imageVolumes: declared, inherited: inherited) { [volumes] target in
+            specification.volumeOwner.map { volumes.name(ownedBy: $0, at: target) } ?? Identifier.randomHex(bytes: 32)
+        }
         let runtime = try runtimes.wanted(by: specification)
         var result = specification
         result.mounts = try plan.mounts(asked: specification.mounts)
@@ -46,16 +48,21 @@ extension ContainerEngine {
     func makeVolumes(_ id: String) async throws {
         let mounts = try record(id).specification.mounts
         try await checkSources(mounts, isStarting: false)
-        for mount in mounts { try await ensureVolume(mount) }
+        for mount in mounts { try await ensureVolume(mount, of: try record(id)) }
     }
 
-    private func ensureVolume(_ mount: ContainerMount) async throws {
+    private func ensureVolume(_ mount: ContainerMount, of record: ContainerRecord) async throws {
         guard let name = mount.volumeName else { return }
         var wanted = Volume(name: name)
         wanted.driver = mount.volume?.driver ?? ""
         wanted.options = mount.volume?.driverOptions ?? [:]
         wanted.labels = mount.volume?.labels ?? [:]
-        if mount.volume?.isAnonymous == true { wanted.labels[Volume.anonymousLabel] = "" }
+        if mount.volume?.isAnonymous == true {
+            wanted.labels[Volume.anonymousLabel] = ""
+            if let owner = record.specification.volumeOwner {
+                wanted.labels.merge(Volume.labels(ownedBy: owner, at: mount.target)) { $1 }
+            }
+        }
         _ = try await makeVolume(wanted)
     }
 
@@ -114,7 +121,7 @@ extension ContainerEngine {
         for (place, mount) in mounts.enumerated() {
             guard let name = mount.volumeName else { continue }
             // The daemon may have ended before it made them.
-            if record.startedAt == nil { try await ensureVolume(mount) }
+            if record.startedAt == nil { try await ensureVolume(mount, of: record) }
             await volumes.locks.enter(name)
             defer { volumes.locks.leave(name) }
             let path = try await volumes.mount(name, for: id)
@@ -201,15 +208,15 @@ extension ContainerEngine {
             .sorted()
     }
 
-    /// Removes the volumes that were made for a container alone.
+    /// Removes the anonymous volumes of a container, apart from those that pass to another one.
     func removeAnonymousVolumes(of record: ContainerRecord) async {
         for mount in record.specification.mounts where mount.volume?.isAnonymous == true {
             guard let name = mount.source else { continue }
             await volumes.locks.enter(name)
             defer { volumes.locks.leave(name) }
-            guard users(ofVolume: name).allSatisfy({ $0 == record.id }), let volume = volumes.volume(name) else {
-                continue
-            }
+            guard users(ofVolume: name).allSatisfy({ $0 == record.id }), let volume = volumes.volume(name),
+                volume.owner == nil
+            else { continue }
             do {
                 try await volumes.remove(name)
                 tell("destroy", volume)

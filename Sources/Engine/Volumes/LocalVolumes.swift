@@ -58,14 +58,19 @@ struct LocalVolumes: Sendable {
                 // Whatever the umask is: users in containers must be able to enter it.
                 chmod(work + "/_data", 0o755)
             }
-            try Files.replace(
-                work + "/volume.json", with: Array(try JSONEncoder().encode(Record(volume: volume))), mode: 0o600)
+            try describe(volume, in: work)
             try Files.rename(work, to: folder(volume.name))
             try Files.syncDirectory(directory)
         } catch {
             try? removeTree(work)
             throw error
         }
+    }
+
+    /// Writes `volume.json`.
+    func describe(_ volume: Volume, in folder: String) throws {
+        try Files.replace(
+            folder + "/volume.json", with: Array(try JSONEncoder().encode(Record(volume: volume))), mode: 0o600)
     }
 
     /// Deletes a volume with its data. Stops if something is mounted in it.

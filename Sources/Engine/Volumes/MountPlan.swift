@@ -7,8 +7,8 @@ struct MountPlan {
     var imageVolumes: [String]
     /// Mounts of other containers (`--volumes-from`).
     var inherited: [ContainerMount]
-    /// Names an anonymous volume.
-    var makeName: () -> String
+    /// Names an anonymous volume, given its target.
+    var makeName: (_ target: String) -> String
 
     /// The mounts, each volume with a name and no two at one place.
     ///
@@ -43,7 +43,7 @@ struct MountPlan {
         var result = mount
         result.volume = mount.volume ?? VolumeUse()
         if mount.source?.isEmpty != false {
-            result.source = makeName()
+            result.source = makeName(mount.target)
             result.volume?.isAnonymous = true
         }
         return result

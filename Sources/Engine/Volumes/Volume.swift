@@ -5,6 +5,10 @@ public import Platform
 public struct Volume: Codable, Sendable, Equatable {
     /// Marks volumes that were made without a name (Engine API 1.42).
     public static let anonymousLabel = "com.docker.volume.anonymous"
+    /// On an anonymous volume that outlives its container: see `ContainerSpecification.volumeOwner`.
+    static let ownerLabel = "martlet.volume.owner"
+    /// On the same volume: where its owner's containers mount it.
+    static let targetLabel = "martlet.volume.target"
 
     public var name: String
     /// `local`, or a plugin's name.
@@ -19,7 +23,10 @@ public struct Volume: Codable, Sendable, Equatable {
     }
 
     var isLocal: Bool { driver == "local" }
-    var isAnonymous: Bool { labels[Self.anonymousLabel] != nil }
+    /// Whether it was created without a name.
+    public var isAnonymous: Bool { labels[Self.anonymousLabel] != nil }
+    /// The owner of an anonymous volume that passes from one container to the next.
+    public var owner: String? { isAnonymous ? labels[Self.ownerLabel] : nil }
 
     /// Checks a name by Docker's rule for the local driver.
     static func check(name: String) throws(EngineError) {

@@ -1,6 +1,6 @@
 import Glibc
 import Images
-import Platform
+public import Platform
 import Synchronization
 
 /// The node's volumes, whoever keeps their data. It knows nothing of containers: `ContainerEngine` says which volumes are used.
@@ -10,6 +10,7 @@ public final class VolumeStore: Sendable {
     private let known: Mutex<[String: Volume]>
     /// Held while a volume is made, mounted, filled or removed.
     let locks = NameLocks()
+    private let listener = Mutex<Signal?>(nil)
     private let log = Logger("volumes")
 
     init(local: LocalVolumes, plugins: VolumePlugins) throws {
@@ -19,10 +20,27 @@ public final class VolumeStore: Sendable {
     }
 
     /// The volumes that were made here, by name.
-    var all: [Volume] { known.withLock { $0.values.sorted { $0.name < $1.name } } }
+    public var all: [Volume] { known.withLock { $0.values.sorted { $0.name < $1.name } } }
 
     /// The volume of that name, if it was made here.
-    func volume(_ name: String) -> Volume? { known.withLock { $0[name] } }
+    public func volume(_ name: String) -> Volume? { known.withLock { $0[name] } }
+
+    /// Wakes the signal from now on when a volume is created, changed or removed. It replaces the one before.
+    public func notify(_ signal: Signal) { listener.withLock { $0 = signal } }
+
+    private func set(_ name: String, to volume: Volume?) {
+        known.withLock { $0[name] = volume }
+        listener.withLock { $0 }?.wake()
+    }
+
+    /// Adds labels to a volume. The caller holds the name.
+    func add(_ labels: [String: String], to name: String) async throws {
+        guard var volume = volume(name) else { throw Self.missing(name) }
+        volume.labels.merge(labels) { $1 }
+        let (local, changed) = (local, volume)
+        try await runOnThread(named: "volume") { try local.describe(changed, in: local.folder(name)) }
+        set(name, to: changed)
+    }
 
     static func missing(_ name: String) -> EngineError {
         EngineError(.notFound, "get \(name.prefix(200)): no such volume")
@@ -53,7 +71,7 @@ public final class VolumeStore: Sendable {
         }
         let (local, made) = (local, volume)
         try await runOnThread(named: "volume") { try local.add(made) }
-        known.withLock { $0[made.name] = made }
+        set(made.name, to: made)
         return (made, true)
     }
 
@@ -72,7 +90,7 @@ public final class VolumeStore: Sendable {
         }
         let local = local
         try await runOnThread(named: "volume") { try local.remove(volume) }
-        known.withLock { $0[name] = nil }
+        set(name, to: nil)
     }
 
     /// Whether a volume is a plain folder, which is always there.
@@ -105,7 +123,7 @@ public final class VolumeStore: Sendable {
     }
 
     /// Bytes of the files in a volume that is a folder here; nil for others.
-    func size(_ volume: Volume) async -> Int64? {
+    public func size(_ volume: Volume) async -> Int64? {
         guard volume.isLocal, volume.options.isEmpty else { return nil }
         let path = local.data(volume.name)
         return try? await runOnThread(named: "volume-size") { try TreeSize.bytes(of: path) }

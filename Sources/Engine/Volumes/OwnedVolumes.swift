@@ -1,0 +1,31 @@
+import Platform
+
+/// Anonymous volumes that pass from one container to the next of the same owner (`ContainerSpecification.volumeOwner`).
+extension ContainerEngine {
+    /// Lets the anonymous volumes of a container that was created without an owner pass to the owner's next one.
+    public func passAnonymousVolumes(of id: String, to owner: String) async throws {
+        for mount in try record(id).specification.mounts where mount.volume?.isAnonymous == true {
+            guard let name = mount.volumeName, volumes.volume(ownedBy: owner, at: mount.target) == nil else { continue }
+            await volumes.locks.enter(name)
+            defer { volumes.locks.leave(name) }
+            try await volumes.add(Volume.labels(ownedBy: owner, at: mount.target), to: name)
+        }
+    }
+}
+
+extension VolumeStore {
+    fileprivate func volume(ownedBy owner: String, at target: String) -> Volume? {
+        all.first { $0.owner == owner && $0.labels[Volume.targetLabel]?.hasSameBytes(as: target) == true }
+    }
+
+    /// The name of the owner's volume for a target. A new one has a name that two containers created at once agree on.
+    func name(ownedBy owner: String, at target: String) -> String {
+        volume(ownedBy: owner, at: target)?.name ?? Digest.hex(Digest.sha256(Array("\(owner)\0\(target)".utf8)))
+    }
+}
+
+extension Volume {
+    static func labels(ownedBy owner: String, at target: String) -> [String: String] {
+        [ownerLabel: owner, targetLabel: target]
+    }
+}
