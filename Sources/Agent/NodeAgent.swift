@@ -26,7 +26,21 @@ public actor NodeAgent {
             engine: engine.containers, images: images, networking: networking, loop: loop)
         if let other = self.worker { return other }
         self.worker = worker
+        await passAnonymousVolumes(of: worker)
         return worker
+    }
+
+    /// Earlier versions created the containers of stacks without an owner for their anonymous volumes. The youngest task of a slot has the data.
+    private func passAnonymousVolumes(of worker: Worker) async {
+        let tasks = await worker.machines.values.map(\.task).filter(\.passesAnonymousVolumes)
+        for task in tasks.sorted(by: { $0.createdAt > $1.createdAt }) {
+            guard let record = try? await engine.containers.record(task.containerID), record.startedAt != nil,
+                record.specification.volumeOwner == nil
+            else { continue }
+            do { try await engine.containers.passAnonymousVolumes(of: record.id, to: task.slotName) } catch {
+                Logger("agent").warning("cannot keep anonymous volumes", ["task": task.id, "error": "\(error)"])
+            }
+        }
     }
 
     /// Ends all tasks because the node leaves its cluster, and forgets them. The next start removes what is left after `limit`.

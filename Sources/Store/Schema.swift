@@ -66,6 +66,7 @@ public struct Schema: Sendable {
         TableSchema(of: AccessRole.self, level: CommandLevel.workloads),
         TableSchema(of: TokenGrant.self, uniqueNames: false, level: CommandLevel.workloads),
         TableSchema(of: PreparedQuery.self, level: CommandLevel.preparedQueries),
+        TableSchema(of: ClusterVolume.self, uniqueNames: false, level: CommandLevel.volumes, indexes: VolumeIndex.keys),
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {
@@ -122,6 +123,21 @@ public enum TaskIndex {
     public static let waiting = "waiting"
     /// The key of these in `waiting`.
     static let unallocated = ""
+}
+
+/// The names of the indexes of volumes.
+public enum VolumeIndex {
+    public static let name = "name"
+    public static let node = "node"
+    /// The slots that are bound to them.
+    public static let slot = "slot"
+    /// The slot that an anonymous volume belongs to.
+    public static let owner = "owner"
+
+    static let keys: [String: @Sendable (ClusterVolume) -> [String]] = [
+        name: { [$0.volume.name] }, node: { [$0.nodeID] }, slot: { $0.slots },
+        owner: { [$0.volume.owner].compactMap(\.self) },
+    ]
 }
 
 /// The name of the index of services' versions.

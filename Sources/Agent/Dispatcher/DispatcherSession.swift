@@ -27,6 +27,7 @@ public actor DispatcherSession {
 
     let worker: Worker
     nonisolated var time: any TimeSource { worker.loop.time }
+    private let volumes: (any NodeVolumes)?
     private let connector: any DispatcherConnector
     private let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
@@ -65,6 +66,7 @@ public actor DispatcherSession {
     public private(set) var isConnected = false
 
     /// - Parameters:
+    ///   - volumes: those of the node, to report; nil reports none.
     ///   - onManagers: told all managers whenever they are others than before, so that the node finds them after a restart.
     ///   - onRenewal: told that a manager wants the node to ask for a certificate.
     ///   - onConnection: given a signal for each connection, to wake when the registration is to be sent again.
@@ -73,6 +75,7 @@ public actor DispatcherSession {
     ///   - registration: what the node says of itself; asked anew for every connection, statuses left to the session.
     public init(
         worker: Worker, connector: any DispatcherConnector, managers: [ManagerEndpoint] = [],
+        volumes: (any NodeVolumes)? = nil,
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void = { _ in },
         onRenewal: @escaping @Sendable () -> Void = {},
         onConnection: @escaping @Sendable (Signal) async -> Void = { _ in },
@@ -84,6 +87,7 @@ public actor DispatcherSession {
         lastHeard = worker.loop.time.monotonic
         logs = LogSubscriptions(worker: worker)
         self.connector = connector
+        self.volumes = volumes
         known = ManagerList(managers)
         self.onManagers = onManagers
         self.onRenewal = onRenewal
@@ -131,6 +135,7 @@ public actor DispatcherSession {
         await onConnection(changes)
         var words = await describe()
         words.statuses = await worker.statuses()
+        words.volumes = await volumes?.report()
         try await connection.send(.register(words))
         lastHeard = time.monotonic
         sequence = nil
@@ -152,6 +157,11 @@ public actor DispatcherSession {
             group.addTask { try await self.registerAgain(connection, changes) }
             if let images = worker.images, features.contains(.images) {
                 group.addTask { try await Self.report(images, connection) }
+            }
+            if let volumes, features.contains(.volumes) {
+                group.addTask { [time] in
+                    try await VolumeReporter(volumes: volumes, connection: connection, time: time).run()
+                }
             }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
@@ -363,6 +373,7 @@ public actor DispatcherSession {
         var words = await registration()
         var features = words.features ?? .current
         if worker.images == nil { features.remove(.images) }
+        if volumes == nil { features.remove(.volumes) }
         words.features = features
         ending?.add(to: &words)
         return words

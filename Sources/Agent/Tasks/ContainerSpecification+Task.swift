@@ -23,6 +23,7 @@ extension ContainerSpecification {
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false
         mounts = (spec.mounts ?? []).map(ContainerMount.init)
+        volumeOwner = task.passesAnonymousVolumes ? task.slotName : nil
         files = spec.files.map(ContainerFile.init)
         if let resources = task.spec.resources?.limits {
             limits = ContainerLimits(

@@ -29,6 +29,7 @@ extension Stack {
         try Self.checkNames(of: found)
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
+        Self.groupByVolumes(&found)
         services = try Self.ordered(found, settings)
         labelBuiltImages()
         places = files.places

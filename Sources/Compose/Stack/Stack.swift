@@ -3,7 +3,7 @@ public import Model
 /// The objects of a cluster that a project describes, as `docker stack deploy` would make them.
 public struct Stack: Sendable {
     /// Says which stack an object belongs to.
-    public static let nameLabel = "com.docker.stack.namespace"
+    public static let nameLabel = StackLabel.name
     /// The image of a service as its file names it.
     public static let imageLabel = "com.docker.stack.image"
     /// The number of replicas that the file named when a service was deployed, so that scaling by hand is told from it.

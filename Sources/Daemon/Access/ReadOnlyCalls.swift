@@ -11,7 +11,7 @@ enum ReadOnlyCalls {
         "images/json", "images/**/json", "images/**/history", "images/**/tags", "images/search",
         "distribution/**/json",
         "cluster/images", "cluster/jobs", "cluster/jobs/*", "cluster/usage", "cluster/explain/*", "cluster/rebalance",
-        "cluster/rebalance/plan",
+        "cluster/rebalance/plan", "cluster/volumes",
         "cluster/services/*/versions", "v2", "v2/**",
         "v1/kv", "v1/kv/**", "v1/session/list", "v1/session/info/*", "v1/session/node/*", "v1/status/*",
         "v1/catalog/**", "v1/health/**", "v1/agent/**",

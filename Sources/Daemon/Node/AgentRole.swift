@@ -75,7 +75,8 @@ actor AgentRole {
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
                 whereabouts: whereabouts,
                 search: search),
-            onManagers: onManagers, onRenewal: onRenewal, onConnection: { await network.report(to: $0) },
+            volumes: EngineVolumes(engine), onManagers: onManagers, onRenewal: onRenewal,
+            onConnection: { await network.report(to: $0) },
             registration: {
                 var description = description
                 if let host = await network.hostNetwork { description.hostNetwork = host }

@@ -37,6 +37,7 @@ public struct ClusterAPI: Sendable {
         FileRoutes<ConfigKind>(api: self).register(in: &router)
         TokenRoutes(api: self).register(in: &router)
         PlacementRoutes(api: self).register(in: &router)
+        ClusterVolumeRoutes(api: self).register(in: &router)
         router.get("/cluster/images") { request in
             try .json(operations.clusterImages(named: request.query["name"]))
         }

@@ -80,6 +80,7 @@ struct NodeRoutes: Sendable {
                 try Self.check(name, isFreeFor: node, in: transaction.snapshot)
             }
             (node.spec, node.specBase) = (spec, node.version)
+            if spec.availability != .drain { node.spec.labels?[VolumeLabel.stopsAll] = nil }
             try view.check(.write, .node, with: spec.labels)
             try transaction.put(node)
         }
@@ -135,6 +136,7 @@ struct NodeRoutes: Sendable {
             try CertificatePolicy.remove(node.id, in: &transaction)
         }
         for place in places { try await api.operations.removeMember(place: place) }
+        try await ClusterVolumeRoutes(api: api).forget(nodeID: node.id, force: force)
     }
 
     /// Taking a member out is itself decided by a quorum, and must leave one.

@@ -151,6 +151,9 @@ extension ServiceCheck {
             } else {
                 service = try rules.create(spec, id: Identifier.random(), at: transaction.now)
             }
+            if level >= CommandLevel.volumes {
+                try VolumeCheck(service: service, former: former, snapshot: transaction.snapshot).check()
+            }
             // The allocator frees the ports that the service no longer asks for.
             let wanted = service.spec.endpointSpec?.ports ?? []
             service.endpoint.ports?.removeAll { held in !wanted.contains { PublishedPorts.satisfies(held, $0) } }

@@ -138,7 +138,8 @@ struct ServiceRoutes: Sendable {
         let desired = replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
-            takenPorts: takenPorts(of: service, tasks, nodes))
+            takenPorts: takenPorts(of: service, tasks, nodes),
+            volumeWaits: VolumeWait.list(of: service, snapshot))
     }
 
     /// The completed tasks of a job. Of other services, the slots whose last task has completed.

@@ -152,7 +152,8 @@ final class ControlPlane: Sendable {
         let (monotonic, now) = (clock.monotonic, clock.wall)
         let draft = Phase.schedule.measure {
             reconciler.plan(
-                store.snapshot, scope, triesAll: hasRoom, now: now, monotonic: monotonic, identifiers: identifiers)
+                store.snapshot, scope, triesAll: hasRoom, storesVolumes: proposer.reaches(level: CommandLevel.volumes),
+                now: now, monotonic: monotonic, identifiers: identifiers)
         }
         inbox.withLock { inbox in
             for (id, instant) in draft.deadlines {

@@ -14,21 +14,27 @@ struct Reconciler {
 
     /// The writes that bring the services in scope nearer to what they should be.
     ///
-    /// - Parameter triesAll: whether waiting tasks of all services are tried again, because something may have become free. Else
-    ///   those of other services are left alone: what did not fit before does not fit now.
+    /// - Parameters:
+    ///   - triesAll: whether waiting tasks of all services are tried again, because something may have become free. Else those of
+    ///     other services are left alone: what did not fit before does not fit now.
+    ///   - storesVolumes: whether all managers know `CommandLevel.volumes`.
     mutating func plan(
-        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, now: Timestamp, monotonic: Duration,
+        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true, now: Timestamp,
+        monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
+        draft.storesVolumes = storesVolumes
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))
+        FirstBindings.plan(&draft)
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)
         allocator.planNodes(&draft)
         var ports = PublishedPorts(draft.snapshot.all(Service.self))
         for id in serviceIDs {
+            VolumeBinder.plan(id, &draft)
             allocator.plan(id, ports: &ports, &draft)
             planTasks(of: id, &draft)
         }
@@ -40,8 +46,14 @@ struct Reconciler {
         if scope.isAll || settling.isOpen(at: monotonic) {
             settling.look(at: draft.snapshot.all(Node.self), now: monotonic)
         }
+        let placing = draft.snapshot.servicesWithPendingTasks.map {
+            ($0, draft.snapshot.pendingTasks(ofService: $0).stamp)
+        }
         SchedulingPass.plan(
             &draft, &loads, of: waiting, changed: scope.isWide ? nil : serviceIDs, hold: settling.wait(at: monotonic))
+        for (id, stamp) in placing where draft.snapshot.pendingTasks(ofService: id).stamp != stamp {
+            VolumeBinder.plan(id, &draft)
+        }
         draft.finish()
         return draft
     }

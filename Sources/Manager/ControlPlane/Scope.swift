@@ -12,6 +12,8 @@ struct Scope: Equatable {
     private(set) var networks: Set<String> = []
     /// Whether a node came, went or changed, so that others than its tasks may be concerned: global services, and tasks that wait.
     private(set) var hasNodeChanges = false
+    /// Whether a record of a volume changed, which tasks may be waiting for.
+    private(set) var hasVolumeChanges = false
 
     static let all = Scope(isAll: true)
     static let none = Scope()
@@ -36,6 +38,11 @@ extension Scope {
             guard old?.matters != new?.matters else { break }
             // Services do not name the ingress network.
             if (new ?? old)?.ingress == true { self = .all } else { networks.insert(change.id) }
+        case ClusterVolume.table:
+            let (old, new) = (change.before(ClusterVolume.self), change.after(ClusterVolume.self))
+            guard old?.matters != new?.matters, let record = new ?? old else { break }
+            hasVolumeChanges = true
+            nodes.insert(record.nodeID)
         case Cluster.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.
@@ -66,6 +73,7 @@ extension Scope {
         nodes.formUnion(other.nodes)
         networks.formUnion(other.networks)
         hasNodeChanges = hasNodeChanges || other.hasNodeChanges
+        hasVolumeChanges = hasVolumeChanges || other.hasVolumeChanges
     }
 
     /// Sorted.
@@ -83,8 +91,8 @@ extension Scope {
             }
             ids.formUnion(attached.map(\.id))
         }
+        if hasNodeChanges || hasVolumeChanges { ids.formUnion(snapshot.servicesWithPendingTasks) }
         if hasNodeChanges {
-            ids.formUnion(snapshot.servicesWithPendingTasks)
             for service in snapshot.all(Service.self) where service.spec.isGlobal { ids.insert(service.id) }
         }
         return ids.sorted()
@@ -103,6 +111,16 @@ extension Change {
     var givesRoom: Bool {
         guard let task = before(ClusterTask.self), !task.status.state.isTerminal else { return false }
         return after(ClusterTask.self)?.status.state.isTerminal ?? true
+    }
+}
+
+extension ClusterVolume {
+    /// The record as planners see it.
+    fileprivate var matters: ClusterVolume {
+        var record = self
+        (record.version, record.updatedAt) = (ObjectVersion(), createdAt)
+        (record.volume.size, record.volume.containers) = (nil, nil)
+        return record
     }
 }
 

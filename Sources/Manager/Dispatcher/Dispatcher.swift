@@ -108,6 +108,7 @@ actor Dispatcher {
         heard(nodeID)
         arrivals += 1
         let session = AgentSession(nodeID: nodeID, arrival: arrivals, connection: connection)
+        if let volumes = registration.volumes { try await record(volumes, of: nodeID, isFirst: true) }
         try await register(nodeID, registration)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
@@ -198,6 +199,9 @@ actor Dispatcher {
             guard sessions[session.nodeID]?.id == session.id else { return }
             images.apply(report, from: session.nodeID)
         case .attach(let request): try await attach(request, from: session)
+        case .volumes(let report):
+            guard sessions[session.nodeID]?.id == session.id else { return }
+            try await record(report, of: session.nodeID, isFirst: false)
         case .usage(let report):
             guard sessions[session.nodeID]?.id == session.id else { return }
             usage.apply(report, from: session.nodeID)
@@ -211,6 +215,11 @@ actor Dispatcher {
     private func register(_ nodeID: String, _ registration: Registration) async throws {
         try await registrations.write(registration, of: nodeID)
         clocks[nodeID] = nil
+    }
+
+    private func record(_ volumes: VolumeReport, of nodeID: String, isFirst: Bool) async throws {
+        try await VolumeInventory(report: volumes, nodeID: nodeID, isFirst: isFirst).write(
+            to: store, through: proposer, clock: clock)
     }
 
     /// A clock that differs from the leader's is said where users look. What is decided does not depend on it.

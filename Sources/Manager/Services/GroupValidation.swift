@@ -51,7 +51,7 @@ struct GroupValidation: Sendable {
 
     /// `docker stack deploy` gives it to each service for which the file names no network.
     private func dropDefaultNetwork(of spec: inout ServiceSpec) {
-        guard let stack = spec.labels?["com.docker.stack.namespace"], spec.attachedNetworks.count == 1,
+        guard let stack = spec.stack, spec.attachedNetworks.count == 1,
             let network = view.snapshot.get(Network.self, spec.attachedNetworks[0].target),
             network.networkName == "\(stack)_default"
         else { return }

@@ -14,7 +14,7 @@ enum ServiceWarnings {
             LocalPorts.label, JobParameters.label, ScheduleLabel.schedule, ScheduleLabel.timeZone,
             ScheduleLabel.overlap,
             ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
-            GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel,
+            GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
         ] + ScaleLabel.all).sorted()
 
     /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
@@ -23,7 +23,15 @@ enum ServiceWarnings {
     /// - Parameter former: the service before the change; nil for a new one.
     static func list(for service: Service, after former: Service?) -> [String] {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
-            + canaries(service, after: former)
+            + canaries(service, after: former) + stopsFirst(service.spec)
+    }
+
+    private static func stopsFirst(_ spec: ServiceSpec) -> [String] {
+        guard spec.asksForOverlap, let volume = spec.exclusiveVolume else { return [] }
+        return [
+            "updates of \(spec.name ?? "") stop the old task first, because two tasks would write to the volume \(volume.prefix(80)). "
+                + "Set the label \(VolumeLabel.allowsOverlap)=true if the program allows that"
+        ]
     }
 
     private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
@@ -45,7 +53,7 @@ enum ServiceWarnings {
         let needs = [
             (ScheduleLabel.timeZone, spec.isScheduled, schedule), (ScheduleLabel.overlap, spec.isScheduled, schedule),
             (ScheduleLabel.deadline, spec.isScheduled, schedule),
-            (UpdateLabel.keep, spec.isBlueGreen, "\(UpdateLabel.strategy)=blue-green"),
+            (UpdateLabel.keep, spec.asksForBlueGreen, "\(UpdateLabel.strategy)=blue-green"),
             (ScaleLabel.timeZone, spec.labels?[ScaleLabel.schedule] != nil, "the label \(ScaleLabel.schedule)"),
         ]
         return needs.filter { label, isMet, _ in !isMet && spec.labels?[label] != nil }

@@ -51,12 +51,14 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let plannedStop = DispatchFeatures(rawValue: 1 << 22)
     /// A manager takes `usage`.
     public static let usage = DispatchFeatures(rawValue: 1 << 10)
+    /// An agent reports all of its volumes. A manager takes `volumes`.
+    public static let volumes = DispatchFeatures(rawValue: 1 << 29)
 
     /// All that this version takes.
     public static let current: DispatchFeatures = [
         .plannedStop,
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
-        .devices, .encryption, .namedRights, .ipv6, .imageVersions,
+        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions,
     ]
 }

@@ -24,6 +24,8 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     indirect case attach(AttachmentRequest)
     /// Usage of the node and its tasks. For managers that take `.usage`.
     case usage(UsageReport)
+    /// All volumes of the node, after a change. For managers that take `.volumes`.
+    case volumes(VolumeReport)
 }
 
 /// A message from a manager to an agent.
@@ -110,6 +112,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var clusterAddress: String?
     /// The agent's statuses of its tasks, so that a new leader learns what happened meanwhile.
     public var statuses: [TaskStatusUpdate]
+    /// In the first registration of a connection. The leader records them before it gives the node a task.
+    public var volumes: VolumeReport?
     /// Features of the agent; nil from earlier versions.
     public var features: DispatchFeatures?
     /// Why other nodes do not reach it at these addresses, where it knows that.

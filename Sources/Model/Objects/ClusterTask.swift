@@ -43,6 +43,8 @@ public struct ClusterTask: ClusterObject {
     public var displaces: [String]?
     /// The ID of the task that runs until this one has its image, and that stops before this one starts. An extra field.
     public var replaces: String?
+    /// The volumes that keep it on its node: it has no other place to run. An extra field.
+    public var boundVolumes: [String]?
     /// Set on the tasks of a service that belongs to another one. An extra field.
     public var mainTask: MainTask?
     /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
@@ -102,6 +104,7 @@ public struct ClusterTask: ClusterObject {
         case genericResources = "GenericResources"
         case displaces = "Displaces"
         case replaces = "Replaces"
+        case boundVolumes = "BoundVolumes"
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"
     }

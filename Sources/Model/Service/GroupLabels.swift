@@ -40,7 +40,7 @@ public struct GroupLabels: Sendable, Equatable {
     ///
     /// - Parameter labels: of the member.
     public func mainNames(_ labels: [String: String]?) -> [String] {
-        let stack = labels?["com.docker.stack.namespace"]
+        let stack = labels?[StackLabel.name]
         return [stack.map { "\($0)_\(service)" }, service].compactMap(\.self)
     }
 }

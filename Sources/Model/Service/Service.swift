@@ -26,8 +26,10 @@ public struct Service: SpecifiedObject {
     public var jobRuns: [JobRun]?
     /// Of services that are scaled automatically.
     public var scaling: ScalingStatus?
-    /// Where the data of slots is that have no tasks now, by slot. An extra field, which managers of earlier versions may drop.
+    /// The nodes of slots that have no tasks, until the cluster keeps records of volumes. An extra field, as is the next.
     public var volumePlaces: [VolumePlace]?
+    /// Whether the bindings of its slots are stored as `ClusterVolume`.
+    public var hasVolumeRecords: Bool?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -58,6 +60,7 @@ public struct Service: SpecifiedObject {
         case jobRuns = "JobRuns"
         case scaling = "Scaling"
         case volumePlaces = "VolumePlaces"
+        case hasVolumeRecords = "HasVolumeRecords"
         case serviceStatus = "ServiceStatus"
     }
 }
@@ -110,10 +113,14 @@ public struct ServiceStatus: Codable, Sendable, Equatable {
     public var completedTasks: UInt64
     /// Published ports that do not lead to the service on some nodes; nil if all do. Docker has no word for it.
     public var takenPorts: [TakenPort]?
+    /// Some tasks that wait for their volumes, each with the reason; nil if there are none. Docker has no word for it.
+    public var volumeWaits: [String]?
 
     public init(
-        runningTasks: UInt64, desiredTasks: UInt64, completedTasks: UInt64, takenPorts: [TakenPort]? = nil
+        runningTasks: UInt64, desiredTasks: UInt64, completedTasks: UInt64, takenPorts: [TakenPort]? = nil,
+        volumeWaits: [String]? = nil
     ) {
+        self.volumeWaits = volumeWaits
         self.runningTasks = runningTasks
         self.desiredTasks = desiredTasks
         self.completedTasks = completedTasks
@@ -144,6 +151,7 @@ public struct ServiceStatus: Codable, Sendable, Equatable {
         case desiredTasks = "DesiredTasks"
         case completedTasks = "CompletedTasks"
         case takenPorts = "TakenPorts"
+        case volumeWaits = "VolumeWaits"
     }
 }
 

@@ -10,6 +10,8 @@ public struct NodeTraits: Sendable, Equatable {
     public var engineLabels: [String: String]
     /// Why it takes no new tasks: `drained`, `down`; nil if it does.
     public var unavailability: String?
+    /// Whether it takes tasks that are bound to its volumes, although it may take no others.
+    public var takesBoundTasks = false
     public var isOfFirstRelease: Bool
     /// Features of its agent.
     public var features: DispatchFeatures = []
@@ -41,6 +43,7 @@ public struct NodeTraits: Sendable, Equatable {
             platform: node.description.platform, labels: node.spec.labels ?? [:],
             engineLabels: node.description.engine.labels ?? [:], isOfFirstRelease: node.isOfFirstRelease)
         unavailability = node.unavailability
+        takesBoundTasks = node.status.state == .ready && node.keepsBoundTasks
         features = node.features ?? []
         encrypts = node.description.tunnelEnd != nil
     }

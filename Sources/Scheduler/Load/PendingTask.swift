@@ -17,6 +17,8 @@ public struct PendingTask: Sendable, Equatable {
     public var features: DispatchFeatures = []
     /// Whether it is on an encrypted network.
     public var isEncrypted = false
+    /// Whether its data is on `nodeID`, so that it runs there although the node is paused or drained.
+    public var isBoundToData = false
 
     public init(
         id: String, serviceID: String, reservation: Reservation = .none, placement: Placement? = nil,

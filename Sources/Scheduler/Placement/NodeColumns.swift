@@ -20,6 +20,7 @@ struct NodeColumns {
         let isBeyondFirstRelease: Bool
         let features: DispatchFeatures
         let isEncrypted: Bool
+        let isBoundToData: Bool
 
         init(_ task: PendingTask) {
             constraints = task.placement?.constraints ?? []
@@ -27,6 +28,12 @@ struct NodeColumns {
             isBeyondFirstRelease = task.isBeyondFirstRelease
             features = task.features
             isEncrypted = task.isEncrypted
+            isBoundToData = task.isBoundToData
+        }
+
+        /// Why the node does not take the task at present; nil if it does.
+        func unavailability(of node: NodeTraits) -> String? {
+            isBoundToData && node.takesBoundTasks ? nil : node.unavailability
         }
 
         /// Whether the version there would leave out something that the task needs.
@@ -40,7 +47,7 @@ struct NodeColumns {
         /// Everything in which the node fails it.
         func objections(to node: NodeTraits, _ constraints: ConstraintSet) -> [Objection] {
             var objections: [Objection] = []
-            if let word = node.unavailability { objections.append(.unavailable(word)) }
+            if let word = unavailability(of: node) { objections.append(.unavailable(word)) }
             if !node.supports(platforms) {
                 let (system, architecture) = (node.platform.os ?? "", node.platform.architecture ?? "")
                 objections.append(.platform("\(system)/\(normalizedArchitecture(architecture))"))
@@ -72,7 +79,7 @@ struct NodeColumns {
         if let known = obstacles[demand] { return known }
         let constraints = try ConstraintSet(demand.constraints)
         let found = nodes.map { node -> Obstacle? in
-            if !node.traits.takesTasks { return .unavailable }
+            if demand.unavailability(of: node.traits) != nil { return .unavailable }
             if !node.traits.supports(demand.platforms) { return .platform }
             if demand.isBeyond(node.traits) { return .version }
             if demand.isEncrypted && !node.traits.encrypts { return .encryption }

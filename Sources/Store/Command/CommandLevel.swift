@@ -43,6 +43,8 @@ public enum CommandLevel {
     public static let heldTasks = 13
     /// Of the first version whose managers start only one run of a job for each key.
     public static let runKeys = 13
+    /// Of the first version whose managers keep records of volumes.
+    public static let volumes = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -28,6 +28,7 @@ enum CommandTree {
         ContainerRename.self, ContainerUpdate.self, ContainerRemove.self, ContainerWait.self, ContainerPort.self,
         ContainerDiff.self, ContainerExport.self, ContainerPrune.self,
         VolumeList.self, VolumeCreate.self, VolumeInspect.self, VolumeRemove.self, VolumePrune.self,
+        VolumeBind.self, VolumeRelease.self,
         SystemUsage.self, SystemPrune.self,
         KeyValueGet.self, KeyValuePut.self, KeyValueList.self, KeyValueRemove.self, KeyValueWatch.self,
         KeyValueTransaction.self, KeyValueLock.self, KeyValueExport.self, KeyValueImport.self, KeyValueCompact.self,

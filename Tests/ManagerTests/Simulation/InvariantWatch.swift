@@ -71,7 +71,8 @@ struct InvariantWatch {
         }
     }
 
-    /// New tasks go where the managers know for a while that there is somebody to take them. Members of groups follow their main task.
+    /// New tasks go where the managers know for a while that there is somebody to take them. Members of groups follow their main task,
+    /// and tasks with volumes go to a paused or drained node that has them.
     private mutating func checkPlaces(_ before: Snapshot, _ after: Snapshot, at elapsed: Duration) {
         for node in after.all(Node.self) {
             let isOpen = node.status.state == .ready && node.isActive
@@ -82,6 +83,11 @@ struct InvariantWatch {
                 guard before.get(ClusterTask.self, task.id)?.nodeID == nil else { continue }
                 // A global service has no other place, and the node may be there.
                 if task.slot == nil, after.get(Node.self, id)?.status.state == .unknown { continue }
+                if task.boundVolumes != nil,
+                    after.read(Node.self, id, { $0.status.state == .ready && $0.keepsBoundTasks }) == true
+                {
+                    continue
+                }
                 fail("task \(task.id) was given \(id), which takes none")
             }
         }

@@ -28,6 +28,8 @@ struct World {
     var unhealthy: Set<String> = []
     /// Images whose tasks run to an end, and do not fail.
     var finite: Set<String> = []
+    /// False while a manager of an earlier version is taken to be left.
+    var storesVolumes = true
     private var index: UInt64 = 0
     private var watch: InvariantWatch
 
@@ -123,7 +125,8 @@ struct World {
     /// One round of planners; `batches` nil commits all of it.
     mutating func reconcile(batches: Int? = nil, size: Int = Command.writesLimit) throws {
         let before = store.snapshot
-        let draft = reconciler.plan(before, .all, now: now, monotonic: elapsed, identifiers: ids)
+        let draft = reconciler.plan(
+            before, .all, storesVolumes: storesVolumes, now: now, monotonic: elapsed, identifiers: ids)
         try apply(draft.transaction, batches: batches, size: size)
         watch.check(before, store.snapshot, at: elapsed)
     }

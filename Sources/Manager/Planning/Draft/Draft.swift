@@ -14,6 +14,8 @@ struct Draft {
     let groups: ServiceGroups
     /// What the leader has seen stopping.
     var stops = StopTimes()
+    /// False while a manager of an earlier version is left. Records of volumes then last for this round only.
+    var storesVolumes = true
     private let identifiers: any IdentifierSource
     /// When a service is to be looked at again though nothing changed; by service id.
     private(set) var deadlines: [String: Timestamp] = [:]
@@ -52,6 +54,18 @@ struct Draft {
     mutating func put(_ object: some ClusterObject) {
         // Planners give no names, so none can be taken.
         do { try transaction.put(object) } catch { preconditionFailure("a planner renamed \(object.id): \(error)") }
+    }
+
+    mutating func put(volume: ClusterVolume) {
+        if storesVolumes { put(volume) } else { transaction.assume(volume, for: volume.id) }
+    }
+
+    mutating func delete(volume id: String) {
+        if storesVolumes {
+            transaction.delete(ClusterVolume.self, id)
+        } else {
+            transaction.assume(ClusterVolume?.none, for: id)
+        }
     }
 
     mutating func delete(task id: String) {

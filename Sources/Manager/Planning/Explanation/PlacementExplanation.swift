@@ -89,17 +89,19 @@ struct PlacementExplanation {
             }
             return load
         }
-        var pending = context.pending(task ?? example)
+        // With one slot, the next task of the service is the next one of that slot.
+        let slot =
+            service.spec.hasOneSlot
+            ? snapshot.tasks(ofService: service.id).last { $0.desiredState <= .running }?.slot : nil
+        let examined = task ?? service.example(slot: slot)
+        let volumes = context.volumes(of: examined)
+        let data = volumes.map { VolumeHome($0, snapshot).records } ?? []
+        var pending = context.pending(examined)
         pending.nodeID = nil
+        pending.isBoundToData = !data.isEmpty && volumes?.isBinding == true
         let found: [NodeVerdict]
         do { found = try Scheduler.examine(pending, on: loads) } catch {
             throw Refusal(.invalid, "\(error)")
-        }
-        let home = task.flatMap { task in
-            var unplaced = task
-            unplaced.nodeID = nil
-            var homes = VolumeHome(snapshot, context)
-            return homes.node(of: unplaced)
         }
         let mayDisplace = context.mayDisplace(service.id) && found.allSatisfy { $0.rank == nil }
         return zip(nodes, zip(loads, found)).map { node, examined in
@@ -107,9 +109,15 @@ struct PlacementExplanation {
             var reasons = verdict.objections.map(\.description)
             if verdict.rank != nil { reasons = merits(of: verdict) }
             if mayDisplace, let reason = reasonNotToDisplace(for: pending, on: load, context) { reasons.append(reason) }
-            if node.id == home { reasons.insert("has the data of its volumes", at: 0) }
+            var rank = verdict.rank
+            if data.contains(where: { $0.nodeID == node.id }) {
+                reasons.insert("has the data of its volumes", at: 0)
+                if pending.isBoundToData, rank != nil { rank = 1 }
+            } else if pending.isBoundToData {
+                (rank, reasons) = (nil, ["does not have the volume \(VolumeWait.names(data))"])
+            }
             return PlacementReport.Verdict(
-                nodeID: node.id, node: node.description.hostname, rank: verdict.rank, reasons: reasons)
+                nodeID: node.id, node: node.description.hostname, rank: rank, reasons: reasons)
         }.sorted { ($0.rank ?? .max, $0.node, $0.nodeID) < ($1.rank ?? .max, $1.node, $1.nodeID) }
     }
 
@@ -123,15 +131,6 @@ struct PlacementExplanation {
         let most = DisplacementPass.Limits.forOne
         guard let count = displacement?.taskIDs.count, count > most else { return nil }
         return "\(count) tasks of lower priority would have to stop, and one task displaces at most \(most)"
-    }
-
-    /// A task as the service would have one more.
-    private var example: ClusterTask {
-        var task = ClusterTask(
-            id: "next", createdAt: .zero, spec: service.spec.effectiveTaskSpec, serviceID: service.id,
-            serviceName: service.spec.name ?? service.id, slot: nil)
-        task.ports = service.endpoint.ports
-        return task
     }
 
     /// Reasons for a node's rank, the weightiest first.

@@ -42,7 +42,7 @@ enum InitTasks {
     private static func progress(of service: Service, before task: ClusterTask, _ draft: Draft) -> Progress {
         let isOnce = service.spec.group?.isOnce == true
         // What it writes to a volume of its node is on that node alone.
-        let isBoundToNode = VolumeHome.hasLocalVolume(service.spec.taskTemplate)
+        let isBoundToNode = service.spec.taskTemplate.hasLocalVolume
         let runs = draft.snapshot.tasks(ofService: service.id).filter { run in
             guard isOnce else { return run.mainTask?.id == task.id }
             return run.mainTask?.version == task.specVersion && (!isBoundToNode || run.nodeID == task.nodeID)

@@ -104,10 +104,20 @@ struct ServiceGroups: Sendable {
 
     /// Whether the task, or what runs beside it, keeps data on its node.
     func hasLocalVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        VolumeHome.hasLocalVolume(task)
-            || (besides[task.serviceID] ?? []).contains { id in
-                snapshot.get(Service.self, id).map { VolumeHome.hasLocalVolume($0.spec.taskTemplate) } ?? false
-            }
+        task.boundVolumes != nil || task.spec.hasLocalVolume || membersHaveLocalVolumes(task.serviceID, snapshot)
+            // Only nodes know of anonymous volumes, which an image may declare.
+            || task.passesAnonymousVolumes && task.slot != nil && !snapshot.volumes(boundTo: task.slotName).isEmpty
+    }
+
+    /// Whether a service that runs beside this one mounts a local volume.
+    func membersHaveLocalVolumes(_ serviceID: String, _ snapshot: Snapshot) -> Bool {
+        beside(serviceID).contains { snapshot.read(Service.self, $0, \.spec.taskTemplate.hasLocalVolume) == true }
+    }
+
+    /// A volume of a member that two of its tasks must not write to. Two main tasks in a slot would each have such a task.
+    func exclusiveVolume(beside serviceID: String, _ snapshot: Snapshot) -> String? {
+        guard snapshot.read(Service.self, serviceID, { $0.spec.allowsSharedVolumes }) == false else { return nil }
+        return beside(serviceID).lazy.compactMap { snapshot.get(Service.self, $0)?.spec.exclusiveVolume }.first
     }
 
     /// Whether a member that the task needs does not run beside it. What has ended for good is not missed.

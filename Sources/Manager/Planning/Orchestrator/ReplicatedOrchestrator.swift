@@ -23,7 +23,10 @@ enum ReplicatedOrchestrator {
             let slots = Slot.group(Array(tasks.tasks)).filter { $0.hasActive || $0.isSettled(for: service) }
             let canaries = surplusCanaries(slots, in: service, draft).prefix(occupied - wanted)
             let keys = Set(canaries.map(\.key))
-            for slot in canaries + surplus(slots.filter { !keys.contains($0.key) }, wanted: wanted) {
+            let others = slots.filter { !keys.contains($0.key) }
+            // Slots with data go from the highest number down, so that slot 1 of a later deployment finds the data that was in use.
+            let hasData = !service.spec.leavesDataBehind && others.contains { $0.newest?.spec.hasLocalVolume == true }
+            for slot in canaries + (hasData ? others.dropFirst(wanted) : surplus(others, wanted: wanted)) {
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }

@@ -5,6 +5,8 @@ internal import Store
 
 /// Takes tasks away from nodes that they may not be on any more: drained, down (replicated services only, unless they are to wait for
 /// it), down for a day, removed from the cluster or gone from it, or no longer what the service's constraints ask for.
+///
+/// A task that is bound to its volumes has no other place, so it stays on a node that is drained or down.
 enum ConstraintEnforcer {
     /// What becomes of a service's tasks on a node.
     private enum Verdict {
@@ -21,8 +23,9 @@ enum ConstraintEnforcer {
             guard let nodeID = task.nodeID, !task.status.state.isTerminal else { return }
             // Most services ask for nothing, and most nodes are well.
             if isAnywhere, draft.snapshot.read(Node.self, nodeID, { $0.isWell }) == true { return }
-            let verdict = verdicts[nodeID] ?? judge(nodeID, service, draft)
+            var verdict = verdicts[nodeID] ?? judge(nodeID, service, isBound: false, draft)
             verdicts[nodeID] = verdict
+            if verdict != .stay, draft.snapshot.isBound(task) { verdict = judge(nodeID, service, isBound: true, draft) }
             if verdict != .stay { misplaced.append((task, verdict)) }
         }
         for (task, verdict) in misplaced {
@@ -38,9 +41,11 @@ enum ConstraintEnforcer {
         }
     }
 
-    private static func judge(_ nodeID: String, _ service: Service, _ draft: Draft) -> Verdict {
+    private static func judge(_ nodeID: String, _ service: Service, isBound: Bool, _ draft: Draft) -> Verdict {
         let verdict = draft.snapshot.read(Node.self, nodeID) { node -> Verdict in
-            if node.status.hasLeft || node.isLost(at: draft.now) && !service.spec.waitsForLostNode { return .lost }
+            if node.status.hasLeft { return .lost }
+            if isBound { return node.keepsBoundTasks && fits(service, on: node) ? .stay : .go }
+            if node.isLost(at: draft.now), !service.spec.waitsForLostNode { return .lost }
             return mayStay(service, on: node) ? .stay : .go
         }
         return verdict ?? .lost
@@ -67,9 +72,8 @@ enum ConstraintEnforcer {
     /// Whether only new constraints of the service are in the way, and not those that the task was made with. Then the update replaces it like
     /// all others, instead of all at once. A global service has no other node for it.
     private static func mayWaitForUpdate(_ task: ClusterTask, in service: Service, on node: Node) -> Bool {
-        guard !service.spec.isGlobal, !service.spec.isJob, !node.isDrained, node.status.state != .down else {
-            return false
-        }
+        let mayRun = task.boundVolumes == nil ? !node.isDrained && node.status.state != .down : node.keepsBoundTasks
+        guard !service.spec.isGlobal, !service.spec.isJob, mayRun else { return false }
         var former = service
         former.spec.taskTemplate.placement = task.spec.placement
         return fits(former, on: node)

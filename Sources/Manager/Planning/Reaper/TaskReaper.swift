@@ -29,16 +29,17 @@ enum TaskReaper {
         if service.spec.isJob { trimRuns(of: service, to: Int(limit), &draft) }
     }
 
-    /// Whether nobody will hear of the task's end, because its node is lost.
+    /// Whether nobody will hear of the task's end, because its node is lost. A task with data is kept: if the node returns, the next user
+    /// of its volumes must wait for it.
     private static func isLost(_ task: ClusterTask, _ draft: Draft) -> Bool {
         guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }) else { return false }
-        return node.isLost(at: draft.now)
+        return node.isLost(at: draft.now) && task.boundVolumes == nil
     }
 
     /// What a task left in volumes of its node outlives it.
     private static func delete(_ tasks: [ClusterTask], _ draft: inout Draft) {
         // First, because the end of a large transaction may be missing if the leader is lost.
-        VolumeHome.remember(tasks, &draft)
+        FirstBindings.remember(tasks, &draft)
         for task in tasks { draft.delete(task: task.id) }
     }
 

@@ -69,10 +69,11 @@ struct RebalancePlan {
 
     /// Whether the task may give its place to one on another node. Its data would not follow it.
     static func mayMove(_ task: ClusterTask, of service: Service, in snapshot: Snapshot) -> Bool {
-        task.status.state == .running && task.desiredState == .running && !VolumeHome.hasLocalVolume(task)
+        task.status.state == .running && task.desiredState == .running && !task.spec.hasLocalVolume
+            && task.boundVolumes == nil
             && !TaskFactory.isDirty(task, in: service, snapshot)
             && !snapshot.tasks(onNode: task.nodeID ?? "").contains {
-                $0.mainTask?.id == task.id && VolumeHome.hasLocalVolume($0)
+                $0.mainTask?.id == task.id && $0.spec.hasLocalVolume
             }
     }
 

@@ -24,6 +24,7 @@ enum StartGate {
             // It may still be placed where the one before it runs, and both would write to the same files. Its node is a change, after which
             // it is looked at again.
             if task.nodeID == nil, let key, lost.contains(key), hasFiles(task, draft) { continue }
+            if waitsForData(task, in: service, &draft) { continue }
             if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, draft) {
                 draft.wake(service.id, at: instant)
                 continue
@@ -72,6 +73,22 @@ enum StartGate {
         return slots
     }
 
+    /// Whether a task with volumes has no node yet, or a task of a removed service still uses them there.
+    private static func waitsForData(_ task: ClusterTask, in service: Service, _ draft: inout Draft) -> Bool {
+        let snapshot = draft.snapshot
+        guard task.status.state >= .assigned, let nodeID = task.nodeID else {
+            return task.nodeID == nil && !service.spec.leavesDataBehind && draft.groups.hasLocalVolume(task, snapshot)
+        }
+        guard let volumes = task.boundVolumes else { return false }
+        let isInUse = snapshot.taskSet(onNode: nodeID).contains { other in
+            other.status.state.isOnNode && other.boundVolumes?.contains(where: volumes.contains) == true
+                && !snapshot.has(Service.self, other.serviceID)
+        }
+        // Its end is no change of this service.
+        if isInUse { draft.wake(service.id, at: draft.now + Allocator.retryDelay) }
+        return isInUse
+    }
+
     /// Whether the task, or what runs beside it, uses files of its node.
     private static func hasFiles(_ task: ClusterTask, _ draft: Draft) -> Bool {
         let hasMounts = task.spec.containerSpec?.mounts?.contains { $0.type != .tmpfs } ?? false
@@ -96,7 +113,7 @@ enum StartGate {
     /// Nil for a task that holds nothing up.
     private static func deadline(of task: ClusterTask, in service: Service, _ draft: inout Draft) -> Timestamp? {
         // Two of them must never run, whatever the managers know of the first one.
-        if service.spec.waitsForLostNode { return draft.now + Defaults.stopTimeout }
+        if service.spec.waitsForLostNode || draft.snapshot.isBound(task) { return draft.now + Defaults.stopTimeout }
         guard task.nodeID.flatMap({ draft.snapshot.read(Node.self, $0) { $0.status.state != .down } }) == true else {
             // Should the node come back, it hears only then that the task is to stop.
             draft.stops.forget(task.id)

@@ -136,8 +136,6 @@ enum TaskNote {
     static let displaced = "displaced by "
     /// Begins what a task says that had to go elsewhere.
     static let volume = "volume data stays on node "
-    /// Begins what a task says whose data another version or run uses, on a node that has no room for both.
-    static let awaitsVolume = "waiting for room beside its volume on node "
 
     /// The status that an agent reports, with the note that the task was given: why it stopped, and for as long as it runs, where its
     /// data is.

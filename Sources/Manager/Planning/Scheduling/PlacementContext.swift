@@ -57,6 +57,7 @@ struct PlacementContext {
     func pending(_ task: ClusterTask) -> PendingTask {
         var pending = PendingTask(task, companions: companions[task.serviceID] ?? .none)
         groups.add(to: &pending, snapshot)
+        pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)
         if isOn(ipv6Networks, task) { pending.features.insert(.ipv6) }
         return pending
@@ -77,6 +78,11 @@ struct PlacementContext {
     /// Whether the task's data, or that of its group, would not follow it to another node.
     func hasLocalVolume(_ task: ClusterTask) -> Bool { groups.hasLocalVolume(task, snapshot) }
 
+    /// Nil for a task that has no local volumes, or whose node is given.
+    func volumes(of task: ClusterTask) -> SlotVolumes? {
+        hasLocalVolume(task) ? SlotVolumes(task, groups, snapshot) : nil
+    }
+
     /// Services whose tasks only go where tasks of these are: a new one there may be what they wait for.
     func followers(of serviceIDs: [String]) -> [String] {
         let ids = Set(serviceIDs)
@@ -87,7 +93,7 @@ struct PlacementContext {
 
     /// In a stack, names are first those of its own services.
     private func member(_ name: String, of service: Service) -> Companions.Member {
-        let stack = service.spec.labels?["com.docker.stack.namespace"]
+        let stack = service.spec.stack
         let own = stack.flatMap { snapshot.named(Service.self, "\($0)_\(name)").first }
         return Companions.Member(id: (own ?? snapshot.named(Service.self, name).first)?.id, name: name)
     }

@@ -32,7 +32,8 @@ struct PlacementLabels: Equatable {
     private(set) var priority = Self.defaultPriority
     private(set) var with: [Companion] = []
     private(set) var apart: [Companion] = []
-    /// Whether a task is replaced only once it has surely stopped, also where its node is down.
+    /// Whether a task is replaced only once it has surely stopped, also where its node is down. Tasks with local volumes wait unless the
+    /// label says `replace`.
     private(set) var waitsForLostNode = false
 
     /// Whether any of them is set.

@@ -74,10 +74,15 @@ struct SchedulingPass {
         var pending: PendingTask
         /// The message of a task that could not go where its data is.
         var note: String?
-        /// Begins what a task says that waits for room beside its data.
+        /// The message of a task that waits for the node of its data, in place of the scheduler's reason.
         var wait: String?
+        /// False for a task that waits whatever room the nodes have.
+        var isPlaceable = true
 
         var priority = PlacementLabels.defaultPriority
+
+        /// Keeps the tasks from all nodes.
+        mutating func hold(_ reason: String) { (wait, isPlaceable) = (reason, false) }
     }
 
     /// Tasks of one version of a service ask the same, unless each is bound to a node of its own.
@@ -100,7 +105,7 @@ struct SchedulingPass {
     private func groups(of waiting: [ClusterTask]) -> [Group] {
         var groups: [Group] = []
         var known: [Version: Int] = [:]
-        var homes = VolumeHome(snapshot, context)
+        var volumes = VolumePlacement(snapshot, context)
         for task in waiting {
             let version = Version(task, context)
             if let index = version.flatMap({ known[$0] }) {
@@ -110,7 +115,7 @@ struct SchedulingPass {
             if let version { known[version] = groups.count }
             var group = Group(tasks: [task], pending: context.pending(task))
             group.priority = context.priority(of: task.serviceID)
-            if let home = homes.node(of: task) { settle(&group, at: home) }
+            if version == nil { volumes.direct(&group) { id in indices[id].map { loads[$0] } } }
             groups.append(group)
         }
         for index in groups.indices where !groups[index].isSorted {
@@ -122,37 +127,6 @@ struct SchedulingPass {
             if rank != otherRank { return rank < otherRank }
             return (one.createdAt, one.id) < (other.createdAt, other.id)
         }
-    }
-
-    /// Binds a task to the node that has its data, or says on it why it cannot go there.
-    private func settle(_ group: inout Group, at home: String) {
-        guard let index = indices[home], let node = snapshot.get(Node.self, home) else {
-            group.note = "\(TaskNote.volume)\(home), which has left"
-            return
-        }
-        var bound = group
-        bound.pending.nodeID = home
-        let isInUse = !isReplaced(by: group.tasks[0]) && VolumeHome.isInUse(beside: group.tasks[0], on: node, snapshot)
-        if isInUse { bound.wait = "\(TaskNote.awaitsVolume)\(node.description.hostname): " }
-        // A new leader waits for the node: elsewhere, the task would begin without its data.
-        let isAwaited = node.isActive && node.status.isDoubted
-        // It waits for what still stops there as well: the task before it holds its memory and its ports until then. Where that one runs
-        // on until the new one does, the update stops it (`RoomForBoth`).
-        let staying = DisplacementPass.loadOfStaying(
-            on: node, context, snapshot, before: isReplaced(by: group.tasks[0]) ? group.tasks[0] : nil)
-        if !isAwaited, !isInUse, let objection = Scheduler.objection(to: group.pending, on: staying),
-            DisplacementPass.choice(for: bound, on: [loads[index]], context, snapshot) == nil
-        {
-            group.note = "\(TaskNote.volume)\(node.description.hostname): \(objection)"
-        } else {
-            group = bound
-        }
-    }
-
-    /// Whether the task before this one stops for it. Versions that run side by side, and runs of a job, leave each other alone.
-    private func isReplaced(by task: ClusterTask) -> Bool {
-        guard let service = snapshot.get(Service.self, task.serviceID) else { return false }
-        return !service.spec.isBlueGreen && service.serving == nil && !service.spec.isJob
     }
 
     /// Whether tasks that had no place before have none now either, even before others are placed.
@@ -186,6 +160,8 @@ struct SchedulingPass {
 
     /// Places what fits, and returns the groups of which some tasks are left, with these.
     private mutating func place(_ groups: [Group], _ draft: inout Draft) -> [Group] {
+        for group in groups where !group.isPlaceable { explain(group.wait ?? "", to: group.tasks, &draft) }
+        let groups = groups.filter(\.isPlaceable)
         // The scheduler would look at every node all the same.
         guard !groups.isEmpty else { return [] }
         let placements = Scheduler.place(
@@ -199,15 +175,11 @@ struct SchedulingPass {
         }
         for (group, placement) in zip(groups, placements) {
             guard let reason = placement.explanation else { continue }
-            let explanation = (group.wait ?? "") + reason
             var rest = group
             rest.tasks.removeFirst(placement.nodeIDs.count)
             rest.tasks.removeAll { placeOverPredecessor($0, of: group, &draft) }
             if rest.tasks.isEmpty { continue }
-            for var task in rest.tasks where isNews(explanation, to: task, among: rest.tasks.count) {
-                task.status.error = explanation
-                draft.put(task)
-            }
+            explain(group.wait ?? reason, to: rest.tasks, &draft)
             unplaced.append(rest)
         }
         return unplaced
@@ -254,6 +226,13 @@ struct SchedulingPass {
         task.status.message = "scheduler assigned task to node"
         task.status.error = note
         draft.put(task)
+    }
+
+    private func explain(_ explanation: String, to tasks: [ClusterTask], _ draft: inout Draft) {
+        for var task in tasks where isNews(explanation, to: task, among: tasks.count) {
+            task.status.error = explanation
+            draft.put(task)
+        }
     }
 
     private func isNews(_ explanation: String, to task: ClusterTask, among count: Int) -> Bool {

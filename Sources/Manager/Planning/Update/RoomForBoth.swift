@@ -48,8 +48,7 @@ struct RoomForBoth {
             }
         }
         let context = PlacementContext(snapshot)
-        var homes = VolumeHome(snapshot, context)
-        let tasks = waits.map { pending($0.new, context, &homes) }
+        let tasks = waits.map { pending($0.new, context, snapshot) }
         let placements = Scheduler.place(
             tasks, on: NodeLoad.loads(of: nodes, with: staying))
         return Set(
@@ -62,16 +61,16 @@ struct RoomForBoth {
     private static func inheritsRoom(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
         guard task.replaces != nil else { return false }
         let context = PlacementContext(snapshot)
-        var homes = VolumeHome(snapshot, context)
-        let pending = pending(task, context, &homes)
+        let pending = pending(task, context, snapshot)
         return Succession.inheritedNode(of: task, asking: pending, afterStops: true, context, snapshot) != nil
     }
 
-    private static func pending(_ task: ClusterTask, _ context: PlacementContext, _ homes: inout VolumeHome)
-        -> PendingTask
-    {
+    private static func pending(_ task: ClusterTask, _ context: PlacementContext, _ snapshot: Snapshot) -> PendingTask {
         var pending = context.pending(task)
-        pending.nodeID = pending.nodeID ?? homes.node(of: task)
+        guard let volumes = context.volumes(of: task), let home = VolumeHome(volumes, snapshot).nodeID else {
+            return pending
+        }
+        (pending.nodeID, pending.isBoundToData) = (pending.nodeID ?? home, volumes.isBinding)
         return pending
     }
 

@@ -19,7 +19,10 @@ extension ServiceSpec {
     var canaries: Int? { labels?[UpdateLabel.canary].flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil } }
 
     /// Whether all tasks of a new version start beside the former ones, and then get all requests at once.
-    var isBlueGreen: Bool { labels?[UpdateLabel.strategy] == "blue-green" }
+    var isBlueGreen: Bool { asksForBlueGreen && exclusiveVolume == nil }
+
+    /// Whether its label asks for that.
+    var asksForBlueGreen: Bool { labels?[UpdateLabel.strategy] == "blue-green" }
 
     /// How long the former tasks stay after a blue-green update.
     var keepsFormerTasks: Duration {
@@ -27,10 +30,14 @@ extension ServiceSpec {
     }
 
     /// Whether a manager of an earlier version would update the service in another way than its labels say.
-    var hasStagedUpdates: Bool { canaries != nil || isBlueGreen }
+    var hasStagedUpdates: Bool { canaries != nil || asksForBlueGreen }
 
     /// - Throws: `Refusal` that names the label.
     func checkUpdateLabels() throws(Refusal) {
+        if let text = labels?[VolumeLabel.allowsOverlap], !["true", "false"].contains(text) {
+            throw Refusal(
+                .invalid, "the label \(VolumeLabel.allowsOverlap) must be true or false, not '\(text.prefix(60))'")
+        }
         let given = [UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep].filter { labels?[$0] != nil }
         guard let first = given.first else { return }
         if isJob {
@@ -60,7 +67,7 @@ extension ServiceSpec {
                 )
             }
         }
-        guard isBlueGreen else { return }
+        guard asksForBlueGreen else { return }
         if canaries != nil {
             throw Refusal(
                 .invalid, "the label \(UpdateLabel.canary) cannot be used with \(UpdateLabel.strategy)=blue-green")

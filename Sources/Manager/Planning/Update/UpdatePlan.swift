@@ -16,7 +16,8 @@ struct UpdatePlan {
     /// How many slots are updated before somebody promotes the version; nil: all of them.
     let canaries: Int?
 
-    init(_ service: Service) {
+    /// - Parameter mayOverlap: false if two tasks of a slot must not run at once because of the members beside them.
+    init(_ service: Service, mayOverlap: Bool = true) {
         isRollback = service.updateStatus?.state.hasPrefix("rollback") ?? false
         let config = isRollback ? service.spec.rollbackConfig : service.spec.updateConfig
         let wide = config?.parallelism ?? Defaults.updateParallelism
@@ -30,7 +31,7 @@ struct UpdatePlan {
             case "rollback": isRollback ? .pause : .rollback
             default: .pause
             }
-        startsFirst = config?.order == "start-first"
+        startsFirst = config?.order == "start-first" && mayOverlap && service.spec.exclusiveVolume == nil
         canaries = service.canaryLimit
     }
 }

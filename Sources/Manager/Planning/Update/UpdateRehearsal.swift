@@ -56,7 +56,8 @@ struct UpdateRehearsal {
     func plan(at stage: Stage) -> ServicePlan {
         ServicePlan(
             steps: steps(to: stage.state, promotion: stage.promotion),
-            warnings: ServiceWarnings.list(for: service, after: former) + warnings,
+            warnings: ServiceWarnings.list(for: service, after: former) + warnings
+                + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state),
             image: service.spec.taskTemplate.containerSpec?.image)
     }
 

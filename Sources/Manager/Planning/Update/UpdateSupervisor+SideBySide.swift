@@ -89,13 +89,11 @@ extension UpdateSupervisor {
     /// Says in the update's message that a task has no room beside the data that the former version uses.
     private func noteWait(of tasks: [ClusterTask], _ draft: inout Draft) {
         guard !plan.isRollback else { return }
-        let waiting = tasks.first {
-            $0.status.state == .pending && $0.status.error?.hasPrefix(TaskNote.awaitsVolume) == true
-        }
+        let waiting = tasks.first { $0.volumeWait != nil }
         var message = "update in progress"
         if let waiting {
             message +=
-                ", \(waiting.placeName(in: draft.snapshot)) is \(waiting.status.error ?? ""). Make room there, or run "
+                ", \(waiting.placeName(in: draft.snapshot)) is \(waiting.status.error ?? ""). To end the update, run "
                 + "'clusterctl service rollback \(service.spec.name ?? service.id)'"
         }
         write(&draft) { $0.updateStatus?.message = message }

@@ -28,8 +28,9 @@ struct UpdateSupervisor {
         {
             return
         }
-        let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service))
-        if supervisor.isSideBySide(draft) {
+        let mayOverlap = draft.groups.exclusiveVolume(beside: serviceID, draft.snapshot) == nil
+        let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
+        if mayOverlap || service.serving != nil, supervisor.isSideBySide(draft) {
             supervisor.advanceSideBySide(&draft)
         } else {
             supervisor.advance(&draft)

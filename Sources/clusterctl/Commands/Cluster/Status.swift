@@ -76,14 +76,15 @@ enum Status: Command {
         (info.warnings ?? []).map { Terminal.harmless(String($0.after(bytes: "WARNING: ") ?? $0[...])) }
     }
 
-    /// Conflicts between the cluster and its hosts.
+    /// Tasks that wait for their data, and conflicts between the cluster and its hosts.
     private static func warnings(_ nodes: [Node], _ services: [Service]) -> [String] {
         let names = Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
         let ports = services.sorted { ($0.name ?? "") < ($1.name ?? "") }.flatMap { $0.portWarnings(nodes: names) }
         let conflicts = nodes.sorted { $0.displayName < $1.displayName }.flatMap { node in
             (node.description.hostNetwork?.problems ?? []).map { Terminal.harmless("\(node.displayName): \($0)") }
         }
-        return ports + conflicts
+        let volumes = services.flatMap { $0.serviceStatus?.volumeWaits ?? [] }.sorted().map { Terminal.harmless($0) }
+        return volumes + ports + conflicts
     }
 
     private static func table(_ headings: [String], _ rows: [[String]]) -> String {

@@ -2,7 +2,7 @@ import HTTP
 import Model
 import Platform
 
-/// Waits until nodes run no tasks, showing those that are left.
+/// Waits until the tasks of nodes have left, showing those that are still there.
 enum DrainWait {
     private static let interval: Duration = .milliseconds(250)
     /// The most tasks that are named at once.
@@ -12,15 +12,16 @@ enum DrainWait {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
         let start = ContinuousClock.now
         let progress = session.console.progress()
-        let names = Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
+        let names = names(of: nodes)
         while true {
             var lines = ["no manager responds"]
             do {
-                let tasks = try await session.engine.fetch(
-                    [ClusterTask].self, ["tasks"], query: [Engine.filters(["node": names.keys.sorted()])])
-                let left = remaining(tasks)
+                let tasks = remaining(try await tasks(on: nodes, in: session))
+                let bound = arguments.flag("stop-all") ? [] : bound(among: tasks)
+                let left = tasks.filter { task in !bound.contains { $0.id == task.id || $0.id == task.mainTask?.id } }
                 guard !left.isEmpty else {
                     progress?.clear()
+                    guard bound.isEmpty else { throw Failure(boundText(bound, names), hint: boundHint) }
                     return session.console.line(
                         "\(names.values.sorted().joined(separator: ", ")) \(names.count == 1 ? "runs" : "run") no tasks"
                     )
@@ -38,7 +39,42 @@ enum DrainWait {
         }
     }
 
-    /// Tasks that their node still has to stop.
+    /// Names the tasks that a drain leaves running. The drain has begun, so it is no error if they cannot be listed.
+    static func warnOfBoundTasks(on nodes: [Node], in session: Session) async {
+        let bound = bound(among: remaining((try? await tasks(on: nodes, in: session)) ?? []))
+        if !bound.isEmpty { session.console.warn(boundText(bound, names(of: nodes)) + "\n" + boundHint) }
+    }
+
+    private static func tasks(on nodes: [Node], in session: Session) async throws -> [ClusterTask] {
+        try await session.engine.fetch(
+            [ClusterTask].self, ["tasks"], query: [Engine.filters(["node": nodes.map(\.id)])])
+    }
+
+    private static func names(of nodes: [Node]) -> [String: String] {
+        Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
+    }
+
+    /// Tasks that stay because their volumes are on the node.
+    static func bound(among tasks: [ClusterTask]) -> [ClusterTask] {
+        tasks.filter { $0.boundVolumes != nil && $0.desiredState <= .running }
+    }
+
+    static func boundText(_ tasks: [ClusterTask], _ nodes: [String: String]) -> String {
+        let lines = Set(
+            tasks.map { task in
+                "  \(task.shortName(nodes: nodes))  on \(nodes[task.nodeID ?? ""] ?? ""), volume "
+                    + (task.boundVolumes ?? []).joined(separator: ", ")
+            })
+        let heading =
+            lines.count == 1
+            ? "1 task keeps running with its data" : "\(lines.count) tasks keep running with their data"
+        return ([heading] + lines.sorted()).joined(separator: "\n")
+    }
+
+    private static let boundHint =
+        "Use --stop-all to stop them until 'clusterctl node activate', or 'clusterctl volume release TASK' to move one without its data."
+
+    /// Tasks that have not ended on their node.
     static func remaining(_ tasks: [ClusterTask]) -> [ClusterTask] {
         tasks.filter { !$0.status.state.isTerminal && $0.status.state >= .assigned }
     }

@@ -2,7 +2,9 @@
 enum VolumePrune: Command {
     static let syntax = Syntax(
         path: ["volume", "prune"], summary: "Remove anonymous volumes on this node that no container uses",
-        options: Pruning.options + [.flag("all", short: "a", "Also remove named volumes")])
+        options: Pruning.options + [
+            .flag("all", short: "a", "Also remove named volumes, and the anonymous volumes of stacks")
+        ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let kind = arguments.flag("all") ? "volumes" : "anonymous volumes"

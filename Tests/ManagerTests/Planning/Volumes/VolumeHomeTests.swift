@@ -7,11 +7,12 @@ import Testing
 @testable import Manager
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct VolumeHomeTests {
-    private func world(_ mount: Mount) throws -> World {
+    private func world(_ mount: Mount, labels: [String: String]? = nil) throws -> World {
         var world = try World(seed: 3, nodes: 4)
         var container = ContainerSpec(image: "db:1")
         container.mounts = [mount]
-        let spec = ServiceSpec(name: "db", taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(1))
+        let spec = ServiceSpec(
+            name: "db", labels: labels, taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(1))
         let now = world.now
         try world.commit { try $0.put(Service(id: "db", createdAt: now, spec: spec)) }
         try world.settle()
@@ -97,8 +98,9 @@ import Testing
         #expect(Set(nodes).count == 1)
     }
 
-    @Test func aTaskWhoseNodeIsDownGoesElsewhereAndSaysSo() throws {
-        var world = try world(Mount(type: .volume, source: "data", target: "/d"))
+    @Test func aCacheWhoseNodeIsDownGoesElsewhereAndSaysSo() throws {
+        var world = try world(
+            Mount(type: .volume, source: "data", target: "/d"), labels: [PlacementLabels.lostNode: "replace"])
         let home = try #require(world.running("db").first?.nodeID)
         world.machines[home]?.isUp = false
         try world.change(Node.self, home) { $0.status.state = .down }
@@ -139,7 +141,7 @@ import Testing
     @Test func aVersionBesideAnotherOneWaitsForRoomAtItsVolume() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.add("db", memory: 5) { spec in
-            spec.labels = [UpdateLabel.strategy: "blue-green"]
+            spec.labels = [UpdateLabel.strategy: "blue-green", VolumeLabel.allowsOverlap: "true"]
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/d")]
         }
         try world.settle()
@@ -148,9 +150,9 @@ import Testing
         try world.settle()
         #expect(world.running("db").map(\.spec.containerSpec?.image) == ["bb:1"])
         let reason = try #require(world.reasons("db").first)
-        #expect(reason.hasPrefix("waiting for room beside its volume on node \(home): "))
+        #expect(reason.hasPrefix("waiting for volume data on node \(home): "))
         let message = world.snapshot.get(Service.self, "db")?.updateStatus?.message
-        #expect(message?.hasPrefix("update in progress, db.1 is \(reason). Make room there") == true)
+        #expect(message?.hasPrefix("update in progress, db.1 is \(reason)") == true)
         try world.change(Node.self, home) { $0.description.resources.memoryBytes = 16 << 30 }
         try world.settle()
         let updated = try #require(world.running("db").first { $0.spec.containerSpec?.image == "bb:2" })
@@ -217,6 +219,7 @@ import Testing
     func aTaskThatFollowsOnTheSameNodeWaitsForTheOneBefore(type: Mount.Kind, source: String) throws {
         var world = try World(seed: 3, nodes: 2)
         try world.add("db", placement: Placement(constraints: ["node.hostname==node1"])) { spec in
+            spec.labels = [PlacementLabels.lostNode: "replace"]
             spec.taskTemplate.containerSpec?.mounts = [Mount(type: type, source: source, target: "/d")]
         }
         try world.settle()

@@ -1,0 +1,49 @@
+public import Engine
+public import Model
+public import Platform
+
+/// The volumes of the node, as its agent reports them.
+public protocol NodeVolumes: Sendable {
+    /// Named volumes and the anonymous ones of slots, without sizes.
+    func report() async -> VolumeReport
+    /// Bytes of the files in a volume; nil if it is no folder of this node. This reads all of its directories.
+    func size(of name: String) async -> Int64?
+    /// Wakes the signal from now on when a volume is created or removed.
+    func notify(_ listener: Signal)
+}
+
+/// The volumes of the node's engine.
+public struct EngineVolumes: NodeVolumes {
+    /// Containers that a report names for each volume.
+    private static let namedContainers = 5
+
+    private let engine: NodeEngine
+
+    public init(_ engine: NodeEngine) { self.engine = engine }
+
+    public func report() async -> VolumeReport {
+        var users: [String: [String]] = [:]
+        for container in await engine.containers.list() where container.specification.labels[TaskLabels.taskID] == nil {
+            for name in container.specification.mounts.compactMap(\.volumeName) {
+                users[name, default: []].append(container.name)
+            }
+        }
+        // Each `docker run --rm` may create an anonymous volume. The managers have no use for those.
+        let kept = engine.containers.volumes.all.filter { !$0.isAnonymous || $0.owner != nil }
+        let volumes = kept.prefix(VolumeReport.limit).map { volume in
+            var described = NodeVolume(
+                name: volume.name, mounting: NodeVolume.mounting(driver: volume.driver, options: volume.options),
+                owner: volume.owner)
+            described.containers = users[volume.name].map { Array($0.sorted().prefix(Self.namedContainers)) }
+            return described
+        }
+        return VolumeReport(engineID: engine.configuration.engineID, volumes: volumes)
+    }
+
+    public func size(of name: String) async -> Int64? {
+        guard let volume = engine.containers.volumes.volume(name) else { return nil }
+        return await engine.containers.volumes.size(volume)
+    }
+
+    public func notify(_ listener: Signal) { engine.containers.volumes.notify(listener) }
+}

@@ -1,0 +1,85 @@
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Store
+
+/// The volumes of all nodes, and decisions about the data of slots: `/cluster/volumes`. Docker has no such routes.
+struct ClusterVolumeRoutes: Sendable {
+    let api: ClusterAPI
+
+    func register(in router: inout Router) {
+        router.get("/cluster/volumes") { request in
+            try checkLevel()
+            let snapshot = api.snapshot
+            let records = request.query["node"].map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
+            return try .json(records.filter(snapshot.counts).map { Self.summary(of: $0, snapshot) })
+        }
+        router.post("/cluster/volumes/bind") { request in
+            try await decide(request) { choices, choice, view in
+                guard let node = choice.node else { throw Refusal(.invalid, "the member Node is missing") }
+                return try choices.bind(to: try view.findNode(node), allowsEmpty: choice.allowsEmpty ?? false)
+            }
+        }
+        router.post("/cluster/volumes/release") { request in
+            try await decide(request) { choices, _, _ in try choices.release() }
+        }
+    }
+
+    /// Answers with the volumes that the decision was about.
+    private func decide(
+        _ request: HTTPRequest, _ decision: (inout VolumeChoices, VolumeChoice, AccessView) throws -> [ClusterVolume]
+    ) async throws -> HTTPResponse {
+        try checkLevel()
+        let choice = try await request.decode(VolumeChoice.self)
+        let records = try await api.update { transaction in
+            let view = try AccessView(transaction.snapshot, for: request)
+            var choices = try VolumeChoices(choice.task, view, at: transaction.now)
+            let records = try decision(&choices, choice, view)
+            transaction = choices.transaction
+            return records
+        }
+        let snapshot = api.snapshot
+        return try .json(records.map { Self.summary(of: snapshot.get(ClusterVolume.self, $0.id) ?? $0, snapshot) })
+    }
+
+    private func checkLevel() throws(HTTPError) {
+        guard !api.proposer.reaches(level: CommandLevel.volumes) else { return }
+        throw HTTPError(.notImplemented, "not all managers keep records of volumes yet. Upgrade all managers first")
+    }
+
+    /// Deletes the records of a removed node. Without `force`, slots stay bound: the host may join again.
+    func forget(nodeID: String, force: Bool) async throws {
+        var isComplete = false
+        while !isComplete {
+            isComplete = try await api.update { transaction in
+                let records = transaction.snapshot.volumes(onNode: nodeID).filter { force || $0.slots.isEmpty }
+                for record in records.prefix(Command.writesLimit) { transaction.delete(ClusterVolume.self, record.id) }
+                return records.count <= Command.writesLimit
+            }
+        }
+    }
+
+    private static func summary(of record: ClusterVolume, _ snapshot: Snapshot) -> VolumeSummary {
+        let node = snapshot.get(Node.self, record.nodeID)
+        let global = snapshot.taskSet(onNode: record.nodeID).filter { task in
+            task.slot == nil && task.status.state.isOnNode
+                && task.localVolumeNames(nodeID: record.nodeID, node?.description).contains(record.volume.name)
+        }
+        let slots = record.slots.isEmpty ? [record.volume.owner].compactMap(\.self) : record.slots
+        let users = slots.map { snapshot.service(ofSlot: $0) == nil ? "\($0) (removed)" : $0 }
+        return VolumeSummary(
+            record, status: status(of: record, on: node),
+            users: users + Set(global.map(\.serviceName)).sorted() + (record.volume.containers ?? []))
+    }
+
+    private static func status(of record: ClusterVolume, on node: Node?) -> String {
+        if record.isReleased == true { return "released" }
+        guard let node, !node.status.hasLeft else { return "node left" }
+        if node.status.state == .down { return "node down" }
+        return switch record.state {
+        case .present: "ok"
+        case .missing: "missing"
+        case .expected, .requested: "not created yet"
+        }
+    }
+}

@@ -1,0 +1,32 @@
+internal import Model
+internal import Platform
+
+extension ServiceSpec {
+    /// Whether its tasks start elsewhere, with empty volumes, when their node cannot run them.
+    var leavesDataBehind: Bool { labels?[PlacementLabels.lostNode] == "replace" }
+
+    /// Whether anonymous volumes keep its task on its node. A service that can run twice is taken to keep no state in them.
+    var isBoundByAnonymousVolumes: Bool {
+        stack != nil && replicas == 1 && !isJob && (!asksForOverlap || exclusiveVolume != nil)
+    }
+
+    /// Whether its settings ask for updates in which old and new tasks run at the same time.
+    var asksForOverlap: Bool { updateConfig?.order == "start-first" || asksForBlueGreen }
+
+    var allowsSharedVolumes: Bool { labels?[VolumeLabel.allowsOverlap] == "true" }
+
+    /// The first writable named volume that belongs to a single slot. Updates then stop the old task first, whatever their settings say.
+    var exclusiveVolume: String? {
+        guard !allowsSharedVolumes else { return nil }
+        return taskTemplate.containerSpec?.mounts?.first { mount in
+            mount.volumeName != nil && mount.readOnly != true && !mount.uses(".Task.ID") && !mount.uses(".Task.Name")
+                && (replicas == 1 || replicas != nil && mount.uses(".Task.Slot"))
+        }?.source
+    }
+
+    /// The volumes of its stack that must be on the node of its own.
+    var volumeGroup: [String] { labels?[VolumeLabel.group]?.split(byte: ",").map(String.init) ?? [] }
+
+    /// The constraints of the other services that use those volumes.
+    var volumeGroupConstraints: [String] { labels?[VolumeLabel.groupConstraints]?.lines.map(String.init) ?? [] }
+}

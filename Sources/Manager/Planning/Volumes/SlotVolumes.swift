@@ -1,0 +1,94 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// The local volumes that a task of a numbered slot needs, with those of the members that run beside it.
+struct SlotVolumes {
+    private enum Limits {
+        /// Slots of a job that are bound. A job may have a hundred thousand, and a record lists its slots.
+        static let jobSlots = 1_000
+    }
+
+    /// The slot's name in records.
+    let slot: String
+    let service: Service
+    /// The task, and one like it for each member.
+    private let tasks: [ClusterTask]
+    private let snapshot: Snapshot
+
+    /// Nil for tasks of global services and of members, which have their node by other rules.
+    init?(_ task: ClusterTask, _ groups: ServiceGroups, _ snapshot: Snapshot) {
+        guard let number = task.slot, task.mainTask == nil, task.jobIteration == nil || number <= Limits.jobSlots,
+            let service = snapshot.get(Service.self, task.serviceID)
+        else { return nil }
+        slot = task.slotName
+        self.service = service
+        self.snapshot = snapshot
+        tasks = [task] + groups.beside(service.id).compactMap { snapshot.get(Service.self, $0)?.example(slot: number) }
+    }
+
+    /// Whether the task waits for its data. If not, it only prefers the node that has it.
+    var isBinding: Bool { !service.spec.leavesDataBehind }
+
+    /// The names of the named volumes on a node, with placeholders filled in.
+    func names(on node: Node) -> [String] { names(nodeID: node.id, node.description) { _ in true } }
+
+    /// The names of the volumes that only this slot writes to, as far as they are the same on every node.
+    var ownNames: [String] {
+        names(nodeID: "", nil) { !$0.uses(".Node.") && (service.spec.hasOneSlot || $0.uses(".Task.Slot")) }
+    }
+
+    /// The names of all named volumes that are the same on every node.
+    var fixedNames: [String] { names(nodeID: "", nil) { !$0.uses(".Node.") } }
+
+    /// The anonymous volumes on a node that keep the task there.
+    func anonymous(on nodeID: String) -> [ClusterVolume] {
+        guard service.spec.isBoundByAnonymousVolumes else { return [] }
+        return tasks.flatMap { snapshot.volumes(ownedBy: $0.slotName) }.filter { $0.nodeID == nodeID }
+    }
+
+    /// The records that the slot is bound to and that the task would mount. Those of former versions stay for a rollback.
+    var bound: [ClusterVolume] {
+        snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) }
+    }
+
+    private func mounts(_ record: ClusterVolume) -> Bool {
+        if let owner = record.volume.owner, tasks.contains(where: { $0.slotName == owner }) {
+            return service.spec.isBoundByAnonymousVolumes
+        }
+        let description =
+            snapshot.read(Node.self, record.nodeID, \.description)
+            ?? NodeDescription(
+                hostname: record.hostname, platform: .init(architecture: nil, os: nil), resources: Resources(),
+                engine: EngineDescription(engineVersion: ""))
+        return names(nodeID: record.nodeID, description) { _ in true }.contains(record.volume.name)
+    }
+
+    private func names(nodeID: String, _ node: NodeDescription?, where isWanted: (Mount) -> Bool) -> [String] {
+        Set(tasks.flatMap { $0.localVolumeNames(nodeID: nodeID, node, where: isWanted) }).sorted()
+    }
+}
+
+extension ClusterTask {
+    /// The names of its local volumes on a node, with placeholders filled in.
+    func localVolumeNames(
+        nodeID: String, _ node: NodeDescription?, where isWanted: (Mount) -> Bool = { _ in true }
+    ) -> [String] {
+        (spec.containerSpec?.mounts ?? []).filter(isWanted).compactMap { mount in
+            guard let name = mount.localVolumeName, mount.uses("{{") else { return mount.localVolumeName }
+            return (try? TaskPlaceholders(self, nodeID: nodeID, node: node).expand(name)) ?? name
+        }
+    }
+}
+
+extension Service {
+    /// A task as the service would have it in a slot.
+    func example(slot: Int?) -> ClusterTask {
+        var task = ClusterTask(
+            id: "next", createdAt: .zero, spec: spec.effectiveTaskSpec, serviceID: id, serviceName: spec.name ?? id,
+            slot: slot)
+        task.labels = spec.labels
+        task.ports = endpoint.ports
+        return task
+    }
+}

@@ -1,0 +1,83 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Binds slots to the volumes that their tasks use, and marks those tasks (`ClusterTask.boundVolumes`).
+///
+/// It runs before the other planners of a service, and again after tasks were placed. So a binding that a lost leader did not write is
+/// made before anything depends on it.
+enum VolumeBinder {
+    /// Slots of a volume beyond which those of removed services are forgotten. Scripts may create services with ever new names.
+    private static let rememberedSlots = 100
+
+    static func plan(_ serviceID: String, _ draft: inout Draft) {
+        guard let service = draft.snapshot.get(Service.self, serviceID), service.spec.group == nil else { return }
+        let mayHaveVolumes =
+            service.spec.isBoundByAnonymousVolumes || draft.groups.membersHaveLocalVolumes(serviceID, draft.snapshot)
+        let tasks = draft.tasks(of: serviceID) { task in
+            task.desiredState <= .running && (mayHaveVolumes || task.boundVolumes != nil || task.spec.hasLocalVolume)
+                && task.mayUseVolumes
+        }
+        var homes: [Int?: String] = [:]
+        // The youngest task of a slot decides on its node.
+        for task in tasks.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
+            guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }), !node.status.hasLeft else {
+                continue
+            }
+            if homes[task.slot, default: node.id] == node.id {
+                homes[task.slot] = node.id
+                bind(task, on: node, as: task.status.state >= .starting ? .present : .expected, &draft)
+            }
+            mark(task, on: node, &draft)
+        }
+    }
+
+    /// Binds the task's slot to its volumes on a node, and to no copies of them elsewhere.
+    ///
+    /// - Parameter state: of volumes that the node has not reported.
+    static func bind(_ task: ClusterTask, on node: Node, as state: ClusterVolume.State, _ draft: inout Draft) {
+        guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
+        let named = volumes.names(on: node).map { name in
+            draft.snapshot.get(ClusterVolume.self, ClusterVolume.id(name, on: node.id))
+                ?? ClusterVolume(NodeVolume(name: name), on: node, state: state, at: draft.now)
+        }
+        // The new binding first: a round may be committed in part, and two bindings only make the slot wait.
+        for var record in named + volumes.anonymous(on: node.id) where record.volume.mounting == nil {
+            if !record.slots.contains(volumes.slot) {
+                if record.slots.count >= rememberedSlots {
+                    record.slots.removeAll { draft.snapshot.service(ofSlot: $0) == nil }
+                }
+                record.slots = (record.slots + [volumes.slot]).sorted()
+                record.isReleased = nil
+            }
+            if record.state == .expected || record.state == .requested && state == .present { record.state = state }
+            draft.put(volume: record)
+        }
+        for record in volumes.bound where record.nodeID != node.id { unbind(volumes.slot, from: record, &draft) }
+    }
+
+    /// The record goes with its last slot unless the volume exists.
+    static func unbind(_ slot: String, from record: ClusterVolume, _ draft: inout Draft) {
+        var record = record
+        record.slots.removeAll { $0 == slot }
+        if record.slots.isEmpty, record.state != .present {
+            draft.delete(volume: record.id)
+        } else {
+            draft.put(volume: record)
+        }
+    }
+
+    /// Notes on the task which volumes keep it on its node, and whether it waits for that node.
+    private static func mark(_ task: ClusterTask, on node: Node, _ draft: inout Draft) {
+        guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
+        let records = volumes.isBinding ? volumes.bound.filter { $0.nodeID == node.id } : []
+        var task = task
+        task.boundVolumes = records.isEmpty ? nil : records.map(\.volume.shortName)
+        if !records.isEmpty, node.status.state == .down, !task.status.state.isTerminal {
+            task.status.error = VolumeWait.text(for: volumes.slot, at: records, draft.snapshot)
+        } else if task.volumeWait != nil {
+            task.status.error = nil
+        }
+        draft.put(task)
+    }
+}

@@ -1,0 +1,90 @@
+internal import Model
+internal import Platform
+internal import Scheduler
+internal import Store
+
+/// Directs waiting tasks to the nodes that have their data, during one `SchedulingPass`.
+struct VolumePlacement {
+    private let snapshot: Snapshot
+    private let context: PlacementContext
+    /// By stack and name of a new shared volume: the slot that is placed first. The others follow it in the next round.
+    private var creators: [String: String] = [:]
+
+    init(_ snapshot: Snapshot, _ context: PlacementContext) {
+        self.snapshot = snapshot
+        self.context = context
+    }
+
+    /// - Parameters:
+    ///   - group: a single task.
+    ///   - load: the present load of a node, by its ID.
+    mutating func direct(_ group: inout SchedulingPass.Group, load: (String) -> NodeLoad?) {
+        guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
+        switch VolumeHome(volumes, snapshot) {
+        case .anywhere: chooseFirstNode(&group, volumes)
+        case .undecided(let records): group.hold(VolumeWait.text(for: volumes.slot, among: records))
+        case .node(let records):
+            guard let node = snapshot.get(Node.self, records[0].nodeID), let load = load(node.id),
+                !records.contains(where: { $0.state == .missing })
+            else {
+                if volumes.isBinding { group.hold(VolumeWait.text(for: volumes.slot, at: records, snapshot)) }
+                group.note = volumes.isBinding ? nil : "\(TaskNote.volume)\(records[0].hostname), which has left"
+                return
+            }
+            direct(&group, to: node, load: load, volumes, records)
+        }
+    }
+
+    private func direct(
+        _ group: inout SchedulingPass.Group, to node: Node, load: NodeLoad, _ volumes: SlotVolumes,
+        _ records: [ClusterVolume]
+    ) {
+        let task = group.tasks[0]
+        var bound = group
+        bound.pending.nodeID = node.id
+        bound.pending.isBoundToData = volumes.isBinding
+        // The task before it holds its memory and its ports until it has stopped. Versions that run side by side, and runs of a job, do not
+        // stop for each other.
+        let spec = volumes.service.spec
+        let isReplacing = !spec.isBlueGreen && volumes.service.serving == nil && !spec.isJob
+        let staying = DisplacementPass.loadOfStaying(on: node, context, snapshot, before: isReplacing ? task : nil)
+        let objection = Scheduler.objection(to: bound.pending, on: staying)
+        // A new leader waits for the node, which is most likely there.
+        let isAwaited = node.isActive && node.status.isDoubted
+        if !volumes.isBinding, !isAwaited, let objection, isReplacing || !isInUse(beside: task, on: node),
+            DisplacementPass.choice(for: bound, on: [load], context, snapshot) == nil
+        {
+            group.note = "\(TaskNote.volume)\(node.description.hostname): \(objection)"
+            return
+        }
+        bound.wait = VolumeWait.text(for: volumes.slot, at: records, objection: objection, snapshot)
+        group = bound
+    }
+
+    /// Whether another version or run uses the slot's data on the node. Nothing is lost while the task waits for room there.
+    private func isInUse(beside task: ClusterTask, on node: Node) -> Bool {
+        guard let service = snapshot.get(Service.self, task.serviceID), ConstraintEnforcer.fits(service, on: node)
+        else { return false }
+        return snapshot.taskSet(onNode: node.id).contains { other in
+            other.serviceID == task.serviceID && other.slot == task.slot && other.id != task.id
+                && other.desiredState <= .running && !other.status.state.isTerminal
+        }
+    }
+
+    /// Lets one task choose the node of volumes that services of a stack will share.
+    private mutating func chooseFirstNode(_ group: inout SchedulingPass.Group, _ volumes: SlotVolumes) {
+        let spec = volumes.service.spec
+        guard volumes.isBinding, let stack = spec.stack else { return }
+        for name in spec.volumeGroup + volumes.ownNames {
+            let key = "\(stack) \(name)"
+            if let first = creators[key], first != volumes.slot {
+                return group.hold(VolumeWait.text(for: name, firstUsedBy: first))
+            }
+            creators[key] = volumes.slot
+        }
+        guard !spec.volumeGroupConstraints.isEmpty else { return }
+        var placement = group.pending.placement ?? Placement()
+        placement.constraints = (placement.constraints ?? []) + spec.volumeGroupConstraints
+        group.pending.placement = placement
+    }
+}

@@ -1,0 +1,67 @@
+internal import Model
+internal import Store
+
+/// The messages of tasks that wait for their data. Each says what a user can do.
+enum VolumeWait {
+    /// Begins all of them.
+    static let prefix = "waiting for volume "
+
+    /// - Parameter objection: why the node does not take the task, if it is up.
+    static func text(
+        for slot: String, at records: [ClusterVolume], objection: String? = nil, _ snapshot: Snapshot
+    ) -> String {
+        let host = records[0].hostname
+        let begin = "\(prefix)\(names(records)) on node \(host)"
+        let advise = { (cause: String, remedy: String) in
+            "\(begin): \(cause). \(remedy), or give the data up with 'clusterctl volume release \(slot)'"
+        }
+        guard let node = snapshot.get(Node.self, records[0].nodeID), !node.status.hasLeft else {
+            return advise("the node has left the cluster", "Join it again")
+        }
+        if node.isShuttingDown == true { return advise("its host was shut down", "Start it again") }
+        if node.status.state == .down { return advise("the node is down", "Bring it back") }
+        if node.status.state != .ready { return "\(begin): the leader has not heard from the node yet" }
+        let missing = records.filter { $0.state == .missing }
+        if !missing.isEmpty {
+            return advise("the node no longer has \(names(missing))", "Restore it and restart clusterd there")
+        }
+        if !node.keepsBoundTasks { return advise("the node is drained", "Run 'clusterctl node activate \(host)'") }
+        guard let objection else { return "\(begin): another task there is still stopping" }
+        return advise(objection, "Change the service or the node so that it fits")
+    }
+
+    /// For a slot that has several nodes to choose from.
+    static func text(for slot: String, among records: [ClusterVolume]) -> String {
+        let byName = Dictionary(grouping: records, by: \.volume.shortName).sorted { $0.key < $1.key }
+        let places = byName.map { "\($0.key) is on \(list($0.value.map(\.hostname)))" }.joined(separator: "; ")
+        return "\(prefix)\(names(records)): \(places). Choose a node with 'clusterctl volume bind \(slot) NODE'"
+    }
+
+    /// For a task that shares a new volume with one that has no node yet.
+    static func text(for volume: String, firstUsedBy slot: String) -> String {
+        "\(prefix)\(volume), which \(slot) creates once it has a node"
+    }
+
+    /// `db.1 is waiting for ...` for the first tasks of a service that wait; nil if none does.
+    static func list(of service: Service, _ snapshot: Snapshot) -> [String]? {
+        let waiting = snapshot.taskSet(ofService: service.id).filter {
+            $0.desiredState <= .running && $0.volumeWait != nil
+        }
+        let lines = Set(waiting.map { "\($0.placeName(in: snapshot)) is \($0.volumeWait ?? "")" })
+        return lines.isEmpty ? nil : Array(lines.sorted().prefix(shownWords))
+    }
+
+    static func names(_ records: [ClusterVolume]) -> String { list(records.map(\.volume.shortName)) }
+
+    private static func list(_ words: [String]) -> String {
+        let sorted = Set(words).sorted()
+        return sorted.prefix(shownWords).joined(separator: ", ") + (sorted.count > shownWords ? ", ..." : "")
+    }
+
+    private static let shownWords = 5
+}
+
+extension ClusterTask {
+    /// Its message, if it waits for its data.
+    var volumeWait: String? { status.error.flatMap { $0.hasPrefix(VolumeWait.prefix) ? $0 : nil } }
+}

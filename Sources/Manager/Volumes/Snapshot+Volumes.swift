@@ -1,0 +1,51 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Questions about the records of volumes. All answers are sorted by ID.
+extension Snapshot {
+    /// The copies of a volume on all nodes.
+    func volumes(named name: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.name, name) }
+
+    func volumes(onNode id: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.node, id) }
+
+    func volumes(boundTo slot: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.slot, slot) }
+
+    /// The anonymous volumes that tasks of the slot have created.
+    func volumes(ownedBy slot: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.owner, slot) }
+
+    /// The service of a slot such as `db.1`; nil if it was removed.
+    func service(ofSlot slot: String) -> Service? {
+        slot.lastIndex(byte: ".").flatMap { named(Service.self, String(slot[..<$0])).first }
+    }
+
+    /// Whether the volume has data, or is about to get some. A task that its node could not prepare has left nothing there.
+    func counts(_ record: ClusterVolume) -> Bool {
+        record.state != .expected
+            || taskSet(onNode: record.nodeID).contains { $0.mayUseVolumes && record.slots.contains($0.slotName) }
+    }
+
+    /// Whether the task, or the main task of its group, runs on its node or nowhere.
+    func isBound(_ task: ClusterTask) -> Bool {
+        guard let main = task.mainTask else { return task.boundVolumes != nil }
+        return read(ClusterTask.self, main.id) { $0.boundVolumes != nil } ?? false
+    }
+}
+
+extension ClusterTask {
+    /// Whether it has a node, and has had a container there or may get one.
+    var mayUseVolumes: Bool {
+        status.state >= .assigned && status.state != .rejected
+            && !(status.state == .shutdown && status.containerStatus == nil)
+    }
+}
+
+extension TaskSpec {
+    /// Whether it mounts a named volume that is a folder of its node.
+    var hasLocalVolume: Bool { containerSpec?.mounts?.contains { $0.localVolumeName != nil } ?? false }
+}
+
+extension Node {
+    /// Whether the managers know all of its volumes. A node of an earlier version may have any.
+    var reportsVolumes: Bool { features?.contains(.volumes) == true }
+}

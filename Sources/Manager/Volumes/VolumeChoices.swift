@@ -1,0 +1,119 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// What users decide about the data of a slot: which copy it uses, or that it goes on without it.
+struct VolumeChoices {
+    private var draft: Draft
+    private let task: ClusterTask
+    private let volumes: SlotVolumes
+
+    /// The writes of the decision.
+    var transaction: Transaction { draft.transaction }
+
+    /// - Parameter reference: a slot such as `db.1`, or a service that has only one.
+    /// - Throws: `Refusal` if there is no such slot, or the caller may not change its service.
+    init(_ reference: String, _ view: AccessView, at now: Timestamp) throws {
+        draft = Draft(view.snapshot, now: now, monotonic: .zero, identifiers: UpdateRehearsal.Identifiers())
+        let (service, number) = try Self.slot(reference, view)
+        task = service.example(slot: number)
+        guard service.spec.group == nil, !service.spec.isGlobal,
+            let volumes = SlotVolumes(task, draft.groups, view.snapshot)
+        else {
+            let reason = service.spec.group.map { "its tasks follow those of \($0.service)" } ?? "it is global"
+            throw Refusal(.invalid, "\(task.serviceName) is not bound to volumes: \(reason)")
+        }
+        self.volumes = volumes
+    }
+
+    private static func slot(_ reference: String, _ view: AccessView) throws -> (Service, Int) {
+        if (try? view.find(Service.self, reference)) == nil, let dot = reference.lastIndex(byte: "."),
+            let number = Int(reference[dot...].dropFirst()), number > 0
+        {
+            return (try view.find(Service.self, String(reference[..<dot]), for: .write), number)
+        }
+        let service = try view.find(Service.self, reference, for: .write)
+        let slots = Set(Slot.group(view.snapshot.tasks(ofService: service.id)).compactMap(\.number)).sorted()
+        guard slots.count <= 1 else {
+            let name = service.spec.name ?? service.id
+            throw Refusal(.invalid, "\(name) has \(slots.count) tasks. Name one of them, such as \(name).\(slots[0])")
+        }
+        return (service, slots.first ?? 1)
+    }
+
+    /// Binds the slot to the volumes of a node. Its task stops if it runs elsewhere.
+    ///
+    /// - Returns: the volumes that it is bound to now.
+    mutating func bind(to node: Node, allowsEmpty: Bool) throws -> [ClusterVolume] {
+        let host = node.description.hostname
+        let names = volumes.names(on: node)
+        guard !names.isEmpty || !volumes.anonymous(on: node.id).isEmpty else {
+            throw Refusal(.invalid, "\(volumes.slot) mounts no local volume on \(host)")
+        }
+        guard !node.status.hasLeft else { throw Refusal(.invalid, "\(host) has left the cluster") }
+        let known = draft.snapshot.volumes(onNode: node.id)
+        let absent = names.filter { name in !known.contains { $0.volume.name == name && $0.state == .present } }
+        guard absent.isEmpty || allowsEmpty || !node.reportsVolumes else {
+            throw Refusal(
+                .invalid,
+                "\(host) has no volume \(absent.joined(separator: ", ")). 'clusterctl volume ls --cluster' shows the copies. "
+                    + "Use --empty to start there without the data")
+        }
+        for var record in known where absent.contains(record.volume.name) {
+            record.state = .requested
+            draft.put(volume: record)
+        }
+        VolumeBinder.bind(task, on: node, as: .requested, &draft)
+        stopTasks { $0.nodeID != node.id }
+        return draft.snapshot.volumes(boundTo: volumes.slot).filter { $0.nodeID == node.id }
+    }
+
+    /// Lets the slot start on any node. The volumes stay on their nodes.
+    ///
+    /// - Returns: the volumes that were given up.
+    mutating func release() throws -> [ClusterVolume] {
+        var released = volumes.bound
+        for var record in released {
+            record.isReleased = true
+            VolumeBinder.unbind(volumes.slot, from: record, &draft)
+        }
+        // Otherwise it would go to an older copy without a word. It does join the copies that other tasks are working with.
+        while case let copies = unusedCopies(), !copies.isEmpty {
+            for var record in copies {
+                record.isReleased = true
+                draft.put(volume: record)
+            }
+            released += copies
+        }
+        guard !released.isEmpty else {
+            throw Refusal(
+                .invalid,
+                "\(volumes.slot) has no data of its own to give up. To start it with empty volumes, run "
+                    + "'clusterctl volume bind --empty \(volumes.slot) NODE'")
+        }
+        stopTasks { _ in true }
+        return released
+    }
+
+    /// The copies that the slot would go to or choose from, apart from those that other slots use on nodes that are up.
+    private func unusedCopies() -> [ClusterVolume] {
+        let snapshot = draft.snapshot
+        guard let volumes = SlotVolumes(task, draft.groups, snapshot) else { return [] }
+        return VolumeHome(volumes, snapshot).records.filter { record in
+            let isUp = snapshot.read(Node.self, record.nodeID) { $0.status.state != .down } ?? false
+            return record.isReleased != true && !(isUp && record.slots.contains { snapshot.service(ofSlot: $0) != nil })
+        }
+    }
+
+    /// Stops tasks of the slot. Their successors do not wait for them if their node is down.
+    private mutating func stopTasks(where isLeaving: (ClusterTask) -> Bool) {
+        let number = task.slot
+        for var other in draft.tasks(of: task.serviceID, where: { $0.slot == number && $0.nodeID != nil })
+        where isLeaving(other) && (other.desiredState <= .running || !other.status.state.isTerminal) {
+            other.desiredState = max(other.desiredState, .shutdown)
+            other.boundVolumes = nil
+            if other.volumeWait != nil { other.status.error = nil }
+            draft.put(other)
+        }
+    }
+}

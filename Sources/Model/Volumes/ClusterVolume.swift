@@ -1,0 +1,63 @@
+public import Platform
+
+/// The managers' record of a volume on one node, with the slots that are bound to it. It outlives services and stacks.
+public struct ClusterVolume: ClusterObject {
+    public static let table = "volume"
+
+    /// Whether the volume exists on its node.
+    public enum State: String, Codable, Sendable {
+        /// A task was assigned that will create it. The record counts only as long as that task does.
+        case expected
+        /// A user has chosen the node, and the next task there will create it.
+        case requested
+        case present
+        /// It was gone when the node came back, although no command removed it.
+        case missing
+    }
+
+    /// See `id(_:on:)`.
+    public let id: String
+    public var version = ObjectVersion()
+    public var createdAt: Timestamp
+    public var updatedAt: Timestamp
+    public let nodeID: String
+    /// Kept for messages after the node is removed.
+    public var hostname: String
+    /// See `VolumeReport.engineID`; nil until the node has reported the volume.
+    public var engineID: String?
+    public var volume: NodeVolume
+    public var state: State
+    /// The slots that used it last, such as `db.1`; sorted.
+    public var slots: [String] = []
+    /// Whether a user has given its data up, so that no slot goes to its node for it. Nil for no.
+    public var isReleased: Bool?
+
+    public var name: String? { nil }
+
+    public init(_ volume: NodeVolume, on node: Node, state: State, at now: Timestamp) {
+        id = Self.id(volume.name, on: node.id)
+        createdAt = now
+        updatedAt = now
+        nodeID = node.id
+        hostname = node.description.hostname
+        self.volume = volume
+        self.state = state
+    }
+
+    /// The ID of the record of a volume.
+    public static func id(_ name: String, on nodeID: String) -> String { "\(nodeID)/\(name)" }
+
+    enum CodingKeys: String, CodingKey {
+        case id = "ID"
+        case version = "Version"
+        case createdAt = "CreatedAt"
+        case updatedAt = "UpdatedAt"
+        case nodeID = "NodeID"
+        case hostname = "Hostname"
+        case engineID = "EngineID"
+        case volume = "Volume"
+        case state = "State"
+        case slots = "Slots"
+        case isReleased = "Released"
+    }
+}

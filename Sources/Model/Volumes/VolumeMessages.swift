@@ -1,0 +1,60 @@
+/// One element of `GET /cluster/volumes`.
+public struct VolumeSummary: Codable, Sendable, Equatable {
+    public var name: String
+    public var driver: String
+    public var nodeID: String
+    /// The node's host name.
+    public var node: String
+    /// Bytes of its files; nil if they were not counted.
+    public var size: Int64?
+    /// `ok`, or what a user should know: `node down`, `missing`, `released`.
+    public var status: String
+    /// The slots that are bound to it, such as `db.1`.
+    public var slots: [String]
+    /// For people: those slots, global services and other containers. Slots of removed services are marked.
+    public var users: [String]
+
+    public init(_ record: ClusterVolume, status: String, users: [String]) {
+        name = record.volume.name
+        driver = record.volume.driver
+        nodeID = record.nodeID
+        node = record.hostname
+        size = record.volume.size
+        self.status = status
+        self.users = users
+        slots = record.slots
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case name = "Name"
+        case driver = "Driver"
+        case nodeID = "NodeID"
+        case node = "Node"
+        case size = "Size"
+        case status = "Status"
+        case users = "Users"
+        case slots = "Slots"
+    }
+}
+
+/// The body of `POST /cluster/volumes/bind` and `/cluster/volumes/release`.
+public struct VolumeChoice: Codable, Sendable, Equatable {
+    /// A slot such as `db.1`, or a service that has only one.
+    public var task: String
+    /// For `bind`: the node whose volumes the slot uses from now on.
+    public var node: String?
+    /// For `bind`: whether volumes that the node does not have are created empty.
+    public var allowsEmpty: Bool?
+
+    public init(task: String, node: String? = nil, allowsEmpty: Bool? = nil) {
+        self.task = task
+        self.node = node
+        self.allowsEmpty = allowsEmpty
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case task = "Task"
+        case node = "Node"
+        case allowsEmpty = "AllowEmpty"
+    }
+}

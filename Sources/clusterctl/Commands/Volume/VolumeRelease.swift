@@ -1,0 +1,21 @@
+import HTTP
+import Model
+
+/// Gives up the data of tasks.
+enum VolumeRelease: Command {
+    static let syntax = Syntax(
+        path: ["volume", "release"], summary: "Give up a task's data, so that it can start on another node",
+        positionals: [.init("TASK", "Task such as db.1, or a service with one replica", .many)],
+        notes: [
+            "The task stops and starts on any available node, with empty volumes unless that node has some of the same names.",
+            "The volumes are not deleted. 'clusterctl volume bind' brings the task back to them.",
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        try await session.forEach(arguments.positionals) { task in
+            let volumes = try await session.engine.fetch(
+                [VolumeSummary].self, ["cluster", "volumes", "release"], method: .post, json: VolumeChoice(task: task))
+            for volume in volumes { session.console.line("\(task) gave up \(volume.text)") }
+        }
+    }
+}

@@ -1,0 +1,110 @@
+import Model
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct StackVolumeTests {
+    private let stack = [StackLabel.name: "shop"]
+
+    private func mount(_ name: String?, options: [String: String]? = nil, isExternal: Bool = false) -> Mount {
+        var mount = Mount(type: .volume, source: name, target: "/v")
+        mount.volumeOptions = Mount.VolumeOptions()
+        mount.volumeOptions?.labels = isExternal ? nil : stack
+        mount.volumeOptions?.driverConfig = options.map { .init(options: $0) }
+        return mount
+    }
+
+    private func check(_ mount: Mount, replicas: UInt64 = 1, in world: World) -> VolumeCheck {
+        var container = ContainerSpec(image: "bb:1")
+        container.mounts = [mount]
+        let spec = ServiceSpec(
+            name: "new", labels: stack, taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(replicas))
+        return VolumeCheck(
+            service: Service(id: "new", createdAt: world.now, spec: spec), former: nil, snapshot: world.snapshot)
+    }
+
+    @Test func servicesThatShareAVolumeWithASingleReplicaRunOnItsNode() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let mounts = [mount("static")]
+        for name in ["app", "worker"] {
+            try world.add(name, labels: stack) { $0.taskTemplate.containerSpec?.mounts = mounts }
+        }
+        try world.settle()
+        try world.deploy("web", volumes: ["static"], replicas: 3, labels: stack)
+        let nodes = ["app", "worker", "web"].flatMap(world.nodes)
+        #expect(nodes.count == 5 && Set(nodes).count == 1)
+    }
+
+    /// Only the last service has both volumes, and a constraint.
+    @Test func theFirstServiceOfAGroupChoosesANodeThatSuitsAll() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let labels = stack.merging([
+            VolumeLabel.group: "media,static", VolumeLabel.groupConstraints: "node.hostname==node3",
+        ]) { $1 }
+        try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
+        try world.deploy("worker", volumes: ["media"], labels: labels)
+        try world.deploy("app", volumes: ["static", "media"], labels: labels, on: "node.hostname==node3")
+        #expect(["web", "worker", "app"].flatMap(world.nodes) == Array(repeating: "node3", count: 4))
+    }
+
+    @Test func aStackThatIsSpreadStaysSoWithAWarning() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("app", volumes: ["static"], labels: stack, on: "node.hostname==node1")
+        try world.deploy("web", volumes: ["static"], labels: stack)
+        try world.bind("web", to: "node2", allowsEmpty: true)
+        try world.fail("web")
+        #expect(world.nodes("app") + world.nodes("web") == ["node1", "node2"])
+        let notes = check(mount("static"), in: world).notes(after: world.snapshot)
+        #expect(notes.map { $0.hasPrefix("the services that share the volume static run on node1, node2") } == [true])
+    }
+
+    @Test func severalReplicasKeepOneVolumeOnEachNode() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let notes = check(mount("cache"), replicas: 3, in: world).notes(after: world.snapshot)
+        #expect(notes.map { $0.hasPrefix("each node has its own volume cache") } == [true])
+        try world.deploy("web", volumes: ["cache"], replicas: 3, labels: stack)
+        #expect(Set(world.nodes("web")).count == 3)
+    }
+
+    @Test(arguments: [(UInt64(1), "stop-first", true), (1, "start-first", false), (2, "stop-first", false)])
+    func anonymousVolumesKeepOnlyASingleTaskThatStopsFirst(replicas: UInt64, order: String, stays: Bool) throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: [], replicas: replicas, labels: stack) {
+            $0.updateConfig = UpdateConfig(order: order)
+        }
+        let home = world.nodes("db")[0]
+        try world.report([NodeVolume(name: "0123456789abcdef", owner: "db.1")], from: home)
+        try world.set(home, .drain)
+        try world.settle()
+        try world.fail("db")
+        #expect(world.nodes("db").contains(home) == stays)
+        #expect(world.running("db").count == Int(replicas))
+    }
+
+    @Test func aMissingExternalVolumeIsRefusedUnlessANodeMayHaveIt() throws {
+        var world = try World(seed: 3, nodes: 2)
+        let external = mount("old", isExternal: true)
+        let refusal = #expect(throws: Refusal.self) { try check(external, in: world).check() }
+        #expect(refusal?.description.hasPrefix("the external volume old exists on no node") == true)
+        #expect(refusal?.field == .mount("/v"))
+        try world.change(Node.self, "node1") { $0.features?.remove(.volumes) }
+        try check(external, in: world).check()
+        try world.change(Node.self, "node1") { $0.features = .current }
+        try world.report([NodeVolume(name: "old")], from: "node2")
+        try check(external, in: world).check()
+    }
+
+    @Test func changedOptionsOfAVolumeThatExistsAreRefused() throws {
+        var world = try World(seed: 3, nodes: 2)
+        let (old, new) = (
+            ["type": "none", "o": "bind", "device": "/old"], ["type": "none", "o": "bind", "device": "/new"]
+        )
+        try world.report([NodeVolume(name: "share", mounting: mount("share", options: old).mounting)], from: "node2")
+        try check(mount("share", options: old), in: world).check()
+        let refusal = #expect(throws: Refusal.self) { try check(mount("share", options: new), in: world).check() }
+        #expect(refusal?.description.hasPrefix("the volume share exists on node2 with another driver") == true)
+    }
+}
