@@ -76,7 +76,8 @@ final class AgentHost: @unchecked Sendable {
                     nodeID: id, path: path, engine: containers, networking: networking, loop: life.loop)
                 let session = DispatcherSession(
                     worker: worker, connector: HostConnector(host: self, life: life),
-                    managers: simulation.managers.map(\.endpoint), jitter: { [simulation] in simulation.jitter },
+                    managers: simulation.managers.map(\.endpoint), volumes: containers,
+                    jitter: { [simulation] in simulation.jitter },
                     registration: { registration })
                 await session.run()
                 // The cluster has removed it, or the process ends.

@@ -99,7 +99,7 @@ extension ControlPlaneSimulation {
     private func checkDrainedNodes() {
         for node in state.snapshot.all(Node.self) where node.isDrained {
             for task in state.snapshot.tasks(onNode: node.id)
-            where task.desiredState <= .running && !task.status.state.isTerminal {
+            where task.desiredState <= .running && !task.status.state.isTerminal && !task.spec.hasLocalVolume {
                 fail("\(task.id) stays on \(node.id), which is drained")
             }
         }
@@ -127,7 +127,7 @@ extension ControlPlaneSimulation {
     /// Waits until all is as it should be; the time is for updates that are under way.
     private func waitForServices() throws { try wait(atMost: .seconds(600)) { difference() } }
 
-    /// A machine breaks down. Others take its tasks, and it gives up what it had once it is back.
+    /// A machine breaks down. Others take its tasks, apart from those with volumes, and it gives up what it had once it is back.
     private func loseNode() throws {
         let lost = nodes[Int(random.below(UInt64(nodes.count)))]
         note("\(lost.id) is lost")
@@ -135,7 +135,10 @@ extension ControlPlaneSimulation {
         lost.stop(byPowerLoss: true)
         try run(for: .seconds(20))
         for service in state.snapshot.all(Service.self) {
-            let wanted = wantedTasks(of: service, nodes: nodes.count - 1)
+            let waiting = state.snapshot.tasks(onNode: lost.id).count {
+                $0.serviceID == service.id && $0.desiredState == .running && $0.spec.hasLocalVolume
+            }
+            let wanted = wantedTasks(of: service, nodes: nodes.count - 1) - waiting
             let running = state.snapshot.tasks(ofService: service.id).count {
                 $0.desiredState == .running && $0.nodeID != lost.id && containers.running[$0.id] != nil
             }

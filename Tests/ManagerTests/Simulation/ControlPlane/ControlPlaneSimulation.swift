@@ -33,6 +33,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
     let kinds: [WorkloadKind]
     let workload: [ServiceSpec]
     var containers: ContainerWatch!
+    var volumes: VolumeWatch!
     var jobs: JobWatch!
     var groups: GroupWatch!
     /// How often each has happened.
@@ -66,6 +67,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         settings.checkpointInterval = nil
         self.settings = settings
         containers = ContainerWatch(self)
+        volumes = VolumeWatch(self)
         jobs = JobWatch(self)
         groups = GroupWatch(self)
         watch = InvariantWatch(delay: .seconds(10)) { [unowned self] in fail($0) }

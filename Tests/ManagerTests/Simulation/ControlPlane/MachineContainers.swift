@@ -25,8 +25,8 @@ enum PretendImage: String, CaseIterable {
     init(_ reference: String) { self = Self.allCases.first { reference.hasPrefix($0.rawValue) } ?? .steady }
 }
 
-/// The containers of a machine, without processes: they outlive its daemon. @unchecked: of the simulation's thread alone.
-final class MachineContainers: TaskEngine, @unchecked Sendable {
+/// The containers and volumes of a machine, without processes: they outlive its daemon. @unchecked: of the simulation's thread alone.
+final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
     private struct Container {
         var record: ContainerRecord
         var waiters: [UnsafeContinuation<ContainerExit, Never>] = []
@@ -36,6 +36,8 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
     private let nodeID: String
     private let clock: MachineClock
     private var containers: [String: Container] = [:]
+    private var volumes: Set<String> = []
+    private var volumeListener: Signal?
     /// How often the machine has lost its power: what was being done then is never answered.
     private var boot = 0
     private var nextProcess: Int32 = 100
@@ -85,6 +87,7 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         container.waiters = []
         containers[id] = container
         simulation.containers.ended(Self.task(of: container.record))
+        simulation.volumes.ended(Self.task(of: container.record))
         for waiter in waiters { waiter.resume(returning: exit) }
     }
 
@@ -92,6 +95,14 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         guard let container = containers[id] else { throw EngineError(.notFound, "no such container") }
         return container
     }
+
+    // MARK: Volumes
+
+    func report() async -> VolumeReport {
+        VolumeReport(engineID: nodeID, volumes: volumes.sorted().map { NodeVolume(name: $0) })
+    }
+    func size(of name: String) async -> Int64? { 0 }
+    func notify(_ listener: Signal) { volumeListener = listener }
 
     // MARK: Engine
 
@@ -106,6 +117,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
             specification: specification, image: ContentDigest(of: []), state: .created, arguments: [],
             stopSignal: 15, createdAt: clock.wall)
         containers[specification.id] = Container(record: record)
+        for name in specification.mounts.compactMap(\.volumeName) where volumes.insert(name).inserted {
+            volumeListener?.wake()
+        }
         return record
     }
 
@@ -118,6 +132,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
         container.record.state = .running
         containers[id] = container
         simulation.containers.began(Self.task(of: container.record), on: nodeID)
+        simulation.volumes.began(
+            Self.task(of: container.record), on: nodeID,
+            with: container.record.specification.mounts.compactMap(\.volumeName))
         switch image {
         case .steady, .broken: break
         case .brief: end(id, code: 0, within: 0..<5_000)

@@ -59,6 +59,7 @@ extension ControlPlaneSimulation {
             default: scale(.high, within: 0...4)
             }
         case .autoscaling: if random.below(3) == 0 { update(service(.scaled)) } else { try leapToNextMinute() }
+        case .volumes: volumeCommand()
         case nil: break
         }
     }
@@ -111,6 +112,19 @@ extension ControlPlaneSimulation {
         try run(for: .seconds(1) - .nanoseconds(now.nanoseconds))
     }
 
+    /// A removed service is created again at once, while its tasks still stop.
+    private func volumeCommand() {
+        let name: WorkloadService = random.below(2) == 0 ? .database : .shards
+        guard let id = service(name)?.id else { return createMissingServices() }
+        switch random.below(5) {
+        case 0, 1:
+            write("remove \(id)") { if let service = $0.get(Service.self, id) { try $0.remove(service) } }
+            time.after(.milliseconds(Int64(random.below(1_000)))) { [self] in createMissingServices() }
+        case 2: scale(name, within: 0...(name == .database ? 1 : 3))
+        default: update(service(name))
+        }
+    }
+
     private func groupCommand() {
         guard let main = service(.main) else { return createMissingServices() }
         switch random.below(8) {
@@ -150,6 +164,10 @@ extension ControlPlaneSimulation {
         if name == .canary || name == .blueGreen {
             spec.taskTemplate.containerSpec?.env = ["STEP=last"]
             spec.mode = .replicated(3)
+        }
+        if name == .database {
+            spec.taskTemplate.containerSpec?.env = ["STEP=last"]
+            spec.mode = .replicated(1)
         }
         if let status = service.updateStatus, status.state.hasSuffix("paused"), status.awaitsPromotion != true {
             spec.force()

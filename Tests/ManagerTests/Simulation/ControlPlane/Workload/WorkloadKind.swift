@@ -5,7 +5,7 @@ import Raft
 
 /// What a simulated cluster runs besides the replicated and global services that all of them have.
 enum WorkloadKind: CaseIterable {
-    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling
+    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling, volumes
 
     /// About half of the kinds: one that is always present hides what others show. An odd seed and the next one have all of them
     /// together.
@@ -24,6 +24,7 @@ enum WorkloadKind: CaseIterable {
         case .blueGreen: [.requestsMoved]
         case .priorities: [.taskDisplaced]
         case .autoscaling: [.scaledBySchedule]
+        case .volumes: [.taskReturnedToVolume]
         }
     }
 
@@ -67,6 +68,14 @@ enum WorkloadKind: CaseIterable {
                 ScaleLabel.schedule: "*/2 * * * * = 6; 1-59/2 * * * * = 0",
             ]
             return [Self.spec(.scaled, .steady, .replicated(2), labels)]
+        case .volumes:
+            return [(WorkloadService.database, "data", UInt64(1)), (.shards, "shard-{{.Task.Slot}}", 2)].map {
+                name, volume, replicas in
+                var spec = Self.spec(
+                    name, .steady, .replicated(replicas), random.below(3) == 0 ? Self.blueGreenLabels : [:])
+                spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: volume, target: "/data")]
+                return spec
+            }
         }
     }
 
@@ -91,6 +100,7 @@ enum WorkloadKind: CaseIterable {
 /// The names of the services that the kinds of workload consist of.
 enum WorkloadService: String {
     case job, globalJob, skippingJob, replacingJob, main, sidecar, initTask, canary, blueGreen, low, high, scaled
+    case database, shards
 
     /// Nil for an ordinary service.
     init?(_ service: Service) { self.init(rawValue: service.name ?? "") }
@@ -101,5 +111,5 @@ enum Milestone: CaseIterable {
     case replicatedRunCompleted, globalRunCompleted, requestedRunCompleted
     case scheduledRunBegan, scheduledRunSkipped, scheduledRunReplaced
     case initTaskCompleted, sidecarStarted
-    case canariesPromoted, requestsMoved, taskDisplaced, scaledBySchedule
+    case canariesPromoted, requestsMoved, taskDisplaced, scaledBySchedule, taskReturnedToVolume
 }
