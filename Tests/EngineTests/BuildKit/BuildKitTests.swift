@@ -66,6 +66,15 @@ struct BuildKitTests {
         }
     }
 
+    @Test("for a pattern with **, the client is asked for the directory above it")
+    func deepPattern() async throws {
+        let files = ["Dockerfile": "FROM scratch\nCOPY --parents d/**/*.txt /", "d/": "", "d/x.txt": ""]
+        try await with(files) { _, client in
+            let answer = try await client.build()
+            #expect(answer.error == nil && client.requests["context"] == ["d"])
+        }
+    }
+
     @Test func aSecretIsAskedForWhenAStepNeedsIt() async throws {
         let files = ["Dockerfile": Self.base + "RUN --mount=type=secret,id=k cat /run/secrets/k"]
         try await with(files, secrets: ["k": "value"]) { _, client in

@@ -204,7 +204,10 @@ extension BuildGraph {
             case .makeDirectory: break
             }
         }
-        let clean = paths.map { FileTree.names($0.utf8).map(FileTree.text).joined(separator: "/") }
+        // Some clients do not match `**` at every depth, so they are asked for the whole directory above it.
+        let clean = paths.map { path in
+            FileTree.names(path.utf8).map(FileTree.text).prefix { !$0.hasPrefix(bytes: "**") }.joined(separator: "/")
+        }
         // The client reads these as patterns, where a name may be meant.
         return clean.contains { $0.isEmpty || $0.contains(byte: "[") || $0.contains(byte: "\\") } ? [] : clean.sorted()
     }
