@@ -71,7 +71,8 @@ struct InvariantWatch {
         }
     }
 
-    /// New tasks go where the managers know for a while that there is somebody to take them. Members of groups follow their main task.
+    /// New tasks go where the managers know for a while that there is somebody to take them. Members of groups follow their main task,
+    /// and tasks with volumes go to a paused or drained node that has them.
     private mutating func checkPlaces(_ before: Snapshot, _ after: Snapshot, at elapsed: Duration) {
         for node in after.all(Node.self) {
             let isOpen = node.status.state == .ready && node.isActive
@@ -82,6 +83,11 @@ struct InvariantWatch {
                 guard before.get(ClusterTask.self, task.id)?.nodeID == nil else { continue }
                 // A global service has no other place, and the node may be there.
                 if task.slot == nil, after.get(Node.self, id)?.status.state == .unknown { continue }
+                if task.boundVolumes != nil,
+                    after.read(Node.self, id, { $0.status.state == .ready && $0.keepsBoundTasks }) == true
+                {
+                    continue
+                }
                 fail("task \(task.id) was given \(id), which takes none")
             }
         }
@@ -106,6 +112,14 @@ struct InvariantWatch {
             guard let main = after.get(ClusterTask.self, main.id), main.desiredState <= .running,
                 !main.status.state.isTerminal
             else { return true }
+        }
+        let others = before.tasks(ofService: service.id).filter { Slot.key(of: $0) == Slot.key(of: task) }
+        if others.contains(where: { $0.replaces == task.id && $0.status.state == .ready }) { return true }
+        // The task before it has done the job's work after all.
+        if service.spec.isJob, task.desiredState == .ready,
+            others.contains(where: { $0.status.state == .complete && $0.jobIteration == task.jobIteration })
+        {
+            return true
         }
         // Its next run may be due.
         if service.spec.isScheduled, service.spec.replacesRuns { return true }
@@ -145,7 +159,11 @@ struct InvariantWatch {
 
     private func checkSlots(of service: Service, _ tasks: [ClusterTask], most: Int) {
         for slot in Slot.group(tasks) {
-            let live = slot.active.filter { !$0.status.state.isTerminal }
+            // A held task is only prepared beside the one that it replaces.
+            let isHeld = { (task: ClusterTask) in
+                task.desiredState == .ready && slot.active.contains { $0.id == task.replaces }
+            }
+            let live = slot.active.filter { !$0.status.state.isTerminal && !isHeld($0) }
             if live.count > most { fail("\(live.count) live tasks in slot \(slot.key)") }
         }
         // Those that are to stop have one until they have.

@@ -22,10 +22,14 @@ struct World {
     var failures = 0
     /// Images whose tasks fail as they start.
     var broken: Set<String> = []
+    /// Images that no node can get.
+    var missing: Set<String> = []
     /// Images whose tasks start and are not healthy yet.
     var unhealthy: Set<String> = []
     /// Images whose tasks run to an end, and do not fail.
     var finite: Set<String> = []
+    /// False while a manager of an earlier version is taken to be left.
+    var storesVolumes = true
     private var index: UInt64 = 0
     private var watch: InvariantWatch
 
@@ -121,7 +125,8 @@ struct World {
     /// One round of planners; `batches` nil commits all of it.
     mutating func reconcile(batches: Int? = nil, size: Int = Command.writesLimit) throws {
         let before = store.snapshot
-        let draft = reconciler.plan(before, .all, now: now, monotonic: elapsed, identifiers: ids)
+        let draft = reconciler.plan(
+            before, .all, storesVolumes: storesVolumes, now: now, monotonic: elapsed, identifiers: ids)
         try apply(draft.transaction, batches: batches, size: size)
         watch.check(before, store.snapshot, at: elapsed)
     }
@@ -173,7 +178,7 @@ struct World {
         switch task.status.state {
         case .assigned: return .accepted
         case .accepted: return .preparing
-        case .preparing: return .ready
+        case .preparing: return missing.contains(task.spec.containerSpec?.image ?? "") ? .rejected : .ready
         case .ready: return task.desiredState == .running ? .starting : nil
         case .starting: return unhealthy.contains(task.spec.containerSpec?.image ?? "") ? nil : .running
         case .running: return finite.contains(task.spec.containerSpec?.image ?? "") ? .complete : nil

@@ -104,10 +104,20 @@ struct ServiceGroups: Sendable {
 
     /// Whether the task, or what runs beside it, keeps data on its node.
     func hasLocalVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        VolumeHome.hasLocalVolume(task)
-            || (besides[task.serviceID] ?? []).contains { id in
-                snapshot.get(Service.self, id).map { VolumeHome.hasLocalVolume($0.spec.taskTemplate) } ?? false
-            }
+        task.boundVolumes != nil || task.spec.hasLocalVolume || membersHaveLocalVolumes(task.serviceID, snapshot)
+            // Only nodes know of anonymous volumes, which an image may declare.
+            || task.passesAnonymousVolumes && task.slot != nil && !snapshot.volumes(boundTo: task.slotName).isEmpty
+    }
+
+    /// Whether a service that runs beside this one mounts a local volume.
+    func membersHaveLocalVolumes(_ serviceID: String, _ snapshot: Snapshot) -> Bool {
+        beside(serviceID).contains { snapshot.read(Service.self, $0, \.spec.taskTemplate.hasLocalVolume) == true }
+    }
+
+    /// A volume of a member that two of its tasks must not write to. Two main tasks in a slot would each have such a task.
+    func exclusiveVolume(beside serviceID: String, _ snapshot: Snapshot) -> String? {
+        guard snapshot.read(Service.self, serviceID, { $0.spec.allowsSharedVolumes }) == false else { return nil }
+        return beside(serviceID).lazy.compactMap { snapshot.get(Service.self, $0)?.spec.exclusiveVolume }.first
     }
 
     /// Whether a member that the task needs does not run beside it. What has ended for good is not missed.
@@ -121,10 +131,11 @@ struct ServiceGroups: Sendable {
         }
     }
 
-    /// The slots of a service's group that get no requests because another service of the group is being updated there.
+    /// The slots of a service's group that get no requests, or soon will not, because another service of the group is being updated there.
     func slotsInterrupted(byOthersThan serviceID: String, in snapshot: Snapshot) -> Set<SlotKey> {
         let main = mains[serviceID] ?? serviceID
         var slots: Set<SlotKey> = []
+        var held: Set<SlotKey> = []
         for id in [main] + beside(main) where id != serviceID {
             guard let status = snapshot.get(Service.self, id)?.updateStatus, UpdateState.isUnderWay(status.state),
                 let startedAt = status.startedAt
@@ -134,10 +145,11 @@ struct ServiceGroups: Sendable {
                 $0.desiredState <= .running && $0.createdAt >= startedAt && $0.notBefore == nil
             }
             slots.formUnion(new.compactMap(Slot.key))
+            held.formUnion(new.filter { Succession.predecessor(of: $0, in: snapshot) != nil }.compactMap(Slot.key))
         }
         guard !slots.isEmpty else { return [] }
         let serving = snapshot.taskSet(ofService: main).filter { $0.isServing && !isMissing(beside: $0, in: snapshot) }
-        return slots.subtracting(serving.compactMap(Slot.key))
+        return slots.subtracting(serving.compactMap(Slot.key)).union(held)
     }
 }
 

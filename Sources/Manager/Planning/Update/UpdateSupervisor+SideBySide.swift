@@ -39,6 +39,9 @@ extension UpdateSupervisor {
     }
 
     func advanceSideBySide(_ draft: inout Draft) {
+        // Left over from a rolling update that this one supersedes. Nothing here would let them start.
+        let held = draft.tasks(of: service.id) { Succession.predecessor(of: $0, in: draft.snapshot) != nil }
+        for task in held { draft.desire(.shutdown, of: task) }
         let (sides, slots) = (sides(draft), slots(draft))
         let reachable = Set(slots.flatMap(\.active).map(\.id))
         if sides.serving.isEmpty, sides.former.contains(where: { reachable.contains($0.id) }) {
@@ -86,13 +89,11 @@ extension UpdateSupervisor {
     /// Says in the update's message that a task has no room beside the data that the former version uses.
     private func noteWait(of tasks: [ClusterTask], _ draft: inout Draft) {
         guard !plan.isRollback else { return }
-        let waiting = tasks.first {
-            $0.status.state == .pending && $0.status.error?.hasPrefix(TaskNote.awaitsVolume) == true
-        }
+        let waiting = tasks.first { $0.volumeWait != nil }
         var message = "update in progress"
         if let waiting {
             message +=
-                ", \(waiting.placeName(in: draft.snapshot)) is \(waiting.status.error ?? ""). Make room there, or run "
+                ", \(waiting.placeName(in: draft.snapshot)) is \(waiting.status.error ?? ""). To end the update, run "
                 + "'clusterctl service rollback \(service.spec.name ?? service.id)'"
         }
         write(&draft) { $0.updateStatus?.message = message }

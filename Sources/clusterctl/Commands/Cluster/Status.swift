@@ -47,8 +47,8 @@ enum Status: Command {
             ["cluster", info.swarm.cluster?.id ?? ""],
             ["managers", "\(reachable) of \(managers.count) reachable, leader: \(leader?.displayName ?? "none")"],
             ["nodes", "\(ready) of \(nodes.count) ready"],
-            ["services", summary(services)],
         ]
+        rows += ServiceOverview(services).rows
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
         let nodeRows = nodes.sorted { $0.displayName < $1.displayName }.map { node in
@@ -76,29 +76,21 @@ enum Status: Command {
         (info.warnings ?? []).map { Terminal.harmless(String($0.after(bytes: "WARNING: ") ?? $0[...])) }
     }
 
-    /// Conflicts between the cluster and its hosts.
+    /// Tasks that wait for their data, and conflicts between the cluster and its hosts.
     private static func warnings(_ nodes: [Node], _ services: [Service]) -> [String] {
         let names = Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
         let ports = services.sorted { ($0.name ?? "") < ($1.name ?? "") }.flatMap { $0.portWarnings(nodes: names) }
         let conflicts = nodes.sorted { $0.displayName < $1.displayName }.flatMap { node in
             (node.description.hostNetwork?.problems ?? []).map { Terminal.harmless("\(node.displayName): \($0)") }
         }
-        return ports + conflicts
+        let volumes = services.flatMap { $0.serviceStatus?.volumeWaits ?? [] }.sorted().map { Terminal.harmless($0) }
+        return volumes + ports + conflicts
     }
 
     private static func table(_ headings: [String], _ rows: [[String]]) -> String {
         var table = Table(headings)
         for row in rows { table.add(row) }
         return table.render()
-    }
-
-    private static func summary(_ services: [Service]) -> String {
-        let short = services.filter { service in
-            service.serviceStatus.map { $0.runningTasks < $0.desiredTasks } ?? false
-        }
-        if short.isEmpty { return services.isEmpty ? "none" : "\(services.count), all running" }
-        let names = short.compactMap(\.name).sorted().joined(separator: ", ")
-        return "\(services.count), not fully running: \(names)"
     }
 
     private static func local(_ info: SystemInfo) -> String {
