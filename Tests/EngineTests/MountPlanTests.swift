@@ -36,7 +36,7 @@ struct MountPlanTests {
     }
 
     private func plan(image: [String] = [], inherited: [ContainerMount] = []) -> MountPlan {
-        MountPlan(imageVolumes: image, inherited: inherited) { "made" }
+        MountPlan(imageVolumes: image, inherited: inherited) { _ in "made" }
     }
 
     @Test("an image's volume is anonymous, unless something is mounted there")
