@@ -9,7 +9,8 @@ enum GenericAssignment {
         guard !wanted.isEmpty else { return nil }
         let present = snapshot.get(Node.self, nodeID)?.description.resources.genericResources ?? []
         let held = Set(
-            snapshot.tasks(onNode: nodeID).filter { !$0.status.state.isTerminal && $0.id != task.id }
+            snapshot.tasks(onNode: nodeID)
+                .filter { !$0.status.state.isTerminal && $0.id != task.id && $0.id != task.replaces }
                 .flatMap { $0.genericResources ?? [] })
         return wanted.flatMap { resource -> [GenericResource] in
             let named = present.filter { $0.named != nil && $0.kind == resource.kind && !held.contains($0) }

@@ -197,14 +197,6 @@ struct SchedulingPass {
         guard let nodeID = Succession.inheritedNode(of: task, asking: group.pending, context, draft.snapshot) else {
             return false
         }
-        // A node is never promised more than it has. This task is placed when the old one has stopped.
-        guard
-            Succession.inheritedNode(of: task, asking: group.pending, keepsReservations: true, context, draft.snapshot)
-                != nil
-        else {
-            for old in Succession.leaving(for: task, in: draft.snapshot) { draft.desire(.shutdown, of: old) }
-            return false
-        }
         assign(task, to: nodeID, note: group.note, &draft)
         return true
     }

@@ -5,7 +5,7 @@ internal import Store
 /// The handover of a slot in an update that stops first. The new task is placed and prepared while the old one runs, so an image that
 /// its node cannot get stops nothing. It is *held* until the old task is told to stop (`ClusterTask.replaces`).
 ///
-/// The two never run at the same time, so the new task may be placed where the old one holds its host ports.
+/// The two never run at the same time, so the new task may be placed in the room that the old one holds.
 enum Succession {
     /// False while a manager of an earlier version is left. As the leader, it would start a held task beside the old one.
     static func isSupported(in snapshot: Snapshot) -> Bool {
@@ -35,12 +35,9 @@ enum Succession {
 
     /// The node of the task's predecessor, if the task fits there in its place.
     ///
-    /// - Parameters:
-    ///   - afterStops: whether the room of other tasks that are stopping counts as free.
-    ///   - keepsReservations: whether the reservations of the predecessor still count.
+    /// - Parameter afterStops: whether the room of other tasks that are stopping counts as free.
     static func inheritedNode(
-        of task: ClusterTask, asking pending: PendingTask, afterStops: Bool = false, keepsReservations: Bool = false,
-        _ context: PlacementContext,
+        of task: ClusterTask, asking pending: PendingTask, afterStops: Bool = false, _ context: PlacementContext,
         _ snapshot: Snapshot
     ) -> String? {
         let leaving = leaving(for: task, in: snapshot)
@@ -54,9 +51,6 @@ enum Succession {
             } else if other.displaces != nil, other.desiredState <= .running {
                 load.add(context.pending(other))
             }
-        }
-        for task in leaving where keepsReservations {
-            load.reserved = load.reserved + Reservation(task.spec.resources?.reservations)
         }
         for room in context.keptRoom(in: snapshot) where room.nodeID == node.id && room.mainTaskID != old.id {
             load.reserved = load.reserved + room.reservation

@@ -40,7 +40,7 @@ import Testing
 
     private func ids(_ web: UpdatedService) -> Set<String> { Set(web.world.running("web").map(\.id)) }
 
-    @Test(arguments: Shape.allCases.filter { $0 != .allMemory }, ["stop-first", "start-first"])
+    @Test(arguments: Shape.allCases, ["stop-first", "start-first"])
     func aMissingImageStopsNoTask(shape: Shape, order: String) throws {
         var web = try web(shape, UpdateConfig(parallelism: 0, order: order))
         let before = ids(web)

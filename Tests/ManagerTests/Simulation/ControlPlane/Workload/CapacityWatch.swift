@@ -20,7 +20,12 @@ struct CapacityWatch {
 
     private func check(_ node: Node, _ before: Snapshot, _ after: Snapshot) {
         let tasks = after.tasks(onNode: node.id)
-        let holders = tasks.filter { $0.status.state.isOnNode && $0.spec.resources?.reservations != nil }
+        let reserving = tasks.filter { $0.status.state.isOnNode && $0.spec.resources?.reservations != nil }
+        // A task that is only prepared beside the one that it replaces shares its memory. Once it may start, both count.
+        let holders = reserving.filter { task in
+            task.desiredState == .running || task.status.state > .ready
+                || !reserving.contains { $0.id == task.replaces }
+        }
         if holders.count > WorkloadKind.reservingTasksPerNode {
             simulation.fail("\(node.id) has no memory for \(holders.map(\.id).joined(separator: " "))")
         }
