@@ -173,6 +173,18 @@ import Testing
         #expect(spec.endpointSpec?.ports?.map(\.publishedPort) == [8096])
     }
 
+    @Test func aRenamedServiceDoesNotStartBesideItsOldSelfOnAVolume() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let text = "{services: {postgres: {image: \"web:1\", volumes: [\"data:/d\"]}}, volumes: {data: }}"
+        let file = try write(text, folder)
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "shop").status == 0)
+        _ = try write(text.replacing("postgres", with: "db"), folder)
+        let refused = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
+        #expect(refused.status == 1 && refused.error.contains("would both write to the volume shop_data"), "\(refused)")
+        #expect(await daemon.run("stack", "deploy", "-c", file, "--detach", "--prune", "shop").status == 0)
+    }
+
     @Test func aPlanSaysWhichImagesAreBuilt() async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")

@@ -17,16 +17,35 @@ struct StackCheck {
 
     /// - Throws: `Failure` that names each refused object with its file and line.
     func run() async throws {
+        try checkLeftOverWriters()
         guard try await !checkTogether() else { return }
         _ = try await planOneByOne(reportsRefusals: true)
     }
 
     /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
     func plans() async throws -> [String: ServicePlan] {
+        try checkLeftOverWriters()
         let isChecked = try await checkTogether()
         let plans = try await planOneByOne(reportsRefusals: !isChecked)
         guard isChecked, !changes.services.isEmpty else { return plans }
         return plans.merging(try await planTogether(images: plans.compactMapValues(\.image))) { _, together in together
+        }
+    }
+
+    /// A service that was renamed in the file would run twice on its volume, which destroys a database.
+    private func checkLeftOverWriters() throws {
+        guard !prunes else { return }
+        let written = { (spec: ServiceSpec) in
+            (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }.compactMap(\.volumeName)
+        }
+        for new in changes.services where new.existing == nil {
+            for old in changes.leftOver where old.spec.mode?.replicated?.replicas != 0 && !old.spec.isJob {
+                guard let volume = written(new.spec).first(where: written(old.spec).contains) else { continue }
+                throw Failure(
+                    "the new service \(new.spec.name ?? "") and \(old.name ?? ""), which is no longer in the files, would both write to "
+                        + "the volume \(volume)",
+                    hint: "If the service was renamed, use --prune. Nothing was changed in the cluster.")
+            }
         }
     }
 
