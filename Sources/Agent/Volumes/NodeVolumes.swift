@@ -21,6 +21,7 @@ public struct EngineVolumes: NodeVolumes {
 
     public init(_ engine: NodeEngine) { self.engine = engine }
 
+    /// Lists the volumes with the containers that mount them.
     public func report() async -> VolumeReport {
         var users: [String: [String]] = [:]
         for container in await engine.containers.list() where container.specification.labels[TaskLabels.taskID] == nil {
@@ -40,10 +41,12 @@ public struct EngineVolumes: NodeVolumes {
         return VolumeReport(engineID: engine.configuration.engineID, volumes: volumes)
     }
 
+    /// Counts the bytes of a volume on a thread of its own.
     public func size(of name: String) async -> Int64? {
         guard let volume = engine.containers.volumes.volume(name) else { return nil }
         return await engine.containers.volumes.size(volume)
     }
 
+    /// Replaces the listener of the volume store.
     public func notify(_ listener: Signal) { engine.containers.volumes.notify(listener) }
 }

@@ -39,7 +39,7 @@ struct ClusterVolumeRoutes: Sendable {
             return records
         }
         let snapshot = api.snapshot
-        return try .json(records.map { Self.summary(of: snapshot.get(ClusterVolume.self, $0.id) ?? $0, snapshot) })
+        return try .json(records.map { Self.summary(of: $0, snapshot) })
     }
 
     private func checkLevel() throws(HTTPError) {
@@ -66,14 +66,16 @@ struct ClusterVolumeRoutes: Sendable {
                 && task.localVolumeNames(nodeID: record.nodeID, node?.description).contains(record.volume.name)
         }
         let slots = record.slots.isEmpty ? [record.volume.owner].compactMap(\.self) : record.slots
-        let users = slots.map { snapshot.service(ofSlot: $0) == nil ? "\($0) (removed)" : $0 }
+        let users = slots.map { snapshot.service(usingSlot: $0) == nil ? "\($0) (removed)" : $0 }
         return VolumeSummary(
-            record, status: status(of: record, on: node),
+            record, status: status(of: record, on: node, snapshot),
             users: users + Set(global.map(\.serviceName)).sorted() + (record.volume.containers ?? []))
     }
 
-    private static func status(of record: ClusterVolume, on node: Node?) -> String {
-        if record.isReleased == true { return "released" }
+    private static func status(of record: ClusterVolume, on node: Node?, _ snapshot: Snapshot) -> String {
+        if record.isReleased == true, record.slots.allSatisfy({ snapshot.service(usingSlot: $0) == nil }) {
+            return "released"
+        }
         guard let node, !node.status.hasLeft else { return "node left" }
         if node.status.state == .down { return "node down" }
         return switch record.state {

@@ -19,6 +19,15 @@ extension Snapshot {
         slot.lastIndex(byte: ".").flatMap { named(Service.self, String(slot[..<$0])).first }
     }
 
+    /// The same, but nil also for a slot that was given up by scaling down.
+    func service(usingSlot slot: String) -> Service? {
+        guard let service = service(ofSlot: slot) else { return nil }
+        let isUsed =
+            slot.hasSuffix(".1")
+            || taskSet(ofService: service.id).contains { $0.desiredState != .remove && $0.slotName == slot }
+        return isUsed ? service : nil
+    }
+
     /// Whether the volume has data, or is about to get some. A task that its node could not prepare has left nothing there.
     func counts(_ record: ClusterVolume) -> Bool {
         record.state != .expected

@@ -9,7 +9,6 @@ struct VolumeCheck {
     let snapshot: Snapshot
 
     private var spec: ServiceSpec { service.spec }
-    private var name: String { spec.name ?? service.id }
     private var mounts: [Mount] { spec.taskTemplate.containerSpec?.mounts ?? [] }
 
     /// The nodes that may run the service and report no volumes.
@@ -70,7 +69,7 @@ struct VolumeCheck {
     /// Services that share a volume get the same words, which clients print once.
     private func note(on volume: String, after: Snapshot) -> String? {
         let records = after.volumes(named: volume)
-        let users = records.map { ($0.hostname, $0.slots.compactMap(after.service(ofSlot:)).map(\.spec)) }
+        let users = records.map { ($0.hostname, $0.slots.compactMap(after.service(usingSlot:)).map(\.spec)) }
         let ofStack = users.map { host, specs in (host, specs.filter { $0.stack != nil && $0.stack == spec.stack }) }
             .filter { !$0.1.isEmpty }
         let sharers = ofStack.flatMap(\.1)
@@ -107,11 +106,11 @@ struct VolumeCheck {
         let hasAny =
             mounts.contains { ($0.type ?? .volume) == .volume && $0.volumeName == nil }
             || !after.volumes(ownedBy: service.example(slot: 1).slotName).isEmpty
-        guard hasAny, spec.stack != nil, !spec.isJob, spec.group == nil else { return nil }
-        return spec.isBoundByAnonymousVolumes && !spec.leavesDataBehind
-            ? "\(name) keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
+        guard hasAny, spec.stack != nil, !spec.isJob, spec.group == nil, !spec.leavesDataBehind else { return nil }
+        return spec.isBoundByAnonymousVolumes
+            ? "the service keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
                 + "matters, or set the label \(PlacementLabels.lostNode)=replace if it does not"
-            : "the anonymous volumes of \(name) pass to its next tasks on the same node, but a task that moves starts with empty ones"
+            : "anonymous volumes pass to the next task on the same node, but a task that moves starts with empty ones"
     }
 
     private static func list(_ hosts: [String]) -> String {

@@ -5,8 +5,9 @@ internal import Store
 /// What users decide about the data of a slot: which copy it uses, or that it goes on without it.
 struct VolumeChoices {
     private var draft: Draft
-    private let task: ClusterTask
-    private let volumes: SlotVolumes
+    /// The slot that is being changed.
+    private var task: ClusterTask
+    private var volumes: SlotVolumes
 
     /// The writes of the decision.
     var transaction: Transaction { draft.transaction }
@@ -41,10 +42,51 @@ struct VolumeChoices {
         return (service, slots.first ?? 1)
     }
 
-    /// Binds the slot to the volumes of a node. Its task stops if it runs elsewhere.
+    /// Binds the slot, and those that must run with it, to the volumes of a node. Tasks that run elsewhere stop.
     ///
-    /// - Returns: the volumes that it is bound to now.
+    /// - Returns: the volumes that they are bound to now.
     mutating func bind(to node: Node, allowsEmpty: Bool) throws -> [ClusterVolume] {
+        try forEachSharer { try $0.bindSlot(to: node, allowsEmpty: allowsEmpty) }
+            .compactMap { draft.snapshot.get(ClusterVolume.self, $0.id) }
+    }
+
+    /// Lets the slot, and those that must run with it, start on any node. The volumes stay on their nodes.
+    ///
+    /// - Returns: the volumes that were given up, as they were before.
+    mutating func release() throws -> [ClusterVolume] { try forEachSharer { try $0.releaseSlot() } }
+
+    /// Makes a change for the slot and for all that share its volumes in its stack. Left behind, those would work on another copy.
+    private mutating func forEachSharer(
+        _ change: (inout VolumeChoices) throws -> [ClusterVolume]
+    ) rethrows -> [ClusterVolume] {
+        let snapshot = draft.snapshot
+        var slots = [(task, volumes)]
+        var index = 0
+        while index < slots.count {
+            let own = slots[index].1
+            for slot in own.bound.flatMap(\.slots) where !slots.contains(where: { $0.1.slot == slot }) {
+                guard let other = snapshot.service(usingSlot: slot), other.id != own.service.id,
+                    other.spec.stack != nil,
+                    other.spec.stack == own.service.spec.stack, other.spec.hasOneSlot || own.service.spec.hasOneSlot,
+                    let number = slot.split(byte: ".").last.flatMap({ Int($0) }),
+                    let theirs = SlotVolumes(other.example(slot: number), draft.groups, snapshot),
+                    theirs.bound.contains(where: { own.bound.map(\.id).contains($0.id) })
+                else { continue }
+                slots.append((other.example(slot: number), theirs))
+            }
+            index += 1
+        }
+        var records: [ClusterVolume] = []
+        for (next, before) in slots {
+            (task, volumes) = (next, SlotVolumes(next, draft.groups, draft.snapshot) ?? before)
+            for record in try change(&self) where !records.contains(where: { $0.id == record.id }) {
+                records.append(record)
+            }
+        }
+        return records
+    }
+
+    private mutating func bindSlot(to node: Node, allowsEmpty: Bool) throws -> [ClusterVolume] {
         let host = node.description.hostname
         let names = volumes.names(on: node)
         guard !names.isEmpty || !volumes.anonymous(on: node.id).isEmpty else {
@@ -60,7 +102,7 @@ struct VolumeChoices {
                     + "Use --empty to start there without the data")
         }
         for var record in known where absent.contains(record.volume.name) {
-            record.state = .requested
+            (record.state, record.volume.size) = (.requested, nil)
             draft.put(volume: record)
         }
         VolumeBinder.bind(task, on: node, as: .requested, &draft)
@@ -68,10 +110,7 @@ struct VolumeChoices {
         return draft.snapshot.volumes(boundTo: volumes.slot).filter { $0.nodeID == node.id }
     }
 
-    /// Lets the slot start on any node. The volumes stay on their nodes.
-    ///
-    /// - Returns: the volumes that were given up.
-    mutating func release() throws -> [ClusterVolume] {
+    private mutating func releaseSlot() throws -> [ClusterVolume] {
         var released = volumes.bound
         for var record in released {
             record.isReleased = true
@@ -101,7 +140,8 @@ struct VolumeChoices {
         guard let volumes = SlotVolumes(task, draft.groups, snapshot) else { return [] }
         return VolumeHome(volumes, snapshot).records.filter { record in
             let isUp = snapshot.read(Node.self, record.nodeID) { $0.status.state != .down } ?? false
-            return record.isReleased != true && !(isUp && record.slots.contains { snapshot.service(ofSlot: $0) != nil })
+            return record.isReleased != true
+                && !(isUp && record.slots.contains { snapshot.service(usingSlot: $0) != nil })
         }
     }
 

@@ -56,9 +56,8 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
 
     /// All that this version takes.
     public static let current: DispatchFeatures = [
-        .plannedStop,
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
-        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions,
+        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop,
     ]
 }

@@ -110,7 +110,7 @@ struct PlacementExplanation {
             if verdict.rank != nil { reasons = merits(of: verdict) }
             if mayDisplace, let reason = reasonNotToDisplace(for: pending, on: load, context) { reasons.append(reason) }
             var rank = verdict.rank
-            if data.contains(where: { $0.nodeID == node.id }) {
+            if data.contains(where: { $0.nodeID == node.id }), !data.contains(where: { $0.state == .missing }) {
                 reasons.insert("has the data of its volumes", at: 0)
                 if pending.isBoundToData, rank != nil { rank = 1 }
             } else if pending.isBoundToData {

@@ -33,7 +33,7 @@ enum NodeRemove: Command {
     static func warning(_ volume: VolumeSummary, isForced: Bool) -> String {
         let tasks = volume.slots.joined(separator: ", ")
         return isForced
-            ? "\(tasks) gave up \(volume.text), and will start on another node without its data"
-            : "\(tasks) will wait for \(volume.text) until the host joins again. 'clusterctl volume release' gives the data up"
+            ? "\(tasks) gave up \(volume.text)"
+            : "\(volume.text) stays bound to \(tasks), in case the host joins again. 'clusterctl volume release' gives the data up"
     }
 }

@@ -12,6 +12,7 @@ enum VolumeBind: Command {
         options: [.flag("empty", "Create the volumes that the node does not have, without data")],
         notes: [
             "No data is copied or deleted. A task that runs on another node stops there.",
+            "Services of a stack that share the volumes move with it.",
             "'clusterctl volume ls --cluster' shows the copies.",
         ])
 
@@ -20,7 +21,9 @@ enum VolumeBind: Command {
         let volumes = try await session.engine.fetch(
             [VolumeSummary].self, ["cluster", "volumes", "bind"], method: .post,
             json: VolumeChoice(task: task, node: arguments.positionals[1], allowsEmpty: arguments.flag("empty")))
-        for volume in volumes { session.console.line("\(task) uses \(volume.text)") }
+        for volume in volumes {
+            session.console.line("\(volume.slots.joined(separator: ", ")) will use \(volume.text)")
+        }
     }
 }
 

@@ -8,6 +8,7 @@ enum VolumeRelease: Command {
         positionals: [.init("TASK", "Task such as db.1, or a service with one replica", .many)],
         notes: [
             "The task stops and starts on any available node, with empty volumes unless that node has some of the same names.",
+            "Services of a stack that share the volumes give them up too.",
             "The volumes are not deleted. 'clusterctl volume bind' brings the task back to them.",
         ])
 
@@ -15,7 +16,10 @@ enum VolumeRelease: Command {
         try await session.forEach(arguments.positionals) { task in
             let volumes = try await session.engine.fetch(
                 [VolumeSummary].self, ["cluster", "volumes", "release"], method: .post, json: VolumeChoice(task: task))
-            for volume in volumes { session.console.line("\(task) gave up \(volume.text)") }
+            for volume in volumes {
+                session.console.line(
+                    "\(volume.slots.isEmpty ? task : volume.slots.joined(separator: ", ")) gave up \(volume.text)")
+            }
         }
     }
 }

@@ -53,12 +53,37 @@ import Testing
     @Test func aStackThatIsSpreadStaysSoWithAWarning() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.deploy("app", volumes: ["static"], labels: stack, on: "node.hostname==node1")
-        try world.deploy("web", volumes: ["static"], labels: stack)
-        try world.bind("web", to: "node2", allowsEmpty: true)
+        try world.deploy("web", volumes: ["static"], on: "node.hostname==node2")
+        try world.updateService("web") { ($0.labels, $0.taskTemplate.placement) = (stack, nil) }
         try world.fail("web")
         #expect(world.nodes("app") + world.nodes("web") == ["node1", "node2"])
         let notes = check(mount("static"), in: world).notes(after: world.snapshot)
         #expect(notes.map { $0.hasPrefix("the services that share the volume static run on node1, node2") } == [true])
+    }
+
+    @Test(arguments: [false, true]) func servicesThatShareAVolumeMoveTogether(isReleased: Bool) throws {
+        var world = try World(seed: 3, nodes: 3)
+        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        try world.deploy("app", volumes: ["static"], labels: labels)
+        try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
+        let home = world.nodes("app")[0]
+        try world.set(home, .drain)
+        if isReleased {
+            try world.decide("app") { try $0.release() }
+        } else {
+            try world.bind("web.2", to: home == "node1" ? "node2" : "node1", allowsEmpty: true)
+        }
+        let nodes = world.nodes("app") + world.nodes("web")
+        #expect(nodes.count == 3 && Set(nodes).count == 1 && !nodes.contains(home))
+    }
+
+    @Test func copiesOfSlotsThatWereScaledAwayDoNotHoldUpARelease() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: ["data"], replicas: 3, labels: stack)
+        try world.updateService("db") { $0.mode = .replicated(1) }
+        try world.settle()
+        try world.decide("db") { try $0.release() }
+        #expect(world.running("db").count == 1)
     }
 
     @Test func severalReplicasKeepOneVolumeOnEachNode() throws {
