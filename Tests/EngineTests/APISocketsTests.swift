@@ -1,6 +1,7 @@
 import ContainerTestSupport
 import Glibc
 import Platform
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -28,7 +29,8 @@ struct APISocketsTests {
         for _ in 0..<2 {
             for listener in listeners { listener.close() }
             listeners = try ["/run/api.sock", "/api.sock"].map(listen)
-            #expect(await !answers("/run/docker.sock"))
+            // A child that another test is just starting may still hold the old sockets, until it executes its program.
+            for path in ["/run/docker.sock", "/other.sock"] { try await eventually { await !answers(path) } }
             for _ in 0..<2 { await node.engine.remountAPISockets() }
             #expect(await answers("/run/docker.sock"))
             #expect(await !answers("/other.sock"), "the socket of another program is left alone")
