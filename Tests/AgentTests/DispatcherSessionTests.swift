@@ -243,7 +243,8 @@ struct DispatcherSessionTests {
         }
         try await eventually { acknowledged() == [4] }
         #expect(
-            manager.registrations.first?.features == .current.subtracting(.images), "nobody gets images for this worker"
+            manager.registrations.first?.features == .current.subtracting([.images, .volumes]),
+            "this session has neither images nor volumes"
         )
         let next = NetworkStateChanges(base: 4, revision: 6)
         manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, networkChanges: next)))
