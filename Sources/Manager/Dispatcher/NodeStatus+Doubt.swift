@@ -5,7 +5,7 @@ extension NodeStatus {
     static let letIn = "joined"
     /// Of a node that has not registered with this leader yet.
     static let leaderChanged = "not heard of since the leader changed"
-    /// Of a node whose daemon has announced its stop. It is stored, so that the next leader waits for the node too.
+    /// The message of a node whose daemon has announced its stop. It is stored, so that the next leader waits for the node too.
     static let daemonStopped = "clusterd was stopped, its tasks keep running"
 
     /// Whether the node's daemon has announced its stop, and has not registered since.

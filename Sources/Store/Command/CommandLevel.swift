@@ -39,11 +39,11 @@ public enum CommandLevel {
     public static let namedRights = 12
     /// Of the first version whose managers give tasks IPv6 addresses, and place them on nodes that have IPv6.
     public static let ipv6 = 12
-    /// Of the first version whose managers keep a new task from starting while the task that it replaces still runs.
+    /// The level from which managers keep a new task from starting while the task that it replaces still runs.
     public static let heldTasks = 13
-    /// Of the first version whose managers start only one run of a job for each key.
+    /// The level from which managers start only one run of a job for each key.
     public static let runKeys = 13
-    /// Of the first version whose managers keep records of volumes.
+    /// The level from which managers keep records of volumes.
     public static let volumes = 13
     /// The level of managers that announce none.
     public static let first = 1
