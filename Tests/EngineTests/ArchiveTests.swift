@@ -74,7 +74,7 @@ struct ArchiveTests {
         """
 
     @Test(
-        "scenarios-node.md, Containers and exec: cp resolves links inside the container's root, running and stopped",
+        "docs/scenarios.md, Containers and exec: cp resolves links inside the container's root, running and stopped",
         arguments: [true, false])
     func paths(isRunning: Bool) async throws {
         let site = try await open()

@@ -19,7 +19,7 @@ import Testing
         }
     }
 
-    /// scenarios-node.md, Logs and streams: 300 events.
+    /// docs/scenarios.md, Logs and streams: 300 events.
     @Test func theNewestAreReplayedInOrderWhenTheyAreAskedFor() async throws {
         let events = EngineEvents()
         for number in 0..<300 {
@@ -38,7 +38,7 @@ import Testing
         }
     }
 
-    /// scenarios-node.md, Logs and streams: a client that does not read blocks neither the engine nor other clients.
+    /// docs/scenarios.md, Logs and streams: a client that does not read blocks neither the engine nor other clients.
     @Test func slowEventListenerIsDisconnected() async throws {
         let events = EngineEvents()
         let (_, slow) = events.listen()

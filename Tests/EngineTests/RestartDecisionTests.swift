@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    /// scenarios-node.md, Health and restart: `--restart always` on `exit 1`.
+    /// docs/scenarios.md, Health and restart: `--restart always` on `exit 1`.
     @Test func delaysDoubleUpToAMinuteAndBeginAnewAfterALongRun() {
         let expected: [Duration] = [
             .milliseconds(100), .milliseconds(200), .milliseconds(400), .milliseconds(800), .milliseconds(1_600),
@@ -26,7 +26,7 @@ import Testing
         #expect(delays(RestartPolicy(.always), runs: Array(repeating: 0, count: 12) + [10, 9.9]) == expected)
     }
 
-    /// scenarios-node.md, Health and restart: `on-failure:3` restarts three times.
+    /// `on-failure:3` restarts three times.
     @Test func onFailureStopsAfterItsRetries() {
         let policy = RestartPolicy(.onFailure, maximumRetries: 3)
         #expect(delays(policy, runs: [0, 20, 0, 0]).map { $0 == nil } == [false, false, false, true])

@@ -24,7 +24,7 @@ struct RestartTests {
         node.engine.events.listen().recent.filter { $0.id == id }.map(\.action)
     }
 
-    /// scenarios-node.md, Health and restart: `on-failure:3` → exactly 3 restarts, then `exited` with the last code.
+    /// `on-failure:3` → exactly 3 restarts, then `exited` with the last code.
     @Test func onFailureRestartsSoOftenAndNoMore() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.run(
@@ -65,7 +65,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// scenarios-node.md, Health and restart: `docker stop` or `rm -f` during such a delay.
+    /// docs/scenarios.md, Health and restart: `docker stop` or `rm -f` during such a delay.
     @Test func stopAndRemovalDuringTheDelayEndIt() async throws {
         let node = try await TestNode.open(try TestFolder())
         var ids: [String] = []
@@ -104,7 +104,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// scenarios-node.md, Health and restart: `kill -s HUP` to reload, a crash an hour later.
+    /// docs/scenarios.md, Health and restart: `kill -s HUP` to reload, a crash an hour later.
     @Test func onlyTheStopSignalAndKillEndThePolicy() async throws {
         let node = try await TestNode.open(try TestFolder())
         let script = "trap 'echo reload' HUP; trap 'exit 9' USR1; echo up; while :; do sleep 0.02; done"
@@ -121,7 +121,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// scenarios-node.md, Health and restart: `docker restart` on a program that ends by itself just as the timeout runs out.
+    /// `docker restart` on a program that ends by itself just as the timeout runs out.
     @Test func aRestartKeepsThePolicyAndTheContainer() async throws {
         let node = try await TestNode.open(try TestFolder())
         let ending = "trap 'sleep 0.2; exit 1' TERM; echo up; while :; do sleep 0.01; done"
@@ -140,7 +140,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// scenarios-node.md, Containers and exec: `run --rm` while a client waits; a command that is not there.
+    /// docs/scenarios.md, Containers and exec: `run --rm` while a client waits; a command that is not there.
     @Test func selfRemovingContainerReportsItsExitCode() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.engine.create(specification(node, "exit 6", removesItself: true)).id

@@ -16,7 +16,7 @@ extension DailyStoryTests {
         .enabled(if: Probe.hasProgram("docker") && Probe.hasProgram("python3"), "no docker command or python3 here"))
     func interaction() async throws { try await Story.tell("Tests/Stories/interaction", subnet: "10.80.0") }
 
-    /// scenarios-node.md, Health and restart; Survival of crashes: exit codes and reboots.
+    /// docs/scenarios.md, Health and restart; Survival of crashes: exit codes and reboots.
     @Test(.timeLimit(.minutes(10)), .enabled(if: Probe.hasProgram("docker"), "no docker command here"))
     func restarts() async throws { try await Story.tell("Tests/Stories/restarts", subnet: "10.80.0") }
 

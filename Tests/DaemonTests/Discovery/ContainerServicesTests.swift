@@ -4,7 +4,7 @@ import Testing
 
 @testable import Daemon
 
-/// scenarios-services.md, Catalog and health, 5: the rules of Registrator.
+/// docs/scenarios.md, Catalog, 2: the rules of Registrator.
 @Suite struct ContainerServicesTests {
     private func registrations(
         _ environment: [String] = [], _ labels: [String: String] = [:], ports: [(UInt16, UInt16)]

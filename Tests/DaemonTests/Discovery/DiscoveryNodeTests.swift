@@ -120,7 +120,7 @@ import Testing
         }
     }
 
-    /// scenarios-services.md, DNS, 14: a service whose instances are all critical exists, but has no addresses.
+    /// docs/scenarios.md, DNS, 14: a service whose instances are all critical exists, but has no addresses.
     @Test func criticalInstancesAreLeftOut() async throws {
         let loop = try EventLoop(name: "test")
         defer { loop.stop() }

@@ -124,7 +124,7 @@ import Testing
         await running.value
     }
 
-    /// scenarios-services.md, Catalog and health, 6.
+    /// docs/scenarios.md, Catalog, 3.
     @Test func aTaskIsGoneOnceItIsToStop() async throws {
         let member = try LoneMember()
         let service = makeService("s", "web")
@@ -139,7 +139,7 @@ import Testing
         #expect(task.status.state == .running && Self.scratch(member.store).services.isEmpty)
     }
 
-    /// scenarios-services.md, Catalog and health, 14.
+    /// docs/scenarios.md, Catalog, 8.
     @Test func aMachineMadeAnewHasTheNameOnceTheOldOneIsDown() async throws {
         let member = try LoneMember()
         try await member.put(makeNode("old1", "host1", createdAt: 1))
@@ -168,7 +168,7 @@ import Testing
         }
     }
 
-    /// scenarios-services.md, DNS, 13: a critical check on the node itself.
+    /// docs/scenarios.md, DNS, 14: a critical check on the node itself.
     @Test func instancesOnADownNodeAreCritical() async throws {
         let member = try LoneMember()
         let service = makeService("s", "web")

@@ -20,7 +20,7 @@ import Testing
         keeper.apply([.put(.service(CatalogService(node: "n", id: name, name: name, port: port)))], at: revision)
     }
 
-    /// scenarios-services.md, Catalog and health, 8.
+    /// docs/scenarios.md, Catalog, 4.
     @Test func onlyThoseAreWokenWhoseTopicChanged() async throws {
         defer { loop.stop() }
         put("web", at: 5)
@@ -70,7 +70,7 @@ import Testing
         }
     }
 
-    /// scenarios-services.md, Catalog and health, 8: a restore from an older snapshot.
+    /// docs/scenarios.md, Catalog, 4: a restore from an older snapshot.
     @Test func anOlderCatalogWakesEverybodyWithItsIndex() async throws {
         defer { loop.stop() }
         put("web", at: 50)

@@ -103,7 +103,7 @@ import Testing
         #expect(Set(catalog.checks(in: nil)) == model.allChecks { _ in true })
     }
 
-    /// scenarios-services.md, Catalog and health, 8.
+    /// docs/scenarios.md, Catalog, 4.
     @Test func changesOfOtherServicesAreNoneOfThisOne() {
         var catalog = Catalog()
         #expect(catalog.index(of: .service("web")) == 1, "at least 1 for an unknown name")

@@ -49,7 +49,7 @@ import Testing
         #expect(registration.instances.isEmpty)
     }
 
-    /// scenarios-services.md, Catalog and health, 5.
+    /// docs/scenarios.md, Catalog, 2.
     @Test(
         arguments: [
             ([], ["web-80", "web-443"]), (["SERVICE_NAME=site"], ["site-80", "site-443"]),

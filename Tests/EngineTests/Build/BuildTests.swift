@@ -46,7 +46,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: the cache goes by the content of every source, and never by times")
+    @Test("docs/scenarios.md, Build: the cache goes by the content of every source, and never by times")
     func contentKeys() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "COPY a b ./\nRUN cat /a /b"
@@ -65,7 +65,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: a file that is removed and made again is there, with and without cache")
+    @Test("docs/scenarios.md, Build: a file that is removed and made again is there, with and without cache")
     func removedAndMadeAgain() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "RUN echo x >/t\nRUN rm /t\nRUN echo x >/t\n")
@@ -76,7 +76,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: 04755 and 1777 survive COPY --from, the cache and the layer; owners are kept")
+    @Test("docs/scenarios.md, Build: 04755 and 1777 survive COPY --from, the cache and the layer; owners are kept")
     func modes() async throws {
         try await BuildSite.with { site in
             let file = """
@@ -94,7 +94,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: COPY into another's directory: the files are root's, the directory stays as it is")
+    @Test("docs/scenarios.md, Build: COPY into another's directory: the files are root's, the directory stays as it is")
     func owners() async throws {
         try await BuildSite.with { site in
             let file =
@@ -120,7 +120,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: WORKDIR makes a directory that belongs to USER")
+    @Test("docs/scenarios.md, Build: WORKDIR makes a directory that belongs to USER")
     func workingDirectory() async throws {
         try await BuildSite.with { site in
             let (image, _) = try await site.made(
@@ -133,7 +133,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: files below a link of the base land where it leads; no step replaces it")
+    @Test("docs/scenarios.md, Build: files below a link of the base land where it leads; no step replaces it")
     func links() async throws {
         try await BuildSite.with { site in
             let file =
@@ -160,7 +160,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: a sparse file of 200 GB takes neither time nor space")
+    @Test("docs/scenarios.md, Build: a sparse file of 200 GB takes neither time nor space")
     func sparse() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "RUN dd if=/dev/zero of=/log bs=1 count=1 seek=200G 2>/dev/null && echo end >>/log"
@@ -173,7 +173,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: RUN leaves no trace of resolv.conf, hosts and hostname, nor of its mounts")
+    @Test("docs/scenarios.md, Build: RUN leaves no trace of resolv.conf, hosts and hostname, nor of its mounts")
     func stubs() async throws {
         try await BuildSite.with { site in
             let file = """
@@ -209,7 +209,7 @@ struct BuildTests {
         return text.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("/") }.map(String.init)
     }
 
-    @Test("scenarios-node.md, Build: a secret is in the step that mounts it, and nowhere else")
+    @Test("docs/scenarios.md, Build: a secret is in the step that mounts it, and nowhere else")
     func secrets() async throws {
         try await BuildSite.with { site in
             let value = "value-\(Identifier.random())"
@@ -230,7 +230,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: another proxy still finds the step in the cache")
+    @Test("docs/scenarios.md, Build: another proxy still finds the step in the cache")
     func proxies() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "RUN echo proxy=$HTTP_PROXY >/p")
@@ -241,7 +241,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: what is written to a VOLUME is in the image and in a fresh volume")
+    @Test("docs/scenarios.md, Build: what is written to a VOLUME is in the image and in a fresh volume")
     func volumes() async throws {
         try await BuildSite.with { site in
             let file = Self.base + "VOLUME /data\nRUN touch /data/x\nCOPY y /data/\n"
@@ -251,7 +251,7 @@ struct BuildTests {
     }
 
     @Test(
-        "scenarios-node.md, Build: a client that leaves stops the step; the next build begins after the last finished one"
+        "docs/scenarios.md, Build: a client that leaves stops the step; the next build begins after the last finished one"
     )
     func cancellation() async throws {
         try await BuildSite.with { site in
@@ -297,7 +297,7 @@ struct BuildTests {
         }
     }
 
-    @Test("scenarios-node.md, Build: a context is used whole, but for a Dockerfile that .dockerignore names")
+    @Test("docs/scenarios.md, Build: a context is used whole, but for a Dockerfile that .dockerignore names")
     func wholeContext() async throws {
         try await BuildSite.with { site in
             let context = BuildSite.context(Self.base + "COPY . /c/") {

@@ -66,7 +66,7 @@ import Testing
         }
     }
 
-    /// scenarios-services.md, Updates and rollbacks, 9, and Jobs, 12: all tasks and runs use the digest of the deployment.
+    /// docs/scenarios.md, Updates and rollbacks, 8, and Jobs, 12: all tasks and runs use the digest of the deployment.
     @Test func aServicesImageGetsItsDigestAtDeploy() async throws {
         try await TestAPI.run { api in
             func image(_ id: String) -> String? {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Updates and rollbacks, 6: a task leaves load balancing before it gets its stop signal.
+/// docs/scenarios.md, Updates and rollbacks, 5: a task leaves load balancing before it gets its stop signal.
 @Suite struct DrainPauseTests {
     @Test func aTaskIsHeldUntilAllNodesHaveHeardOfItAndALittleLonger() {
         var drain = DrainPause()

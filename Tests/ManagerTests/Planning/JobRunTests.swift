@@ -6,7 +6,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Jobs: runs with parameters, and what is remembered of runs.
+/// docs/scenarios.md, Jobs: runs with parameters, and what is remembered of runs.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct JobRunTests {
     private func world(
         _ mode: ServiceMode = .replicatedJob(total: 2, atOnce: 2), labels: [String: String]? = nil,

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Jobs: tasks that run to their end, over the simulated world.
+/// docs/scenarios.md, Jobs: tasks that run to their end, over the simulated world.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct JobTests {
     private func world(
         _ mode: ServiceMode, _ restart: RestartPolicy? = nil, labels: [String: String]? = nil, nodes: Int = 3,

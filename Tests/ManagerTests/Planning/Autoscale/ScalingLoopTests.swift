@@ -42,7 +42,7 @@ import Testing
         #expect(service.scaling?.decisions.first?.from == 2 && service.specBase == ObjectVersion())
     }
 
-    /// scenarios-services.md, Scheduling: a change of the number waits for an update under way.
+    /// docs/scenarios.md, Updates and rollbacks, 14: a change of the number waits for an update under way.
     @Test func anUpdateUnderWayIsWaitedFor() async throws {
         let (cluster, loop) = try await cluster(2)
         try await cluster.change(Service.self, "web") { $0.updateStatus = UpdateStatus(state: "updating") }

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Scheduling: tasks of much higher priority get their place, and others wait.
+/// docs/scenarios.md, Scheduling: tasks of much higher priority get their place, and others wait.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct DisplacementTests {
     private static let high = ["martlet.priority": "75"]
 

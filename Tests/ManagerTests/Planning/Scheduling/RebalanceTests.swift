@@ -6,7 +6,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Scheduling: moves to other nodes.
+/// docs/scenarios.md, Scheduling: moves to other nodes.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct RebalanceTests {
     /// Begins the moves that are planned, as the API does.
     private func begin(_ world: inout World) throws -> [TaskMove] {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Manager
 
-/// scenarios-services.md, Scheduling, over the simulated world.
+/// docs/scenarios.md, Scheduling, over the simulated world.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct SchedulingTests {
     /// portainer #2260, classicswarm #977, #2166
     @Test func theStatusCountsTheCausesAndNamesTheRules() throws {

@@ -74,7 +74,7 @@ import Testing
         #expect(web.images == ["bb:2", "bb:2"])
     }
 
-    /// scenarios-services.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
+    /// docs/scenarios.md, Updates and rollbacks: a canary was healthy and dies before its promotion.
     @Test func canariesThatDiedAreNotPromoted() throws {
         var web = try web(2, replicas: 4)
         try web.deploy("bb:2")
@@ -138,7 +138,7 @@ import Testing
         #expect(web.images == ["bb:2", "bb:2", "bb:3"])
     }
 
-    /// scenarios-services.md, Scheduling: the number of replicas changes during a canary deployment.
+    /// docs/scenarios.md, Updates and rollbacks, 14: the number of replicas changes during a canary deployment.
     @Test func scalingKeepsTheCanaries() throws {
         var web = try web()
         try web.deploy("bb:2")

@@ -19,7 +19,7 @@ import Testing
         ).plan()
     }
 
-    /// scenarios-services.md, Updates and rollbacks: the same settings again.
+    /// docs/scenarios.md, Updates and rollbacks: the same settings again.
     @Test func anUnchangedServiceHasNothingToDo() throws {
         let web = try UpdatedService()
         let plan = try plan(web) { $0.taskTemplate.forceUpdate = 0 }

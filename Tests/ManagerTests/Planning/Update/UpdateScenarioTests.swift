@@ -7,7 +7,7 @@ import Testing
 
 @testable import Manager
 
-/// Failures that other systems had: rows of scenarios-services.md, Updates and rollbacks.
+/// Failures that other systems had: rows of docs/scenarios.md, Updates and rollbacks.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct UpdateScenarioTests {
     @Test func aVersionThatNeverStartsTouchesNoOldTaskWhereNewOnesStartFirst() throws {
         var web = try UpdatedService(
