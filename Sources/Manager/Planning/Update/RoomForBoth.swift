@@ -33,7 +33,7 @@ struct RoomForBoth {
         let stuck = pending.filter { !soon.contains($0.new.id) && !inheritsRoom($0.new, snapshot) }
         let afterwards = placeable(stuck, without: Set(stuck.flatMap(\.old).map(\.id)), snapshot)
         return stuck.filter { afterwards.contains($0.new.id) }
-            + waits.filter { $0.new.status.state == .new && lacksAddress($0.new, snapshot) }
+            + waits.filter { $0.new.status.state == .new && inheritsAddresses($0, snapshot) }
     }
 
     /// The new tasks that nodes have room for once all tasks that are to stop have done so, and `others` too.
@@ -74,20 +74,51 @@ struct RoomForBoth {
         return pending
     }
 
-    /// Whether a network of the task has no address left, and gets none back soon.
-    private static func lacksAddress(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        (task.spec.networks ?? []).contains { config in
-            guard let network = snapshot.get(Network.self, config.target),
-                let capacity = network.addressAllocator?.capacity
-            else { return false }
-            let tasks = snapshot.all(ClusterTask.self).count { task in
-                !task.status.state.isTerminal && task.desiredState <= .running
-                    && task.networksAttachments?.contains { $0.network.id == network.id } == true
-            }
-            let services = snapshot.all(Service.self).count { service in
-                service.endpoint.virtualIPs?.contains { $0.networkID == network.id } == true
-            }
-            return tasks + services >= capacity
+    /// Whether the new task waits for full networks, and gets an address on each of them once the old tasks have stopped.
+    private static func inheritsAddresses(_ wait: Wait, _ snapshot: Snapshot) -> Bool {
+        let full = (wait.new.spec.networks ?? []).map(\.target).filter {
+            !wait.new.hasAddress(on: $0) && isFull($0, snapshot)
         }
+        return !full.isEmpty
+            && full.allSatisfy { id in wait.old.contains { $0.hasAddress(on: id) } && !hasOtherClaim(on: id, snapshot) }
+    }
+
+    /// Whether the network has no address left, and gets none back soon.
+    private static func isFull(_ networkID: String, _ snapshot: Snapshot) -> Bool {
+        guard let capacity = snapshot.get(Network.self, networkID)?.addressAllocator?.capacity else { return false }
+        let tasks = snapshot.all(ClusterTask.self).count { $0.keepsAddress(on: networkID) }
+        return tasks + snapshot.all(Service.self).count { $0.hasAddress(on: networkID) } >= capacity
+    }
+
+    /// Whether a service, or a task whose slot has no address to give up, waits for the network and could take the freed address.
+    private static func hasOtherClaim(on networkID: String, _ snapshot: Snapshot) -> Bool {
+        let isServiceWaiting = snapshot.all(Service.self).contains { service in
+            service.spec.isVirtual && service.spec.attachedNetworks.contains { $0.target == networkID }
+                && !service.hasAddress(on: networkID)
+        }
+        return isServiceWaiting
+            || snapshot.newTasks.contains { task in
+                task.desiredState <= .running && task.spec.networks?.contains { $0.target == networkID } == true
+                    && !snapshot.taskSet(ofService: task.serviceID).contains {
+                        Slot.key(of: $0) == Slot.key(of: task) && $0.keepsAddress(on: networkID)
+                    }
+            }
+    }
+}
+
+extension ClusterTask {
+    fileprivate func hasAddress(on networkID: String) -> Bool {
+        networksAttachments?.contains { $0.network.id == networkID } == true
+    }
+
+    /// Whether it has an address there and is not about to give it up.
+    fileprivate func keepsAddress(on networkID: String) -> Bool {
+        !status.state.isTerminal && desiredState <= .running && hasAddress(on: networkID)
+    }
+}
+
+extension Service {
+    fileprivate func hasAddress(on networkID: String) -> Bool {
+        endpoint.virtualIPs?.contains { $0.networkID == networkID } == true
     }
 }

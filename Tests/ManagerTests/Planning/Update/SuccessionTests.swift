@@ -107,6 +107,45 @@ import Testing
         #expect(web.state == "updating" && ids(web) == before)
     }
 
+    /// `web` with one replica, and the network `small` with its five addresses, of which `other` takes one more than it has replicas.
+    private func web(on network: String, besideReplicas replicas: UInt64) throws -> UpdatedService {
+        var web = try UpdatedService(.replicated(1))
+        let now = web.world.now
+        let pool = IPAMConfiguration(config: [.init(subnet: "10.9.0.0/29", gateway: "10.9.0.1")])
+        try web.world.commit { try $0.put(Network(id: "small", createdAt: now, name: "small", ipam: pool)) }
+        try web.update { $0.taskTemplate.networks = [.init(target: network)] }
+        try web.world.settle()
+        let spec = ServiceSpec(
+            name: "other",
+            taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "bb:1"), networks: [.init(target: "small")]),
+            mode: .replicated(replicas))
+        try web.world.commit { try $0.put(Service(id: "other", createdAt: now, spec: spec)) }
+        try web.world.settle()
+        return web
+    }
+
+    @Test func onAFullNetworkTheNewTaskGetsTheAddressOfTheOldOne() throws {
+        var web = try web(on: "small", besideReplicas: 2)
+        try web.deploy("bb:2")
+        try web.until("the end") { $0.state == "completed" }
+        #expect(web.images == ["bb:2"])
+    }
+
+    /// The old task has no address on that network, or a task of `other` waits for one too.
+    @Test(arguments: ["appnet", "small"]) func anOldTaskStaysIfItsEndSecuresNoAddress(network: String) throws {
+        var web = try web(on: network, besideReplicas: 4)
+        let before = ids(web)
+        try web.update { spec in
+            spec.taskTemplate.containerSpec?.image = "bb:2"
+            spec.taskTemplate.networks = [.init(target: "small")]
+        }
+        try web.world.settle()
+        #expect(web.state == "updating" && ids(web) == before && before.count == 1)
+        try web.world.updateService("other") { $0.mode = .replicated(1) }
+        try web.until("the end") { $0.state == "completed" }
+        #expect(web.images == ["bb:2"])
+    }
+
     @Test func aHeldTaskStartsWhenItsPredecessorFails() throws {
         var web = try UpdatedService(.replicated(1))
         try web.deploy("bb:2")
