@@ -100,7 +100,8 @@ struct NodeRoutes: Sendable {
 
     private func remove(_ request: HTTPRequest) async throws {
         let force = request.query.flag("force")
-        let node = try api.view(for: request).findNode(try request.capture("id"), for: .admin)
+        // A user who means the old entry of a host must not remove its present node.
+        let node = try api.view(for: request).findNode(try request.capture("id"), for: .admin, prefersLive: false)
         let statuses = await api.operations.managerStatuses()
         if let status = statuses[node.id] {
             guard force else {

@@ -55,8 +55,9 @@ struct AccessView: Sendable {
     }
 
     /// A node by id, by hostname or by the beginning of its id, among those that the caller may read.
-    func findNode(_ reference: String, for access: AccessPolicy.Access = .read) throws -> Node {
-        let node = try snapshot.findNode(reference, isShown: shows)
+    func findNode(_ reference: String, for access: AccessPolicy.Access = .read, prefersLive: Bool = true) throws -> Node
+    {
+        let node = try snapshot.findNode(reference, prefersLive: prefersLive, isShown: shows)
         try check(access, node)
         return node
     }

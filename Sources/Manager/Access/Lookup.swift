@@ -26,17 +26,23 @@ extension Snapshot {
         }
     }
 
-    /// A node by id, by hostname or by the beginning of its id.
-    func findNode(_ reference: String, isShown: (Node) -> Bool = { _ in true }) throws -> Node {
+    /// A node by ID, by name or by the beginning of its ID.
+    ///
+    /// - Parameter prefersLive: whether a name of several nodes means the only one that is not down, as after `leave` and `join`.
+    func findNode(_ reference: String, prefersLive: Bool = true, isShown: (Node) -> Bool = { _ in true }) throws -> Node
+    {
+        if let node = get(Node.self, reference), isShown(node) { return node }
         // The name that a user gave one node may be the host name of another.
         let hosts = all(Node.self).filter {
             ($0.description.hostname == reference || $0.spec.name == reference) && isShown($0)
         }
-        if get(Node.self, reference).map(isShown) != true, hosts.count == 1 { return hosts[0] }
-        if hosts.count > 1 {
-            throw Refusal(
-                .invalid, "node \(reference) is ambiguous (\(hosts.count) matches found). Use its ID instead")
+        guard hosts.count > 1 else {
+            return try hosts.first ?? find(Node.self, reference, kind: "node", isShown: isShown)
         }
-        return try find(Node.self, reference, kind: "node", isShown: isShown)
+        let live = hosts.filter { $0.status.state != .down }
+        if prefersLive, live.count == 1 { return live[0] }
+        let choices = hosts.prefix(5).map { "\($0.id) (\($0.status.state.rawValue))" }.joined(separator: ", ")
+        throw Refusal(
+            .invalid, "node \(reference) is ambiguous (\(hosts.count) matches found). Use its ID instead: \(choices)")
     }
 }

@@ -47,6 +47,19 @@ import Testing
         }
     }
 
+    @Test func aNameMeansTheLiveNodeExceptForRemoval() async throws {
+        try await TestAPI.run { api in
+            for (id, state) in [("old", NodeState.down), ("new", .ready)] {
+                try await api.cluster.addNode(id, state: state)
+                try await api.cluster.change(Node.self, id) { $0.description.hostname = "host3" }
+            }
+            #expect(try await api.get("/nodes/host3").member("ID") == "new")
+            let removal = try await api.call(.delete, "/nodes/host3", query: [("force", "1")])
+            #expect(removal.status == 400 && removal.text.contains("old (down)"), "\(removal)")
+            #expect(api.cluster.snapshot.all(Node.self).count == 2)
+        }
+    }
+
     /// Docker's clients see by it how far a change of the root is.
     @Test func aNodeTrustsTheRootsThatAreWantedOnceItHasSaidSo() async throws {
         let authority = CertificateAuthority.make(clusterID: "cluster")
