@@ -65,6 +65,8 @@ extension NetworkRequest {
             let subnet = IPv6Prefix(address: IPv6Address(high: 0xfd << 56 | random << 16, low: 0), length: 64)
             if !taken.contains(where: subnet.overlaps) { return subnet }
         }
-        throw HTTPError(.conflict, "networks use all of fd00::/8. Choose an IPv6 subnet with --subnet")
+        throw HTTPError(
+            .conflict,
+            "networks use all of fd00::/8. Choose an IPv6 subnet with --subnet, or with ipam.config in a Compose file")
     }
 }

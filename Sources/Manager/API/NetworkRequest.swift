@@ -174,6 +174,6 @@ struct NetworkRequest: AcceptsWithoutEffect, Sendable {
         let examples = hosts.prefix(3).map { "\($0.host) reaches \($0.subnet) in its own network" }
         return "no free subnet in the address pool \(pools.map { "\($0)" }.joined(separator: ", ")): "
             + (examples.isEmpty ? "networks use all of it" : examples.joined(separator: ", "))
-            + ". Choose a subnet with --subnet"
+            + ". Choose a subnet with --subnet, or with ipam.config in a Compose file"
     }
 }

@@ -214,8 +214,8 @@ struct ServiceValidation: Sendable {
         }
         if ports.contains(where: { $0.publishMode != .host }), !snapshot.all(Network.self).contains(where: \.ingress) {
             throw Self.invalid(
-                "service needs ingress network, but no ingress network is present. Create one with --ingress, or publish "
-                    + "ports in host mode")
+                "service needs ingress network, but no ingress network is present. Create one with 'clusterctl network "
+                    + "create --ingress NAME', or publish ports in host mode")
         }
         if let text = spec.labels?[LocalPorts.label], LocalPorts(text) == nil {
             throw Refusal(

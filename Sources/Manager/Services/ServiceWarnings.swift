@@ -49,7 +49,7 @@ enum ServiceWarnings {
 
     /// Labels that need another one.
     private static func idleLabels(_ spec: ServiceSpec) -> [String] {
-        let schedule = "a schedule. Add --schedule or the label \(ScheduleLabel.schedule)"
+        let schedule = "a schedule. Add \(spec.stack == nil ? "--schedule or " : "")the label \(ScheduleLabel.schedule)"
         let needs = [
             (ScheduleLabel.timeZone, spec.isScheduled, schedule), (ScheduleLabel.overlap, spec.isScheduled, schedule),
             (ScheduleLabel.deadline, spec.isScheduled, schedule),

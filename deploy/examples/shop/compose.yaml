@@ -41,6 +41,7 @@ services:
       update_config:
         order: start-first
         failure_action: rollback
+        monitor: 15s
 
   migrate:
     <<: *app

@@ -84,7 +84,7 @@ extension ServiceSpec {
         guard isJob else {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(JobParameters.label) needs a job. Use '--mode replicated-job' or 'global-job'")
+                    "the label \(JobParameters.label) needs a job. \(jobModeAdvice)")
         }
         let parameters = try JobParameters(text)
         if isScheduled, let name = parameters.required.first {

@@ -17,7 +17,10 @@ enum ScheduleLabel {
 extension ServiceSpec {
     var isScheduled: Bool { labels?[ScheduleLabel.schedule] != nil }
 
-    /// Nil for what has none.
+    /// How its user makes the service a job: with an option, or in the Compose file.
+    var jobModeAdvice: String { "Set \(stack == nil ? "--mode" : "deploy.mode") to replicated-job or global-job" }
+
+    /// Nil for a service without a schedule.
     ///
     /// - Throws: what is wrong with the labels.
     func schedule() throws(JobSchedule.Failure) -> JobSchedule? {
@@ -25,7 +28,7 @@ extension ServiceSpec {
         guard isJob else {
             throw JobSchedule.Failure(
                 description:
-                    "the label \(ScheduleLabel.schedule) needs a job. Use '--mode replicated-job' or 'global-job'")
+                    "the label \(ScheduleLabel.schedule) needs a job. \(jobModeAdvice)")
         }
         guard ["skip", "replace"].contains(overlap) else {
             throw JobSchedule.Failure(

@@ -228,18 +228,26 @@ struct UpdateRehearsal {
             ? "its node does not meet the new constraints" : nil
     }
 
-    /// Of two settings that do not go together.
+    /// Warns if the update stops watching a new task before its health check can fail.
     private var warnings: [String] {
         let container = service.spec.taskTemplate.containerSpec
-        guard former != nil, let check = container?.healthcheck, check.test?.first != "NONE" else { return [] }
+        guard let former, former.specVersion != service.specVersion, let check = container?.healthcheck,
+            check.test?.first != "NONE"
+        else { return [] }
+        let plan = UpdatePlan(service)
+        // A pause protects only the tasks that are still to be replaced.
+        guard plan.failureAction == .rollback || plan.failureAction != .carryOn && !service.spec.hasOneSlot else {
+            return []
+        }
         let interval = Duration.nanoseconds(check.interval.flatMap { $0 > 0 ? $0 : nil } ?? 30_000_000_000)
         // More would overflow.
         let noticed = interval * min(check.retries.flatMap { $0 > 0 ? Int($0) : nil } ?? 3, 1_000)
-        let watched = UpdatePlan(service).monitor
+        let watched = plan.monitor
         guard watched < noticed else { return [] }
+        let setting = service.spec.stack == nil ? "--update-monitor" : "deploy.update_config.monitor"
         return [
             "new tasks are watched for \(watched.components.seconds) s after they were healthy once, but a failing health check is "
-                + "noticed after \(noticed.components.seconds) s. Use --update-monitor \(noticed.components.seconds)s or more to have "
+                + "noticed after \(noticed.components.seconds) s. Set \(setting) to \(noticed.components.seconds)s or more to have "
                 + "the update notice it"
         ]
     }

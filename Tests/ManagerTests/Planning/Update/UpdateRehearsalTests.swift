@@ -100,6 +100,15 @@ import Testing
         #expect(plan.warnings.first?.contains("5 s") == true && plan.warnings.first?.contains("90 s") == true)
     }
 
+    @Test(arguments: [(1, "pause", false), (1, "rollback", true), (3, "pause", true), (3, "continue", false)])
+    func aShortMonitorIsWarnedOfOnlyWhereItMatters(replicas: Int, action: String, warns: Bool) throws {
+        let web = try UpdatedService(
+            .replicated(UInt64(replicas)), labels: [StackLabel.name: "shop"],
+            update: UpdateConfig(failureAction: action))
+        let plan = try plan(web) { $0.taskTemplate.containerSpec?.healthcheck = HealthCheck(test: ["CMD", "true"]) }
+        #expect(plan.warnings.map { $0.contains("Set deploy.update_config.monitor to 90s") } == (warns ? [true] : []))
+    }
+
     @Test func aPlanShowsTheTasksThatAreDisplaced() throws {
         var web = try UpdatedService(.replicated(1), nodes: 1)
         try web.world.add("batch", memory: 6)
