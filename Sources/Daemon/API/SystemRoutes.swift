@@ -67,7 +67,8 @@ struct SystemRoutes: Sendable {
         info.deviceDirectories = node.agent.engine.containers.deviceDirectories
         let discovered = devices.names.map { SystemInfo.DiscoveredDevice(source: "cdi", id: $0) }
         if !discovered.isEmpty { info.discoveredDevices = discovered }
-        let problems = [await node.names.problem].compactMap(\.self) + devices.problems
+        let disk = await DiskWatch.problem(of: node.agent.engine.configuration.dataDirectory)
+        let problems = [await node.names.problem, disk].compactMap(\.self) + devices.problems
         if !problems.isEmpty { info.warnings = problems.map { "WARNING: \($0)" } }
         return info
     }

@@ -69,6 +69,7 @@ actor AgentRole {
         let search = ManagerSearch(links: links, whereabouts: whereabouts) {
             await network.peers().map { "\(SocketAddress.ipv4($0, port))" }
         }
+        let disk = DiskWatch(directory: engine.configuration.dataDirectory)
         let session = DispatcherSession(
             worker: worker,
             connector: ManagerConnector(
@@ -76,16 +77,21 @@ actor AgentRole {
                 whereabouts: whereabouts,
                 search: search),
             volumes: EngineVolumes(engine), onManagers: onManagers, onRenewal: onRenewal,
-            onConnection: { await network.report(to: $0) },
+            onConnection: { changes in
+                await network.report(to: changes)
+                await disk.report(to: changes)
+            },
             registration: {
                 var description = description
                 if let host = await network.hostNetwork { description.hostNetwork = host }
                 description.tunnelEnd = await network.findTunnelEnd()
+                let problems = [whereabouts.problem, await disk.problem].compactMap(\.self)
                 return Registration(
                     description: description,
                     dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
                     clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
-                    features: NodeNetwork.hasIPv6 ? .current : .current.subtracting(.ipv6), problem: whereabouts.problem
+                    features: NodeNetwork.hasIPv6 ? .current : .current.subtracting(.ipv6),
+                    problem: problems.isEmpty ? nil : problems.joined(separator: "; ")
                 )
             })
         let role = AgentRole(
@@ -100,7 +106,7 @@ actor AgentRole {
                 return told.isEmpty ? identity.managers : told
             }
         }
-        await role.start(reach)
+        await role.start(reach, disk)
         return role
     }
 
@@ -117,7 +123,7 @@ actor AgentRole {
         self.session = session
     }
 
-    private func start(_ reach: ManagerReach) async {
+    private func start(_ reach: ManagerReach, _ disk: DiskWatch) async {
         let (session, resolver) = (session, resolver)
         await agent.engine.use(
             ContainerAttachments(worker: worker, session: session) { try await reach.rename(container: $0, to: $1) })
@@ -127,8 +133,8 @@ actor AgentRole {
                 await session.run()
                 if !Task.isCancelled { await self?.removeTasksAndNetworks() }
             },
-            // The same holds for this one.
-            Task { await resolver.supervise() },
+            // The same holds for these.
+            Task { await resolver.supervise() }, Task { await disk.run() },
         ]
     }
 

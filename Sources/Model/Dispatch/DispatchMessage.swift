@@ -116,7 +116,7 @@ public struct Registration: Codable, Sendable, Equatable {
     public var volumes: VolumeReport?
     /// Features of the agent; nil from earlier versions.
     public var features: DispatchFeatures?
-    /// Why other nodes do not reach it at these addresses, where it knows that.
+    /// What needs a person on the node: other nodes do not reach these addresses, or its disk is full.
     public var problem: String?
     /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
     public var isShuttingDown: Bool?

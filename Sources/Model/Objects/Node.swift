@@ -36,7 +36,7 @@ public struct Node: SpecifiedObject {
     public var role: NodeRole?
     /// How often it was made a manager since it joined; nil for never. An extra field.
     public var incarnation: UInt32?
-    /// Why other nodes do not reach it, as it says itself. An extra field.
+    /// What the node reports about its host: an unreachable address or a full disk. An extra field.
     public var problem: String?
     /// Whether its host shuts down or reboots, as it said last; nil for no. An extra field.
     public var isShuttingDown: Bool?
