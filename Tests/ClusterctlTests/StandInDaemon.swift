@@ -312,7 +312,8 @@ final class StandInDaemon: Sendable {
             }
             if isLeaderless { throw HTTPError(.serviceUnavailable, "The swarm does not have a leader") }
             let filters = request.query["filters"] ?? ""
-            return try .json(state.withLock { $0.tasks.filter { filters.contains($0.serviceID) || filters.isEmpty } })
+            let isAll = filters.isEmpty || filters.contains(StackLabel.name)
+            return try .json(state.withLock { $0.tasks.filter { isAll || filters.contains($0.serviceID) } })
         }
         router.get("/services/{id}/logs") { [unowned self] request in
             let id = try service(try request.capture("id")).id

@@ -46,11 +46,11 @@ struct Session: Sendable {
         throw names.count == 1 ? first : Failure("\(failures.count) of \(names.count) failed")
     }
 
-    /// Nodes' names by their ids, as far as this daemon tells.
-    func nodeNames() async throws -> [String: String] {
-        let nodes = try await engine.fetch([Node].self, ["nodes"])
-        return Dictionary(nodes.map { ($0.id, $0.displayName) }, uniquingKeysWith: { first, _ in first })
-    }
+    /// The nodes that the caller may read.
+    func nodes() async throws -> [Node] { try await engine.fetch([Node].self, ["nodes"]) }
+
+    /// Their names by ID.
+    func nodeNames() async throws -> [String: String] { try await nodes().namesByID }
 
     /// The networks of the cluster. Those of one node alone are other objects.
     func clusterNetworks() async throws -> [Network] {
@@ -63,6 +63,10 @@ struct Session: Sendable {
 
 extension [Network] {
     var namesByID: [String: String] { Dictionary(map { ($0.id, $0.networkName) }) { first, _ in first } }
+}
+
+extension [Node] {
+    var namesByID: [String: String] { Dictionary(map { ($0.id, $0.displayName) }) { first, _ in first } }
 }
 
 extension Node {

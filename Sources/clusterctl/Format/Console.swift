@@ -49,9 +49,15 @@ struct Console: Sendable {
     /// The same console, which prints each warning only once.
     var withoutRepeatedWarnings: Console {
         let printed = Mutex<Set<[UInt8]>>([])
-        return Console(width: width, isInteractive: isInteractive, hasProgress: hasProgress) { [sink] stream, bytes in
-            let isWarning = stream == .error && bytes.starts(with: "Warning: ".utf8)
-            if !isWarning || printed.withLock({ $0.insert(bytes).inserted }) { sink(stream, bytes) }
+        return filteringErrors { text in
+            !text.hasPrefix(bytes: "Warning: ") || printed.withLock { $0.insert(Array(text.utf8)).inserted }
+        }
+    }
+
+    /// The same console, which writes to standard error only what `isPrinted` accepts.
+    func filteringErrors(_ isPrinted: @escaping @Sendable (String) -> Bool) -> Console {
+        Console(width: width, isInteractive: isInteractive, hasProgress: hasProgress) { [sink] stream, bytes in
+            if stream == .output || isPrinted(String(decoding: bytes, as: UTF8.self)) { sink(stream, bytes) }
         }
     }
 

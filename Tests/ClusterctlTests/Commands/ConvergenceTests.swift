@@ -36,7 +36,9 @@ import Testing
         let half = judge(service, [task("a", 1, .running, on: "n1"), task("b", 2, .preparing, on: "n2")])
         #expect(half.verdict == .converging && half.done == 1 && half.desired == 2)
         #expect(
-            ConvergenceView.plain(half) == ["web.1  running on host1", "web.2  preparing on host2", "1 of 2 running"])
+            ConvergenceView.plain(half) == [
+                "web.1  running on host1", "web.2  preparing on host2", "web: 1 of 2 running",
+            ])
         let whole = judge(service, [task("a", 1, .running, on: "n1"), task("b", 2, .running, on: "n2")])
         #expect(whole.verdict == .converged)
         #expect(judge(self.service(.replicated(0)), []).verdict == .converged)
@@ -51,6 +53,40 @@ import Testing
         let starting = judge(service, [task("b", 1, .starting, on: "n2", age: 2), failed])
         #expect(starting.lines.map(\.reason) == ["exit status 3"])
         #expect(judge(service, [failed, task("b", 1, .running, on: "n2", age: 2)]).verdict == .converged)
+    }
+
+    @Test func progressLeavesOutAFailureFromBeforeTheWait() {
+        let tasks = [
+            task("a", 1, .failed, on: "n1", desired: .shutdown, age: 1, error: "exit status 3"),
+            task("b", 1, .starting, on: "n2", age: 2),
+        ]
+        let web = service(.replicated(1))
+        let convergence = Convergence(service: web, tasks: tasks, nodes: nodes, former: ["a"])
+        #expect(ConvergenceView.plain(convergence).first == "web.1  starting on host2")
+        #expect(ConvergenceView.screen(convergence).last == "  web.1  starting on host2")
+        let failure = ConvergenceWait.failure(web, convergence, "is not running")
+        #expect(failure.message.hasSuffix("web.1  starting on host2, an earlier task failed: exit status 3"))
+    }
+
+    @Test func failuresOfAnEarlierUpdateToTheSameSettingsAreIgnored() {
+        var web = service(.replicated(2))
+        web.specVersion = ObjectVersion(index: 9)
+        web.updateStatus = UpdateStatus(state: "updating", startedAt: Timestamp(seconds: 5))
+        let old = task("a", 2, .failed, on: "n1", desired: .shutdown, age: 1, error: "exit status 3")
+        #expect(judge(web, [old, task("b", 1, .starting, on: "n2")]).lines.map(\.taskID) == ["b"])
+    }
+
+    @Test func theReasonOfRejectionsIsPrintedOnce() {
+        let web = service(.replicated(2), RestartPolicy.Condition.none)
+        let tasks = (1...2).map { (slot: Int) in
+            task("t\(slot)", slot, .rejected, on: "n1", desired: .shutdown, error: "No such image")
+        }
+        let convergence = judge(web, tasks)
+        let progress = ConvergenceView.plain(convergence) + ConvergenceView.screen(convergence)
+        #expect(!progress.contains { $0.contains("No such image") })
+        for what in ["failed to start: No such image", "is not running"] {
+            #expect(ConvergenceWait.failure(web, convergence, what).message.ranges(of: "No such image").count == 1)
+        }
     }
 
     @Test func tasksOfRemovedSlotsAreIgnored() {
@@ -87,7 +123,7 @@ import Testing
         let twice = judge(service, tasks + [next])
         #expect(twice.verdict == .converging && twice.lines.map(\.failures) == [2])
         #expect(ConvergenceView.plain(twice).first == "web.1  failed 2 times: exit status 3")
-        #expect(ConvergenceView.text(twice.lines[0]) == "web.1  ready on host2, failed 2 times: exit status 3")
+        #expect(ConvergenceView.text(twice.lines[0]) == "web.1  ready on host2, 2 earlier tasks failed: exit status 3")
         tasks.append(task("t3", 1, .rejected, on: "n1", desired: .shutdown, age: 3, error: "exit status 4"))
         let often = judge(service, tasks + [next])
         #expect(often.verdict == .stuck("web.1 failed 3 times: exit status 4"))
@@ -215,7 +251,7 @@ import Testing
     @Test func manyTasksFitAScreen() {
         let tasks = (1...50).map { task("t\($0)", $0, $0 <= 10 ? .running : .preparing, on: "n1") }
         let lines = ConvergenceView.screen(judge(service(.replicated(50)), tasks))
-        #expect(lines.first == "[====                ] 10 of 50 running")
+        #expect(lines.first == "[====                ] web: 10 of 50 running")
         #expect(lines.count == 17 && lines.last == "  and 25 more")
         #expect(lines.dropFirst().dropLast().allSatisfy { $0.contains("preparing") })
     }

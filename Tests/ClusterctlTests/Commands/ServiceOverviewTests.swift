@@ -49,7 +49,9 @@ struct ServiceOverviewTests {
         all[2].updateStatus?.awaitsPromotion = true
         let rows = ServiceOverview(all).rows
         #expect(
-            rows.dropLast() == [["services", "3, all running"], ["updates", "api: update paused due to failure"]])
+            rows.dropLast() == [
+                ["services", "3, all running"], ["updates", "api: update paused due to failure. Correct the settings"],
+            ])
         #expect(rows.last?.last?.contains("clusterctl service promote web") == true)
     }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import clusterctl
 
-/// Lists of tasks during staged updates.
+/// The states in lists of tasks.
 @Suite(.timeLimit(.minutes(15))) struct TaskListingTests {
     @Test(arguments: [["service", "ps", "web"], ["stack", "ps", "shop"], ["task", "ls"]])
     func canariesAndTasksOnStandbyAreMarked(command: [String]) async throws {
@@ -28,5 +28,16 @@ import Testing
         #expect(try await marks { $0.updateStatus = UpdateStatus(state: "paused") } == ["(canary)", ""])
         #expect(try await marks { $0.promotedVersion = new } == ["", ""])
         #expect(try await marks { $0.serving = ServingVersions(until: new) } == ["Standby", ""])
+    }
+
+    @Test(arguments: [["service", "ps", "web"], ["stack", "ps", "shop"], ["task", "ls"]])
+    func aTaskOnANodeThatIsDownIsNotShownAsRunning(command: [String]) async throws {
+        let daemon = try StandInDaemon()
+        _ = await daemon.run(
+            "service", "deploy", "web", "--image", "web:1", "--replicas", "2", "--label",
+            "com.docker.stack.namespace=shop", "--detach")
+        daemon.state.withLock { $0.nodes[1].status.state = .down }
+        let states = await daemon.run(command + ["--format", "{{.CurrentState}}"]).output.split(separator: "\n")
+        #expect(states.first?.hasPrefix("Running") == true && states.last == "Unknown (node is down)", "\(states)")
     }
 }

@@ -1,5 +1,4 @@
 import Model
-import Platform
 
 /// The lines of `status` about services, jobs and updates. For services that were read with `status=true`.
 struct ServiceOverview {
@@ -46,27 +45,9 @@ extension Service {
         return status.runningTasks == 0 && status.completedTasks >= max(1, status.desiredTasks)
     }
 
-    fileprivate var lacksTasks: Bool { serviceStatus.map { $0.runningTasks < $0.desiredTasks } ?? false }
-
     /// Whether the run goes on that `serviceStatus` counts the tasks of.
     fileprivate var isInRun: Bool { jobRuns?.contains { !$0.isOver && $0.cause != .request } ?? false }
 
     /// The latest run that has completed or failed.
     fileprivate var lastResult: JobRun? { jobRuns?.first { $0.state == .complete || $0.state == .failed } }
-
-    /// Nil unless an update or a rollback is under way or paused.
-    fileprivate var updateText: String? {
-        guard let status = updateStatus else { return nil }
-        let name = name ?? id
-        if status.awaitsPromotion == true {
-            return "\(name) waits for its canaries to be promoted. Run 'clusterctl service promote \(name)' or "
-                + "'clusterctl service rollback \(name)'"
-        }
-        switch status.state {
-        case "updating": return "\(name) is being updated"
-        case "rollback_started": return "\(name) is being rolled back"
-        case "paused", "rollback_paused": return Terminal.harmless("\(name): \(status.message ?? "paused")")
-        default: return nil
-        }
-    }
 }

@@ -35,10 +35,15 @@ enum Status: Command {
             }
             return session.console.line(all.pretty)
         }
-        session.console.write(text(info.value, nodes.map(\.value), services.map(\.value)))
+        var volumes: [VolumeSummary] = []
+        if services.contains(where: { $0.value.spec.stack != nil }) {
+            // Earlier managers keep no records of volumes, and a token may lack the right to list them.
+            volumes = (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
+        }
+        session.console.write(text(info.value, nodes.map(\.value), services.map(\.value), volumes))
     }
 
-    static func text(_ info: SystemInfo, _ nodes: [Node], _ services: [Service]) -> String {
+    static func text(_ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary]) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
         let leader = managers.first { $0.managerStatus?.leader == true }
@@ -55,7 +60,8 @@ enum Status: Command {
             [
                 node.id + (node.id == info.swarm.nodeID ? " *" : ""), node.displayName, node.status.state.rawValue,
                 node.spec.availability.rawValue, node.roleText, node.status.address ?? "",
-                [node.status.message, node.problem].compactMap { $0 }.joined(separator: "; "),
+                [node.status.message, node.status.state == .down ? node.problem : nil].compactMap { $0 }.joined(
+                    separator: "; "),
             ]
         }
         text +=
@@ -66,7 +72,11 @@ enum Status: Command {
             }
             text += "\n" + table(["SERVICE", "MODE", "REPLICAS", "IMAGE", "PORTS"], rows)
         }
-        let warnings = warnings(info) + warnings(nodes, services)
+        // This node reports some of its warnings to the managers as well.
+        let reported = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }?.problem ?? ""
+        let warnings =
+            warnings(info).filter { !reported.contains($0) }
+            + ClusterWarnings(nodes: nodes, services: services, volumes: volumes).lines
         if !warnings.isEmpty { text += "\n" + warnings.map { "Warning: \($0)\n" }.joined() }
         return text
     }
@@ -74,17 +84,6 @@ enum Status: Command {
     /// Warnings of this node, as Docker's command shows them.
     private static func warnings(_ info: SystemInfo) -> [String] {
         (info.warnings ?? []).map { Terminal.harmless(String($0.after(bytes: "WARNING: ") ?? $0[...])) }
-    }
-
-    /// Tasks that wait for their data, and conflicts between the cluster and its hosts.
-    private static func warnings(_ nodes: [Node], _ services: [Service]) -> [String] {
-        let names = Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
-        let ports = services.sorted { ($0.name ?? "") < ($1.name ?? "") }.flatMap { $0.portWarnings(nodes: names) }
-        let conflicts = nodes.sorted { $0.displayName < $1.displayName }.flatMap { node in
-            (node.description.hostNetwork?.problems ?? []).map { Terminal.harmless("\(node.displayName): \($0)") }
-        }
-        let volumes = services.flatMap { $0.serviceStatus?.volumeWaits ?? [] }.sorted().map { Terminal.harmless($0) }
-        return volumes + ports + conflicts
     }
 
     private static func table(_ headings: [String], _ rows: [[String]]) -> String {

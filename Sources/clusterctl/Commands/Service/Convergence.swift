@@ -20,8 +20,12 @@ struct Convergence: Equatable {
         var name: String
         var state: TaskState
         var node: String
-        /// Why it waits or failed.
+        /// Why it waits or failed, or else why the task before it failed.
         var reason: String
+        /// Whether `reason` belongs to an earlier task of this place.
+        var isReasonOfEarlierTask = false
+        /// Whether `reason` is why a node could not prepare a task.
+        var isRejection = false
         var isDone: Bool
         /// How often tasks of this place failed since it is looked at.
         var failures: Int
@@ -33,6 +37,8 @@ struct Convergence: Equatable {
         var failedTaskID: String?
     }
 
+    /// The name of the service.
+    var name: String
     var lines: [Line]
     /// Tasks that should run.
     var desired: Int
@@ -54,6 +60,7 @@ struct Convergence: Equatable {
     ///   - tasks: those of the service's present specification, ended ones included.
     ///   - nodes: names by id.
     init(service: Service, tasks: [ClusterTask], nodes: [String: String], former: Set<String> = []) {
+        name = service.name ?? service.id
         isJob = service.spec.isJob
         isGlobal = service.spec.mode?.global != nil || service.spec.mode?.globalJob != nil
         let isJob = isJob
@@ -61,7 +68,7 @@ struct Convergence: Equatable {
         // A job's task that has completed is not restarted.
         let condition = isJob && policy == .any ? .onFailure : policy
         var places: [String: [ClusterTask]] = [:]
-        for task in tasks { places[task.place, default: []].append(task) }
+        for task in tasks where !Self.isOfEarlierUpdate(task, service) { places[task.place, default: []].append(task) }
         lines = places.compactMap { place, tasks in
             let byAge = tasks.sorted { Self.age($0) < Self.age($1) }
             // After a blue-green rollback, a sidecar's newest task is one that was given up.
@@ -73,10 +80,12 @@ struct Convergence: Equatable {
             let isComplete = newest.status.state == .complete && condition != .any
             // A slot that scaling took away: its task is meant to end.
             guard isWanted || isComplete || Self.failures.contains(newest.status.state) else { return nil }
+            let cause = newest.trouble.isEmpty ? failed.last ?? newest : newest
             return Line(
                 place: place, taskID: newest.id, name: newest.shortName(nodes: nodes), state: newest.status.state,
                 node: newest.nodeID.map { nodes[$0] ?? $0 } ?? "",
-                reason: newest.trouble.isEmpty ? failed.last?.trouble ?? "" : newest.trouble,
+                reason: cause.trouble, isReasonOfEarlierTask: cause.id != newest.id,
+                isRejection: cause.status.state == .rejected,
                 isDone: isComplete || (isWanted && !isJob && newest.status.state == .running),
                 failures: lately.count,
                 allFailures: failed.count, exits: exits,
@@ -97,6 +106,14 @@ struct Convergence: Equatable {
         }
         verdict = .converging
         verdict = judge(service, condition)
+    }
+
+    /// Whether the task failed when the service had the same settings once before, and the present update has not tried them there.
+    private static func isOfEarlierUpdate(_ task: ClusterTask, _ service: Service) -> Bool {
+        guard let update = service.updateStatus, update.completedAt == nil, let start = update.startedAt else {
+            return false
+        }
+        return failures.contains(task.status.state) && task.createdAt < start && task.specVersion != service.specVersion
     }
 
     private static let usualNotes = ["update in progress", "manually requested rollback"]
@@ -146,7 +163,7 @@ struct Convergence: Equatable {
         Set(tasks.filter { failures.contains($0.status.state) || $0.status.state == .complete }.map(\.id))
     }
 
-    private static let failures: Set<TaskState> = [.failed, .rejected]
+    static let failures: Set<TaskState> = [.failed, .rejected]
 
     private static func age(_ task: ClusterTask) -> (Timestamp, String) { (task.createdAt, task.id) }
 }

@@ -191,8 +191,20 @@ enum ConvergenceWait {
         {
             failure.message += objections(report)
         }
+        if !isRollback, service.updateStatus?.state == "rollback_completed", convergence.verdict == .converged {
+            failure.message += await causeOfRollback(of: service, session)
+        }
         failure.message += await LastWords.of(convergence, session)
         return failure
+    }
+
+    /// A line about the last failed task of the version that was taken back; empty if the managers have none.
+    private static func causeOfRollback(of service: Service, _ session: Session) async -> String {
+        let filters = Engine.filters(["service": [service.id], "_up-to-date": ["false"]])
+        let tasks = (try? await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
+        let failed = tasks.filter { Convergence.failures.contains($0.status.state) }
+        guard let task = failed.max(by: { $0.createdAt < $1.createdAt }) else { return "" }
+        return "\nThe new task \(task.id.shortened) failed: \(task.trouble)"
     }
 
     /// Why no node takes a global service; empty if one does.
@@ -235,7 +247,8 @@ enum ConvergenceWait {
         var message = "\(name) \(what)\n\(ConvergenceView.summary(convergence))"
         if serving > 0 { message += ", \(serving) with the previous settings still running" }
         for line in convergence.lines.filter({ !$0.isDone }).prefix(10) {
-            message += "\n  " + ConvergenceView.text(line)
+            message +=
+                "\n  " + ConvergenceView.text(line, withReason: !line.isRejection || !message.contains(line.reason))
         }
         if convergence.lines.isEmpty { message += ", no tasks created yet" }
         let hint =
@@ -258,6 +271,7 @@ enum ConvergenceWait {
         if service.updateStatus?.state == "rollback_completed" {
             return "The service runs with its previous settings. Correct the new ones and update it again."
         }
+        if service.spec.stack != nil { return "Correct the files and deploy again." }
         return "The service still exists. Run 'clusterctl service rm \(name)' to remove it."
     }
 }

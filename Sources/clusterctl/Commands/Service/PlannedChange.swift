@@ -13,7 +13,7 @@ enum PlannedChange {
         let names = try await session.networkNames()
         let changes = try existing.map { try differences(from: $0.spec, to: spec, networks: names) } ?? []
         for line in lines(plan, spec, existing: existing, changes) { session.console.line(line) }
-        for warning in plan.warnings { session.console.warn("Warning: \(Terminal.harmless(warning))") }
+        session.console.warn(of: plan.warnings + [plan.imageWarning].compactMap(\.self))
     }
 
     static func plan(_ spec: ServiceSpec, of existing: Service?, in session: Session) async throws -> ServicePlan {
@@ -78,6 +78,18 @@ enum PlannedChange {
         case .replace:
             return "~ \(step.task)  is replaced, and moves from \(step.formerNode ?? "no node") to \(node)\(reason)"
         }
+    }
+}
+
+extension ServicePlan {
+    /// Nil unless new tasks need an image for which the managers have found no digest. For the plan of a single service.
+    var imageWarning: String? {
+        guard let image, PinnedImage(image).digest == nil,
+            steps.isEmpty || steps.contains(where: { $0.action != .stay && $0.action != .stop })
+        else { return nil }
+        return
+            "the image \(image) was found neither on a node nor in its registry, so new tasks may not start. Check its name and "
+            + "tag, and your login at the registry"
     }
 }
 

@@ -27,6 +27,10 @@ enum ServiceDeploy: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        try await MissingImageWarnings.deferring(arguments, session) { try await deploy(arguments, in: $0) }
+    }
+
+    private static func deploy(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
         // Parsed once before the first request, so that mistakes are reported early.
         _ = try ServiceSpec.spec(name: name, from: arguments)

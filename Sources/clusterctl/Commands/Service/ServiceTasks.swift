@@ -24,12 +24,12 @@ enum ServiceTasks: Command {
                 [Fetched<ClusterTask>].self, ["tasks"], query: [Engine.filters(["service": [service.id]])])
         }
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
-        let nodes = try await session.nodeNames()
+        let nodes = try await session.nodes()
         let listing = TaskListing.listing(
             tasks, nodes: nodes, now: session.now, isTruncated: !arguments.flag("no-trunc"), services: services)
         if arguments.flag("quiet") { return session.console.write(listing.ids) }
         try session.show(listing)
-        for warning in services.flatMap({ $0.portWarnings(nodes: nodes) }) {
+        for warning in services.flatMap({ $0.portWarnings(nodes: nodes.namesByID) }) {
             session.console.warn("Warning: \(warning)")
         }
     }

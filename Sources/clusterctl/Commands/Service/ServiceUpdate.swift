@@ -31,6 +31,10 @@ enum ServiceUpdate: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        try await MissingImageWarnings.deferring(arguments, session) { try await update(arguments, in: $0) }
+    }
+
+    private static func update(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
         let before = try await Retry.outOfSequence {
             let service = try await session.engine.fetch(

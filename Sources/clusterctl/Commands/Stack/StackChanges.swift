@@ -41,10 +41,9 @@ struct StackChanges {
     /// for it.
     var unfinished: [Service] {
         unchanged.filter { service in
-            // What runs before other tasks may have nothing to do now.
-            if service.spec.group?.role == .before { return false }
-            if let status = service.serviceStatus, status.runningTasks < status.desiredTasks { return true }
-            return ["updating", "paused"].contains(service.updateStatus?.state ?? "")
+            // Init services and jobs that wait for their first run have nothing to do now.
+            service.reasonToWait == nil
+                && (service.lacksTasks || service.isPaused || service.updateStatus?.state == "updating")
         }
     }
 

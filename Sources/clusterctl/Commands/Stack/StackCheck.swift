@@ -26,10 +26,17 @@ struct StackCheck {
     func plans() async throws -> [String: ServicePlan] {
         try checkLeftOverWriters()
         let isChecked = try await checkTogether()
-        let plans = try await planOneByOne(reportsRefusals: !isChecked)
-        guard isChecked, !changes.services.isEmpty else { return plans }
-        return plans.merging(try await planTogether(images: plans.compactMapValues(\.image))) { _, together in together
+        let single = try await planOneByOne(reportsRefusals: !isChecked)
+        var plans = single
+        if isChecked, !changes.services.isEmpty {
+            plans.merge(try await planTogether(images: single.compactMapValues(\.image))) { _, together in together }
         }
+        // The deployment builds these first.
+        let built = Set(stack.services.compactMap(\.build).flatMap(\.names))
+        for (name, plan) in single where !built.contains(PinnedImage(plan.image ?? "").familiarName) {
+            if let warning = plan.imageWarning { plans[name]?.warnings.append(warning) }
+        }
+        return plans
     }
 
     /// A service that was renamed in the file would run twice on its volume, which destroys a database.

@@ -29,6 +29,10 @@ enum StackDeploy: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        try await MissingImageWarnings.deferring(arguments, session) { try await deploy(arguments, in: $0) }
+    }
+
+    private static func deploy(_ arguments: Arguments, in session: Session) async throws {
         var session = session
         // Managers repeat a warning about an image for each service that uses it.
         session.console = session.console.withoutRepeatedWarnings
@@ -68,6 +72,39 @@ enum StackDeploy: Command {
         let unfinished = changes.unfinished.map(\.id).filter { !ids.contains($0) }
         try await ConvergenceWait.run(ids + unfinished, arguments, in: session)
         try await rollout.removeOutdatedFiles(from: state)
-        if changes.isEmpty, changes.leftOver.isEmpty { session.console.line("\(stack.name) is up to date") }
+        let paused = try await stillPaused(state.services(of: stack.name), in: stack, session)
+        // Otherwise the wait has reported them.
+        if arguments.flag("detach") { try report(paused, of: stack, session) }
+        if changes.isEmpty, changes.leftOver.isEmpty, paused.isEmpty {
+            session.console.line("\(stack.name) is up to date")
+        }
+    }
+
+    /// The services whose update was paused before this deployment, and which it has not resumed.
+    private static func stillPaused(_ before: [Service], in stack: Stack, _ session: Session) async throws -> [Service]
+    {
+        let paused = before.filter { service in
+            service.isPaused && stack.services.contains { $0.spec.name == service.name }
+        }
+        guard !paused.isEmpty else { return [] }
+        let present = try await session.engine.fetch([Service].self, ["services"])
+        return paused.filter { old in present.contains { $0.id == old.id && $0.updateStatus == old.updateStatus } }
+    }
+
+    /// - Throws: `Failure` if an update is paused after a failure.
+    private static func report(_ paused: [Service], of stack: Stack, _ session: Session) throws {
+        var failures: [String] = []
+        for service in paused {
+            guard let text = service.updateText else { continue }
+            if service.updateStatus?.awaitsPromotion == true {
+                session.console.line(text)
+            } else {
+                failures.append(text)
+            }
+        }
+        guard !failures.isEmpty else { return }
+        throw Failure(
+            (["\(stack.name) is not fully deployed"] + failures).joined(separator: "\n  "),
+            hint: "Run 'clusterctl stack ps \(stack.name) --all --no-trunc' to see why tasks failed.")
     }
 }

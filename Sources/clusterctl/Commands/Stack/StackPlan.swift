@@ -34,7 +34,9 @@ enum StackPlan: Command {
             session.console.line(
                 Terminal.harmless("  image \(build.image) exists. 'stack deploy --build' builds it again"))
         }
-        if changes.isEmpty, builds.missing.isEmpty, !prunes || changes.leftOver.isEmpty {
+        let paused = changes.unchanged.filter(\.isPaused).compactMap(\.updateText)
+        for text in paused { session.console.line("! service \(text)") }
+        if changes.isEmpty, builds.missing.isEmpty, paused.isEmpty, !prunes || changes.leftOver.isEmpty {
             session.console.line("\(stack.name) is up to date")
         }
     }

@@ -4,15 +4,16 @@ import Model
 
 /// Removes stacks.
 enum StackRemove: Command {
-    private static let interval: Duration = .milliseconds(250)
-
     static let syntax = Syntax(
         path: ["stack", "rm"], summary: "Remove stacks: their services, networks, secrets and configs",
         positionals: [.init("STACK", "Name of the stack", .many)],
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)")
         ],
-        notes: ["Volumes stay, because they may hold data."])
+        notes: [
+            "Volumes stay, because they may hold data.",
+            "A network stays while a node that is down has a task on it. The command then ends with status 1.",
+        ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
@@ -35,23 +36,6 @@ enum StackRemove: Command {
             try await session.engine.call(.delete, [kind.plural, file.id])
             session.console.line("\(kind.rawValue) \(file.spec.name) removed")
         }
-        let end = ContinuousClock.now + timeout
-        for network in networks { try await remove(network, until: end, session) }
-    }
-
-    /// A network can go when no task is on it any more.
-    private static func remove(
-        _ network: Network, until end: ContinuousClock.Instant, _ session: Session
-    ) async throws {
-        while true {
-            do {
-                try await session.engine.call(.delete, ["networks", network.id])
-                return session.console.line("network \(network.networkName) removed")
-            } catch let error as EngineError {
-                if error.isNotFound { return }
-                guard ContinuousClock.now < end else { throw error }
-            }
-            try await Task.sleep(for: interval)
-        }
+        try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(networks)
     }
 }

@@ -18,7 +18,7 @@ enum StackTasks: Command {
             [Fetched<ClusterTask>].self, ["tasks"], query: [Engine.filters(["service": services.map(\.value.id)])])
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
         let listing = TaskListing.listing(
-            tasks, nodes: try await session.nodeNames(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
+            tasks, nodes: try await session.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
             services: services.map(\.value))
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }

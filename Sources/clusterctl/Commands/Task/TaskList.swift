@@ -33,7 +33,7 @@ enum TaskList: Command {
             services = try await session.engine.fetch([Service].self, ["services"])
         }
         let listing = TaskListing.listing(
-            tasks, nodes: try await session.nodeNames(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
+            tasks, nodes: try await session.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
             services: services)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }

@@ -6,10 +6,11 @@ import Platform
 enum TaskListing {
     /// - Parameter services: as they are now, to tell which tasks are canaries or on standby.
     static func listing(
-        _ tasks: [Fetched<ClusterTask>], nodes: [String: String], now: Timestamp, isTruncated: Bool = true,
+        _ tasks: [Fetched<ClusterTask>], nodes all: [Node], now: Timestamp, isTruncated: Bool = true,
         services: [Service]
     ) -> Listing {
         let services = Dictionary(services.map { ($0.id, $0) }) { first, _ in first }
+        let (nodes, down) = (all.namesByID, Set(all.filter { $0.status.state == .down }.map(\.id)))
         return Listing(
             [
                 "ID": "ID", "NAME": "Name", "IMAGE": "Image", "NODE": "Node", "DESIRED STATE": "DesiredState",
@@ -22,12 +23,15 @@ enum TaskListing {
                 // In a short cell, the start of the error would leave no room for the check's output.
                 let why = (isTruncated ? value.healthTrouble : nil) ?? value.trouble
                 let image = value.spec.containerSpec?.image ?? ""
+                let isOnNode = value.status.state >= .assigned && !value.status.state.isTerminal
+                let isUnknown = isOnNode && down.contains(value.nodeID ?? "")
                 return .init(
                     cells: [
                         isTruncated ? value.id.shortened : value.id, name,
                         isTruncated ? PinnedImage(image).withoutManifest : image, node,
                         value.desiredState.rawValue.firstUppercased,
-                        state(of: value, in: services[value.serviceID], now: now),
+                        isUnknown
+                            ? "Unknown (node is down)" : state(of: value, in: services[value.serviceID], now: now),
                         isTruncated ? Terminal.truncated(why, to: 60) : why,
                         (value.status.portStatus?.ports ?? []).map(\.text).joined(separator: ", "),
                     ],

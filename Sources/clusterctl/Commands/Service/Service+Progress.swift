@@ -1,0 +1,35 @@
+import Model
+import Platform
+
+/// How far a service and its update have come. For services that were read with `status=true`.
+extension Service {
+    /// Whether fewer tasks run than should. Tasks that have completed and are not restarted count as done.
+    var lacksTasks: Bool {
+        guard let status = serviceStatus, status.runningTasks < status.desiredTasks else { return false }
+        let isRestarted = spec.taskTemplate.restartPolicy?.condition ?? .any == .any
+        return spec.isJob || isRestarted || status.completedTasks < status.desiredTasks - status.runningTasks
+    }
+
+    /// Whether its update or rollback has stopped, after a failure or for the promotion of canaries.
+    var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
+
+    /// The state of an update or rollback that has not ended, with the next step if it waits for a person. Nil if there is none.
+    var updateText: String? {
+        guard let status = updateStatus else { return nil }
+        let name = name ?? id
+        if status.awaitsPromotion == true {
+            return "\(name) waits for its canaries to be promoted. Run 'clusterctl service promote \(name)' or "
+                + "'clusterctl service rollback \(name)'"
+        }
+        switch status.state {
+        case "updating": return "\(name) is being updated"
+        case "rollback_started": return "\(name) is being rolled back"
+        case "paused", "rollback_paused":
+            let mayRollBack = status.state == "paused" && previousSpec != nil
+            return Terminal.harmless("\(name): \(status.message ?? "paused"). ")
+                + "Correct the \(spec.stack == nil ? "settings" : "files and deploy again")"
+                + (mayRollBack ? ", or run 'clusterctl service rollback \(name)'" : "")
+        default: return nil
+        }
+    }
+}
