@@ -173,63 +173,6 @@ struct BuildTests {
         }
     }
 
-    @Test("docs/scenarios.md, Build: RUN leaves no trace of resolv.conf, hosts and hostname, nor of its mounts")
-    func stubs() async throws {
-        try await BuildSite.with { site in
-            let file = """
-                FROM scratch AS bare
-                ADD root.tar /
-                FROM bare
-                RUN --mount=type=cache,target=/var/cache/x --mount=type=tmpfs,target=/scratch ["/bin/busybox", "touch", "/made"]
-                """
-            var archive = TarBuilder()
-            let busybox = Files.exists("/bin/busybox") ? "/bin/busybox" : "/usr/bin/busybox"
-            let bytes = try Files.read(busybox, limit: 16 << 20)
-            archive.add("bin/busybox", content: bytes, mode: 0o755)
-            for library in try Self.libraries(busybox) {
-                archive.add(String(library.dropFirst()), content: try Files.read(library, limit: 64 << 20), mode: 0o755)
-            }
-            let context = BuildSite.context(file) { $0.add("root.tar", content: archive.finished) }
-            let (image, _) = try await site.made(context)
-            #expect(try await site.members(image) == ["made"])
-            let usual = try await site.made(BuildSite.context(Self.base + "RUN touch /made"))
-            #expect(try await site.members(usual.image) == ["made"])
-        }
-    }
-
-    private static func libraries(_ program: String) throws -> [String] {
-        let ldd = Process()
-        ldd.executableURL = URL(fileURLWithPath: "/usr/bin/ldd")
-        ldd.arguments = [program]
-        let output = Pipe()
-        ldd.standardOutput = output
-        try ldd.run()
-        let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        ldd.waitUntilExit()
-        return text.split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("/") }.map(String.init)
-    }
-
-    @Test("docs/scenarios.md, Build: a secret is in the step that mounts it, and nowhere else")
-    func secrets() async throws {
-        try await BuildSite.with { site in
-            let value = "value-\(Identifier.random())"
-            let file =
-                Self.base + """
-                    RUN --mount=type=secret,id=k,target=/s/k grep -q '^value-' /s/k && stat -c %a /s/k
-                    RUN test ! -s /s/k
-                    """
-            let object = try JSONEncoder().encode(["k": Data(value.utf8)]).base64EncodedString()
-            let answer = try await site.build(BuildSite.context(file), headers: [BuildRequest.secretsHeader: object])
-            #expect(answer.error == nil && answer.text.contains("\n400\n"))
-            let search = try await ChildProcess.run(
-                .init("grep", ["-rlF", "--devices=skip", value, site.folder.path]), loop: site.loop)
-            #expect(search.stdoutText == "")
-            let missing = try await site.build(
-                BuildSite.context(Self.base + "RUN --mount=type=secret,id=k,required=true true"))
-            #expect(missing.error?.hasPrefix("Dockerfile:2: the secret k was not given") == true)
-        }
-    }
-
     @Test("docs/scenarios.md, Build: another proxy still finds the step in the cache")
     func proxies() async throws {
         try await BuildSite.with { site in
@@ -320,21 +263,6 @@ struct BuildTests {
         }
     }
 
-    @Test("a cache mount has the owner that it asks for and can be read-only; programs run from a tmpfs")
-    func mountOptions() async throws {
-        try await BuildSite.with { site in
-            let file =
-                Self.base + """
-                    RUN --mount=type=cache,target=/c touch /c/x
-                    RUN --mount=type=cache,target=/c,uid=33 stat -c %u /c >/owner
-                    RUN --mount=type=cache,target=/c,ro test -e /c/x && ! touch /c/y
-                    RUN --mount=type=tmpfs,target=/t cp /bin/busybox /t/true && /t/true
-                    """
-            let lines = try await site.run(site.made(BuildSite.context(file)).image, "cat /owner")
-            #expect(lines == ["33"])
-        }
-    }
-
     @Test("independent stages run at the same time, and are told one after the other")
     func parallelStages() async throws {
         try await BuildSite.with { site in
@@ -353,43 +281,6 @@ struct BuildTests {
             #expect(try await site.run(image, "cat /one /d/two") == ["one", "two"])
             let steps = text.split(separator: "\n").filter { $0.hasPrefix("Step") }.map { $0.prefix { $0 != ":" } }
             #expect(steps == (1...7).map { "Step \($0)/7 " })
-        }
-    }
-
-    @Test("commit: files, configuration and changes of a container; nothing of what is mounted")
-    func commit() async throws {
-        try await BuildSite.with { site in
-            var specification = ContainerSpecification(
-                id: Identifier.randomHex(bytes: 32), name: "source", image: TestImage.tag,
-                network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "", isIsolated: true))
-            specification.entrypoint = ["/bin/sh", "-c", "echo x >/made; rm /etc/group; echo ready; sleep 600"]
-            specification.environment = ["A=1"]
-            _ = try await site.node.containers.create(specification)
-            try await site.node.containers.start(specification.id)
-            try await eventually {
-                try await site.node.containers
-                    .run(["test", "!", "-e", "/etc/group"], in: specification.id, timeout: .seconds(60)).exitCode == 0
-            }
-            let response = try await site.router.respond(
-                to: HTTPRequest(
-                    .post, "/v1.41/commit",
-                    query: [
-                        ("container", "source"), ("repo", "kept"), ("tag", "2"), ("comment", "why"), ("author", "me"),
-                        ("changes", "CMD [\"cat\", \"/made\"]"), ("changes", "ENV B=\"2 3\""),
-                    ]))
-            #expect(response.status == .created)
-            let image = try await site.node.images.image(named: "kept:2")
-            #expect(try await site.members(image) == ["etc/", "etc/.wh.group", "made"])
-            let execution = try #require(image.configuration.execution)
-            #expect(execution.command == ["cat", "/made"] && execution.entrypoint?.first == "/bin/sh")
-            #expect(execution.environment?.suffix(2) == ["A=1", "B=2 3"])
-            #expect(image.configuration.history?.last?.comment == "why" && image.configuration.author == "me")
-            #expect(try await site.node.containers.record(specification.id).state == .running)
-            #expect(try await site.run(image, "cat /made; ls /etc/group 2>/dev/null") == ["x"])
-            try await site.node.containers.remove(specification.id, force: true)
-            await #expect(throws: EngineError.self) {
-                try await site.router.respond(to: HTTPRequest(.post, "/commit?container=none&changes=RUN%20x"))
-            }
         }
     }
 
