@@ -100,6 +100,8 @@ extension BuildKit {
             do {
                 guard let image = try await work.value else { return }
                 try await writer.write(json: Line(id: "moby.image.id", aux: ["ID": image.id.description]))
+                // With -q, the client prints the text of the stream, and writes it to --iidfile.
+                if build.request.isQuiet { try await writer.write(json: ["stream": "\(image.id)\n"]) }
             } catch {
                 try Task.checkCancellation()
                 try await writer.write(json: BuildError(BuildFailure(error)))
