@@ -1,5 +1,6 @@
 internal import HTTP
 public import Model
+internal import Platform
 internal import Store
 
 /// Images of the nodes, for the leader.
@@ -54,9 +55,9 @@ extension Manager {
     /// must not win because its node was quicker.
     public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup {
         guard let dispatcher else { return ImageLookup() }
-        let end = ContinuousClock.now + Self.reportWait
-        while await !dispatcher.hasHeardOfAllImages, ContinuousClock.now < end, !Task.isCancelled {
-            try? await Task.sleep(for: Self.reportWait / 40)
+        let end = clock.monotonic + Self.reportWait
+        while await !dispatcher.hasHeardOfAllImages, clock.monotonic < end, !Task.isCancelled {
+            try? await clock.pause(for: Self.reportWait / 40)
         }
         return ImageLookup(
             named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests))

@@ -24,6 +24,7 @@ struct ClusterRepositories: RepositoryIndex {
     private struct Refusal: Decodable { let message: String }
 
     let node: LocalNode
+    var clock: any TimeSource = SystemTime()
 
     // MARK: Reading
 
@@ -109,7 +110,7 @@ struct ClusterRepositories: RepositoryIndex {
     private func change(_ change: RepositoryChange) async throws -> RepositoryState {
         let role = try await role()
         let body = HTTPBody(try HTTPJSON.encode(change))
-        let begin = ContinuousClock.now
+        let begin = clock.monotonic
         var deadline = begin + Limits.leader
         while true {
             do {
@@ -124,10 +125,10 @@ struct ClusterRepositories: RepositoryIndex {
                 return state
             } catch let error as HTTPError where error.status.code >= 502 {
                 if error.status == .gatewayTimeout {
-                    deadline = min(ContinuousClock.now + Limits.leader, begin + Limits.copies)
+                    deadline = min(clock.monotonic + Limits.leader, begin + Limits.copies)
                 }
-                guard ContinuousClock.now < deadline else { throw error }
-                try await Task.sleep(for: Limits.pause)
+                guard clock.monotonic < deadline else { throw error }
+                try await clock.pause(for: Limits.pause)
             }
         }
     }
