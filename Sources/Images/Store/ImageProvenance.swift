@@ -20,7 +20,7 @@ public struct ImageProvenance: Codable, Sendable, Equatable {
     public var copiedTags: [String] = []
     /// The repository under which a service last named it; nil if none ever did.
     public var deployedAs: String?
-    /// The names under which services run it, where a user gave them on some node.
+    /// The names under which services run or ran it, where a user gave them on some node.
     public var serviceNames: [String: ImageNaming] = [:]
 
     public init() {}

@@ -34,7 +34,8 @@ extension ImageStore {
         return record?.provenance?.copiedTags.contains(reference.withDefaultTag.description) == true
     }
 
-    /// Records under which names services run the images, in place of what was recorded before.
+    /// Records under which names services run the images. An image that no service uses any more keeps its names, so that a stack
+    /// that is removed and deployed again finds its last build while the node that built it is down.
     ///
     /// - Parameter uses: by the digest of a manifest.
     /// - Returns: whether anything has changed.
@@ -42,7 +43,6 @@ extension ImageStore {
         func updated(_ record: ImageRecord) -> ImageProvenance? {
             let former = record.provenance ?? ImageProvenance()
             var provenance = former
-            provenance.serviceNames = [:]
             for (name, naming) in record.manifests.sorted().flatMap({ uses[$0] ?? [] }) {
                 provenance.serviceNames[name] = naming
                 provenance.deployedAs = (try? ImageReference(name))?.familiarName ?? name

@@ -105,8 +105,27 @@ struct ImageDirectory {
 
     /// All images, or those of a name, with the nodes that have them; the newest first.
     func all(named name: String? = nil) -> [ClusterImage] {
-        guard let name else { return list { _, _ in true } }
-        return list(as: name) { $0.names.contains(name) || naming(of: $0, on: $1, as: name) != nil }
+        if let name { return list(as: name) { $0.names.contains(name) || naming(of: $0, on: $1, as: name) != nil } }
+        let absent = namesOfAbsentNodes
+        return list { _, _ in true }.map { image in
+            var image = image
+            image.names = Set(image.names + absent[image.digest, default: []]).sorted()
+            return image
+        }
+    }
+
+    /// The names that disconnected nodes have given, by digest. Each belongs to the last image that got it on its node.
+    private var namesOfAbsentNodes: [String: [String]] {
+        var last: [String: [String: (time: Timestamp, digest: String)]] = [:]
+        for image in images.values.lazy.flatMap(\.values) {
+            for (name, naming) in image.serviceNames ?? [:] where images[naming.nodeID] == nil {
+                if let known = last[naming.nodeID]?[name], known > (naming.time, image.digest) { continue }
+                last[naming.nodeID, default: [:]][name] = (naming.time, image.digest)
+            }
+        }
+        var names: [String: [String]] = [:]
+        for (name, image) in last.values.joined() { names[image.digest, default: []].append(name) }
+        return names
     }
 
     /// The images that have one of these digests, with the nodes that have them.

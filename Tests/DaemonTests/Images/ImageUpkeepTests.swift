@@ -101,13 +101,15 @@ import Testing
         }
     }
 
-    @Test func aCopyRemembersItsNameAsLongAsAServiceRunsIt() async throws {
+    @Test func aCopyKeepsItsNameAfterItsServiceUntilTheLeaderWithdrawsIt() async throws {
         try await withBench { bench in
             let (image, naming) = (try await bench.store(nil), ImageNaming(nodeID: "n", time: Timestamp(seconds: 5)))
             let stored = { try await bench.engine.images.image(named: image.id.description).provenance.serviceNames }
             await bench.list([image], naming: naming)
             #expect(try await stored() == ["app:1": naming])
             await bench.list([])
+            #expect(try await stored() == ["app:1": naming])
+            await bench.list([image], naming: nil)
             #expect(try await stored() == [:])
         }
     }

@@ -35,6 +35,18 @@ import Testing
         #expect(directory.naming(of: "ours", as: Self.name) == Self.naming)
     }
 
+    @Test mutating func theListOfAllImagesNamesTheLastBuildOfANodeThatIsDown() {
+        var earlier = Self.built("earlier", at: 99, names: [])
+        earlier.serviceNames = [Self.name: ImageNaming(nodeID: "builder", time: Timestamp(seconds: 15))]
+        report([earlier], from: "second worker")
+        let named = { (directory: ImageDirectory) in directory.all().filter { $0.names == [Self.name] }.map(\.digest) }
+        #expect(named(directory) == ["ours", "stale"])
+        directory.forget("builder")
+        #expect(named(directory) == ["ours", "stale"])
+        report([], from: "builder")
+        #expect(named(directory) == ["stale"])
+    }
+
     @Test mutating func aLaterBuildWinsOverACopyThatWasStoredAfterIt() {
         report([Self.built("ours", at: 20, names: []), Self.built("next", at: 30)], from: "builder")
         #expect(directory.all(named: Self.name).map(\.digest) == ["next", "ours", "stale"])
