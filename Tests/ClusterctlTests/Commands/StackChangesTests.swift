@@ -76,6 +76,15 @@ struct StackChangesTests {
         secrets: {key: {content: word}}
         """
 
+    @Test func aBuildReplacesTheTasksOfAServiceWithoutADigest() throws {
+        let stack = try stack("services: {web: {image: app}}")
+        var state = try state(after: stack)
+        state.services[0].spec.taskTemplate.containerSpec?.image = "app"
+        #expect(try StackChanges(stack, from: state) { _ in true }.isEmpty)
+        let changes = try StackChanges(stack, from: state, built: ["app:latest"]) { _ in true }
+        #expect(changes.services.map(\.spec.taskTemplate.forceUpdate) == [1])
+    }
+
     @Test func aNewStackIsCreated() throws {
         let lines = try lines(Self.text, StackState())
         #expect(lines.count == 6)

@@ -6,10 +6,11 @@ import Platform
 enum StackBuilds {
     /// Builds the images that are missing, or all with `--build`.
     ///
-    /// - Returns: the services that name an image that was built and do not run it yet, by their names in the files.
+    /// - Returns: the names of the images that were built, as nodes list them.
     static func run(
         _ stack: Stack, _ state: StackState, _ arguments: Arguments, _ session: Session
     ) async throws -> Set<String> {
+        if arguments.flag("build") { try await checkSharing(of: stack, session) }
         // Several services may use one image.
         var built: [StackBuild] = []
         for build in stack.services.compactMap(\.build) where !built.contains(build) {
@@ -20,22 +21,39 @@ enum StackBuilds {
             withExtendedLifetime(draft) {}
             built.append(build)
         }
-        let names = Set(built.flatMap(\.names))
+        return Set(built.flatMap(\.names))
+    }
+
+    /// The services that name one of the built images and are not known to run it, by their names in the files.
+    static func outdated(
+        _ stack: Stack, _ state: StackState, built: Set<String>, _ session: Session
+    ) async throws -> Set<String> {
         var outdated: Set<String> = []
-        for service in stack.services {
-            let image = service.spec.pinnedImage
-            guard image.digest == nil, names.contains(image.familiarName),
-                let running = state.services.first(where: { $0.name == service.spec.name })?.spec.pinnedImage
-            else { continue }
-            if running.digest == nil {
-                session.console.warn(
-                    "the cluster does not know which \(image.name) the tasks of \(service.key) run. Run 'clusterctl service "
-                        + "update --force \(service.spec.name ?? "")' to replace them")
-            } else if try await identity(of: running.description, session) != identity(of: image.name, session) {
-                outdated.insert(service.key)
+        for service in stack.services where service.spec.namesImage(among: built) {
+            guard let running = state.services.first(where: { $0.name == service.spec.name })?.spec.pinnedImage else {
+                continue
             }
+            if running.digest != nil,
+                try await identity(of: running.description, session)
+                    == identity(of: service.spec.pinnedImage.name, session)
+            {
+                continue
+            }
+            outdated.insert(service.key)
         }
         return outdated
+    }
+
+    /// Fails if other nodes could not get the new images, and would run their own images of those names.
+    private static func checkSharing(of stack: Stack, _ session: Session) async throws {
+        guard let name = stack.services.compactMap(\.build).first?.names.first,
+            try await clusterImages(named: name, session) == nil, try await session.nodeNames().count > 1
+        else { return }
+        throw Failure(
+            "this node runs with share-images = off, so other nodes would not get the images that --build makes",
+            hint:
+                "Set share-images = on for all nodes. Or run 'clusterctl build', load the image on every node, deploy "
+                + "without --build, and run 'clusterctl service update --force' for its services.")
     }
 
     /// The builds whose images exist, and those that a deployment would run. Each image is listed once.
@@ -68,13 +86,17 @@ enum StackBuilds {
         let name = PinnedImage(build.image).familiarName
         let running = state.services(of: stack.name).map(\.spec.pinnedImage).filter { $0.familiarName == name }
         guard !running.isEmpty else { return false }
+        return try await (clusterImages(named: name, session) ?? []).contains { image in
+            image.isMade(as: name) && running.contains { $0.digest == image.digest }
+        }
+    }
+
+    /// Nil if the node does not share images.
+    private static func clusterImages(named name: String, _ session: Session) async throws -> [ClusterImage]? {
         do {
-            let images = try await session.engine.fetch(
-                [ClusterImage].self, ["cluster", "images"], query: [("name", name)])
-            return images.contains { image in image.isMade(as: name) && running.contains { $0.digest == image.digest } }
+            return try await session.engine.fetch([ClusterImage].self, ["cluster", "images"], query: [("name", name)])
         } catch let error as EngineError where error.status == 501 {
-            // The node does not share images.
-            return false
+            return nil
         }
     }
 
@@ -118,4 +140,9 @@ enum StackBuilds {
 
 extension ServiceSpec {
     var pinnedImage: PinnedImage { PinnedImage(taskTemplate.containerSpec?.image ?? "") }
+
+    /// Whether its image is given without a digest, by one of these names as nodes list them.
+    func namesImage(among names: Set<String>) -> Bool {
+        pinnedImage.digest == nil && names.contains(pinnedImage.familiarName)
+    }
 }

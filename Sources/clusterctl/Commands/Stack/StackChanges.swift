@@ -12,7 +12,7 @@ struct StackChanges {
         var existing: Service?
         /// Networks, secrets and configs by name.
         var spec: ServiceSpec
-        /// Empty if it is created, or if it only runs again after a failure.
+        /// Empty if it is created, or if it only runs again after a failure or a build.
         var differences: [SpecDifference]
         /// Updates to make first. Each takes ports that this service needs from one that is changed later.
         var releases: [ServiceChange] = []
@@ -47,9 +47,14 @@ struct StackChanges {
         }
     }
 
-    /// - Parameter resolvesImages: the services for whose images the cluster is to look again, by their names in the file.
+    /// - Parameters:
+    ///   - built: the names of the images that the deployment has built.
+    ///   - resolvesImages: whether the cluster is to look up the image of a service again.
     /// - Throws: `Failure` where something is missing or cannot be changed.
-    init(_ stack: Stack, from state: StackState, resolvesImages: (StackService) -> Bool = { _ in false }) throws {
+    init(
+        _ stack: Stack, from state: StackState, built: Set<String> = [],
+        resolvesImages: (StackService) -> Bool = { _ in false }
+    ) throws {
         for network in stack.networks {
             try Self.at(stack.place(of: "network", network.name)) { try add(network, state) }
         }
@@ -62,7 +67,12 @@ struct StackChanges {
             let name = service.spec.name
             let existing = state.services.first { $0.name == name }
             let resolvesImage = resolvesImages(service)
-            try Self.at(service.place) { try add(service, existing, state, &ports, resolvesImage: resolvesImage) }
+            // Without a digest, a new build changes nothing in the spec.
+            let restarts =
+                resolvesImage && service.spec.namesImage(among: built) && existing?.spec.pinnedImage.digest == nil
+            try Self.at(service.place) {
+                try add(service, existing, state, &ports, resolvesImage: resolvesImage, restarts: restarts)
+            }
         }
         StackPorts.addReleases(to: &services)
         let names = Set(stack.services.compactMap(\.spec.name))
@@ -132,7 +142,7 @@ struct StackChanges {
 
     private mutating func add(
         _ service: StackService, _ existing: Service?, _ state: StackState, _ ports: inout StackPorts,
-        resolvesImage: Bool
+        resolvesImage: Bool, restarts: Bool
     ) throws {
         var spec = state.naming(service.spec)
         guard let existing else {
@@ -172,13 +182,13 @@ struct StackChanges {
         spec.taskTemplate.forceUpdate = existing.spec.taskTemplate.forceUpdate
         let former = state.naming(existing.spec)
         let differences = try SpecDifference.list(former, spec)
-        let hasFailed = state.failed.contains(existing.id)
-        if differences.isEmpty, !hasFailed { return unchanged.append(existing) }
+        let isForced = restarts || state.failed.contains(existing.id)
+        if differences.isEmpty, !isForced { return unchanged.append(existing) }
         // Other clients write the same settings in another form or order, which managers may take for a change.
         if !differences.contains(where: \.replacesTasks) {
             (spec.taskTemplate, spec.endpointSpec) = (former.taskTemplate, former.endpointSpec)
         }
-        if hasFailed { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
+        if isForced { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
         services.append(ServiceChange(service: service, existing: existing, spec: spec, differences: differences))
     }
 }

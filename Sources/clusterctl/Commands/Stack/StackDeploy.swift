@@ -44,16 +44,18 @@ enum StackDeploy: Command {
         StackChangesView.warn(stack, changes, session)
         let prunes = arguments.flag("prune")
         try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
+        var built: Set<String> = []
         if stack.services.contains(where: { $0.build != nil }) {
-            let built = try await StackBuilds.run(stack, state, arguments, session)
+            built = try await StackBuilds.run(stack, state, arguments, session)
             // Builds take a while, in which the cluster may have changed.
             state = try await StackState.load(session, withFailuresOf: stack)
-            changes = try StackChanges(stack, from: state) { isAlways || built.contains($0.key) }
+            let outdated = try await StackBuilds.outdated(stack, state, built: built, session)
+            changes = try StackChanges(stack, from: state, built: built) { isAlways || outdated.contains($0.key) }
             try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
         }
         await HealthConditions.warn(stack, session)
         StackFolders.create(for: stack, session)
-        let rollout = StackRollout(stack: stack, arguments: arguments, session: session)
+        let rollout = StackRollout(stack: stack, arguments: arguments, session: session, built: built)
         // First, because a service with another name may need their ports.
         for service in changes.leftOver {
             let name = service.name ?? service.id

@@ -8,6 +8,8 @@ struct StackRollout {
     let stack: Stack
     let arguments: Arguments
     let session: Session
+    /// The names of the images that this deployment has built.
+    let built: Set<String>
 
     private enum Limits {
         /// How long the managers may take to free a port.
@@ -43,7 +45,7 @@ struct StackRollout {
             state = try await StackState.load(session)
             // An image that was to be looked up again still is, as long as its service has the former one.
             let pending = isOvertaken ? changes.services.filter { $0.spec.pinnedImage.digest == nil } : []
-            changes = try StackChanges(stack, from: state) { service in
+            changes = try StackChanges(stack, from: state, built: built) { service in
                 let present = state.services.first { $0.name == service.spec.name }?.spec.pinnedImage
                 return pending.contains { $0.service.key == service.key && $0.existing?.spec.pinnedImage == present }
             }
@@ -137,7 +139,8 @@ struct StackRollout {
         guard let existing = change.existing else {
             let headers = await spec.imageLogin(session)
             let made = try await session.engine.fetch(
-                Created.self, ["services", "create"], method: .post, json: spec, headers: headers)
+                Created.self, ["services", "create"], query: query(for: spec), method: .post, json: spec,
+                headers: headers)
             session.console.line("service \(name) created")
             // What runs before another service is created before it.
             let isEarly = spec.group?.role == .before
@@ -145,7 +148,13 @@ struct StackRollout {
             return
         }
         try await update(existing, to: spec)
-        session.console.line("service \(name) \(change.differences.isEmpty ? "has failed and runs again" : "updated")")
+        let isRerun = change.differences.isEmpty && !spec.namesImage(among: built)
+        session.console.line("service \(name) \(isRerun ? "has failed and runs again" : "updated")")
+    }
+
+    /// Has the manager take its own image, even if another node has one of that name with a later time.
+    private func query(for spec: ServiceSpec) -> [(String, String?)] {
+        spec.namesImage(among: built) ? [("justBuilt", "1")] : []
     }
 
     private func update(_ existing: Service, to spec: ServiceSpec) async throws {
@@ -157,7 +166,7 @@ struct StackRollout {
                 throw Overtaken(
                     cause: Failure("\(spec.name ?? "") was changed in the meantime", hint: "Run the command again."))
             }
-            try await current.update(to: spec, session, headers: headers)
+            try await current.update(to: spec, session, query: query(for: spec), headers: headers)
         }
     }
 
