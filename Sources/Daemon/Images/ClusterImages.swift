@@ -219,18 +219,6 @@ final class ClusterImages: NodeImages {
 
     var registries: Registries { engine.registries }
 
-    /// The digest of a name at its registry.
-    ///
-    /// - Throws: `ImageError`, also where the answer takes longer than `limit`.
-    func digest(
-        of reference: ImageReference, _ credentials: NodeEngine.Credentials?, within limit: Duration
-    ) async throws -> ContentDigest {
-        let late = ImageError(.unavailable, "\(reference.domain) does not answer within \(limit)")
-        return try await withTimeLimit(limit, orThrow: late) { [engine] in
-            try await engine.registries.digest(of: reference, credentials)
-        }
-    }
-
     private func fetch(
         _ reference: ImageReference, from source: NodeImageSource, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> Image {

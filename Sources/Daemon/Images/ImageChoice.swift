@@ -4,46 +4,53 @@ import Platform
 /// Decides which image the name in a service means: one that was built, loaded or pushed in the cluster (a "build"), or that of its
 /// registry. Pure.
 struct ImageChoice {
-    /// A service that names the image.
-    struct User {
-        var digest: String?
-        /// Whether its stack builds the image.
-        var isBuilt = false
-    }
-
     /// The image of a service, and what its user should know.
     struct Outcome: Equatable {
         var digest: String?
         var warning: String?
     }
 
+    /// How long after a build a new service of that name is taken to be its builder's.
+    private static let recentTime: Duration = .seconds(600)
+
     /// As nodes list it.
     let name: String
+    let now: Timestamp
     /// The image of that name on the manager that was asked.
     var own: HeldImage?
     /// The images of that name on all nodes, the newest first.
     var named: [ClusterImage] = []
-    /// The images that `service` and `others` run, as far as a connected node has them.
+    /// The images of `current` and `others`, as far as a connected node has them.
     var running: [ClusterImage] = []
-    /// The service that is deployed, with the digest that it has had so far.
-    var service = User()
-    var others: [User] = []
+    /// The digest that the deployed service has had so far.
+    var current: String?
+    /// The digests of other services with this image name, the last updated first.
+    var others: [String] = []
+    /// Whether the service's stack builds the image.
+    var isBuiltByStack = false
+    /// Whether a stack builds the image for another service.
+    var isBuiltForOthers = false
+    /// Whether the client has just built `own` for this deployment. It then wins whatever the clocks of other nodes say.
+    var isJustBuilt = false
     /// Whether the update is forced, which users do to restart a service.
     var isForced = false
 
-    /// The build that the name would mean.
+    /// The newest build. Nil if there is none, or if this manager has pulled the name since and so means the registry's image.
     private var build: String? {
-        if let own, own.namedAt(name) != nil { return own.digest }
-        // A manager that has pulled the name means the registry's image by it.
-        let anyCounts = own == nil || service.isBuilt && runsBuild
-        return named.first { $0.isMade(as: name) && (anyCounts || $0.digest == own?.digest) }?.digest
+        let reported = named.first { $0.isMade(as: name) }
+        // The leader may not have heard of this manager's image yet.
+        guard let own, own.taggedAt?[name] ?? own.storedAt >= reported?.namedAt ?? .zero else {
+            return reported?.digest
+        }
+        if own.namedAt(name) != nil { return own.digest }
+        return own.digest == reported?.digest || isBuiltByStack && runsBuild ? reported?.digest : nil
     }
 
-    private var runsBuild: Bool { images(service.digest).contains { $0.isMade(as: name) } }
+    private var runsBuild: Bool { images(current).contains { $0.isMade(as: name) } }
 
-    /// The digest of the registry's image, if a service runs it.
+    /// The digest of the registry's image, if a service runs it or a node has it under this name.
     private var pulled: String? {
-        ([service] + others).compactMap(\.digest).first { digest in
+        (([current].compactMap { $0 } + others) + named.map(\.digest)).first { digest in
             let images = images(digest)
             return images.contains { $0.isPulled(as: name) } && !images.contains { $0.isMade(as: name) }
         }
@@ -58,43 +65,59 @@ struct ImageChoice {
 
     /// The choice if it does not depend on the registry; nil if the registry must be asked.
     var withoutRegistry: Outcome? {
-        guard let build else { return nil }
-        let ownTime = own?.namedAt(name)
-        if let ownTime, build != service.digest, let time = images(service.digest).first?.namedAt, ownTime < time {
-            let older = "This manager's \(name) is older than the image that the service runs"
-            return isForced
-                ? Outcome(digest: service.digest, warning: "\(older), which therefore stays")
-                : Outcome(digest: build, warning: "\(older), and replaces it")
-        }
-        if !service.isBuilt, !runsBuild, images(build).first?.isPushed != true {
-            // One team's build must not hide the registry's image from another team.
-            if others.contains(where: \.isBuilt) || ownTime == nil && pulled != nil { return nil }
-        }
+        if isJustBuilt, let own { return Outcome(digest: own.digest) }
+        // A stack's last build counts as the registry's image once it was pushed there. An earlier build must not replace it.
+        let meansBuild = runsBuild || isBuiltByStack && named.first?.isPulled(as: name) != true
+        // For all other services the registry is asked, so that one team's build does not hide its image from another team.
+        guard let build, meansBuild || images(build).contains(where: { $0.isPushed == true }) else { return nil }
         return outcome(build, isBuild: true)
     }
 
-    /// The build that counts if the registry provides no image; nil if services are known to mean the registry's.
+    /// The build that counts if the registry provides no image; nil if the cluster has the registry's image.
     var buildAfterRegistry: String? { pulled == nil ? build : nil }
+
+    /// The build that counts even if the registry has the name: one that was made by hand a moment ago, presumably for this service.
+    var recentBuild: String? {
+        guard let build = buildAfterRegistry, !isBuiltByStack, !isBuiltForOthers else { return nil }
+        let times = [own?.namedAt(name)] + images(build).map(\.namedAt)
+        return times.compactMap { $0 }.contains { now - $0 < Self.recentTime } ? build : nil
+    }
+
+    /// Tells users who meant the build how to get it.
+    private func advice(insteadOf digest: String) -> String? {
+        guard let build, build != digest else { return nil }
+        return "To run the image that a node has built or loaded under that name, use \(name)@\(build)"
+    }
 
     /// The choice once the registry has named its image.
     func registryHas(_ digest: String) -> Outcome {
+        if let build = recentBuild, build != digest {
+            return Outcome(
+                digest: build,
+                warning:
+                    "The service gets the \(name) that a node has just built or loaded. To run the image that its registry has "
+                    + "under that name, use \(name)@\(digest)")
+        }
         var outcome = outcome(digest, isBuild: false)
-        if outcome.warning == nil, let build, build != digest {
-            outcome.warning =
-                "\(name) is taken from its registry. To run the image that a node has built or loaded under that name, use "
-                + "\(name)@\(build)"
+        if outcome.warning == nil, let advice = advice(insteadOf: digest) {
+            outcome.warning = "\(name) is taken from its registry. \(advice)"
         }
         return outcome
     }
 
     /// The choice if the registry has named no image.
-    ///
-    /// - Parameter isAnswer: whether it has answered that there is none, or none for this user.
-    func registryFails(_ error: any Error, isAnswer: Bool) -> Outcome {
-        if isAnswer, let build = buildAfterRegistry { return outcome(build, isBuild: true) }
+    func registryFails(_ error: any Error) -> Outcome {
+        if let build = buildAfterRegistry {
+            var outcome = outcome(build, isBuild: true)
+            // A refusal or a missing network is normal for a build. A slow registry may well have the name.
+            if error is SilentRegistries.Timeout, outcome.warning == nil {
+                outcome.warning = "\(error), so the \(name) that was built or loaded on a node is used"
+            }
+            return outcome
+        }
         // A restart must not go back to an image that this manager pulled long ago.
-        let preferred = build != nil ? pulled ?? build : isForced ? service.digest ?? own?.digest : own?.digest
-        let known = [preferred, service.digest, named.first?.digest] + others.map(\.digest)
+        let preferred = build != nil ? pulled : isForced ? current ?? own?.digest : own?.digest
+        let known = [preferred, current, named.first?.digest, others.first]
         guard let digest = known.compactMap({ $0 }).first else {
             return Outcome(
                 warning:
@@ -105,19 +128,25 @@ struct ImageChoice {
             digest: digest,
             warning:
                 "The registry did not say whether there is a newer \(name), so the one that the cluster already has is used: "
-                + "\(error)")
+                + "\(error)" + (advice(insteadOf: digest).map { ". \($0)" } ?? ""))
     }
 
-    /// Warns where the new image may be unrelated to the one that the service runs.
+    /// Warns where the new image may be another one than the user expects.
     private func outcome(_ digest: String, isBuild: Bool) -> Outcome {
-        guard let former = service.digest, former != digest else { return Outcome(digest: digest) }
-        let source = isBuild ? "one that was built or loaded on a node" : "that of its registry"
+        guard current != digest else { return Outcome(digest: digest) }
         var warning: String?
+        if isBuild, let own, own.namedAt(name) != nil, own.digest != digest {
+            warning =
+                "The cluster has a newer \(name) than this manager, and the service gets the newer one. To run this "
+                + "manager's, use \(name)@\(own.digest)"
+        }
+        guard let former = current else { return Outcome(digest: digest, warning: warning) }
+        let source = isBuild ? "one that was built or loaded on a node" : "that of its registry"
         if images(former).isEmpty {
             if !isBuild || own?.digest != digest {
                 warning = "No connected node has the \(name) that the service has run so far. It now gets \(source)"
             }
-        } else if isBuild ? pulled == former && !service.isBuilt : runsBuild {
+        } else if isBuild ? pulled == former && !isBuiltByStack : runsBuild {
             let before = isBuild ? "the \(name) of its registry" : "a \(name) that was built or loaded on a node"
             warning = "The service has run \(before) so far. It now gets \(source)"
         }

@@ -4,8 +4,8 @@ import Images
 import Model
 import Platform
 
-/// Finds out what the image of a service means when it is deployed, and tells the leader. Runs on the manager that was asked: an image
-/// that was made or loaded there counts first, and its user's credentials are there.
+/// Finds out what the image of a service means when it is deployed, and tells the leader. Runs on the manager that was asked, which has
+/// the user's credentials and knows its own images before the leader does.
 struct ServiceImageNames: Sendable {
     private enum Limits {
         /// Of a service, as the leader takes it.
@@ -55,6 +55,7 @@ struct ServiceImageNames: Sendable {
     var takesDigests: @Sendable () async -> Bool = { true }
     /// The digest of an image in the cluster's own registry; nil for another one's.
     var pushed: @Sendable (ImageReference) async -> String? = { _ in nil }
+    let silent = SilentRegistries()
 
     /// Has the leader create or update a service. Its answer has a warning where the image may be another one than the user means.
     func respond(to request: HTTPRequest) async throws -> HTTPResponse {
@@ -84,16 +85,18 @@ struct ServiceImageNames: Sendable {
         }
         let full = reference.withDefaultTag.description
         let choice = await choice(of: full, own: await images.image(named: full), for: nil, Spec())
-        var build = choice.withoutRegistry?.digest
+        var build = choice.withoutRegistry?.digest ?? choice.recentBuild
         if build == nil {
             do {
-                let limit = choice.buildAfterRegistry == nil ? Limits.onlyRegistry : Limits.registry
-                let late = ImageError(.unavailable, "\(reference.domain) does not answer within \(limit)")
-                return try await withTimeLimit(limit, orThrow: late) { [images] in
+                let hasBuild = choice.buildAfterRegistry != nil
+                let limit = hasBuild ? Limits.registry : Limits.onlyRegistry
+                return try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
                     try await images.registries.describe(reference, credentials)
                 }
             } catch {
-                guard let digest = choice.buildAfterRegistry else { throw error }
+                guard let digest = choice.buildAfterRegistry else {
+                    throw error is SilentRegistries.Timeout ? ImageError(.unavailable, "\(error)") : error
+                }
                 build = digest
             }
         }
@@ -133,7 +136,8 @@ struct ServiceImageNames: Sendable {
             return (request, nil)
         }
         let (image, warning) = await resolve(
-            name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches)
+            name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches,
+            isJustBuilt: request.query.flag("justBuilt"))
         request.headers[PinnedImage.field] = image.description
         return (request, warning)
     }
@@ -141,24 +145,29 @@ struct ServiceImageNames: Sendable {
     /// - Parameter service: that is to be updated; nil for a new one.
     private func resolve(
         _ name: String, _ reference: ImageReference, of service: String?, _ spec: Spec,
-        _ credentials: NodeEngine.Credentials?, fetches: Bool
+        _ credentials: NodeEngine.Credentials?, fetches: Bool, isJustBuilt: Bool
     ) async -> (PinnedImage, warning: String?) {
         let full = reference.description
         if let digest = await pushed(reference) { return (PinnedImage(name: full, digest: digest), nil) }
         let own = await images.image(named: name)
         // It may be an ID, which no registry knows.
         if let own, !own.names.contains(full) { return (PinnedImage(name: name, digest: own.digest), nil) }
-        let choice = await choice(of: full, own: own, for: service, spec)
+        var choice = await choice(of: full, own: own, for: service, spec)
+        choice.isJustBuilt = isJustBuilt
         var outcome = choice.withoutRegistry
         if outcome == nil {
             do {
                 let limit = choice.hasFallback ? Limits.registry : Limits.onlyRegistry
-                let digest = try await images.digest(of: reference, credentials, within: limit)
-                if fetches { images.pullSoon(reference.with(digest: digest), credentials) }
+                let hasBuild = choice.buildAfterRegistry != nil
+                let digest = try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
+                    try await images.registries.digest(of: reference, credentials)
+                }
                 outcome = choice.registryHas(digest.description)
+                if fetches, outcome?.digest == digest.description {
+                    images.pullSoon(reference.with(digest: digest), credentials)
+                }
             } catch {
-                let code = (error as? ImageError)?.code
-                outcome = choice.registryFails(error, isAnswer: code == .notFound || code == .denied)
+                outcome = choice.registryFails(error)
             }
         }
         return (PinnedImage(name: full, digest: outcome?.digest), outcome?.warning)
@@ -168,22 +177,22 @@ struct ServiceImageNames: Sendable {
     ///
     /// - Parameter reference: the ID or name of the service that is to be updated.
     private func choice(of name: String, own: HeldImage?, for reference: String?, _ spec: Spec) async -> ImageChoice {
-        var choice = ImageChoice(name: name, own: own)
+        var choice = ImageChoice(name: name, now: WallClock.now(), own: own)
         var service: Service?
         if let reference { service = await ask("/services/" + PercentCoding.encode(reference), []) }
         let image = { (service: Service) in PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "") }
         if let service, image(service).familiarName == name {
-            choice.service.digest = image(service).digest
+            choice.current = image(service).digest
             choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
         }
-        choice.service.isBuilt = spec.labels?[PinnedImage.builtLabel] != nil
+        choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
         // An older leader ignores the parameter and lists all services.
         let services: [Service] = await ask("/services", [("image", name)]) ?? []
-        choice.others = services.filter { $0.id != service?.id && image($0).familiarName == name }
-            .sorted { $0.updatedAt > $1.updatedAt }
-            .map { .init(digest: image($0).digest, isBuilt: $0.spec.labels?[PinnedImage.builtLabel] != nil) }
+        let others = services.filter { $0.id != service?.id && image($0).familiarName == name }
+        choice.others = others.sorted { $0.updatedAt > $1.updatedAt }.compactMap { image($0).digest }
+        choice.isBuiltForOthers = others.contains { $0.spec.labels?[PinnedImage.builtLabel] != nil }
         var seen: Set<String> = []
-        let digests = ([choice.service] + choice.others).compactMap(\.digest).filter { seen.insert($0).inserted }
+        let digests = ([choice.current].compactMap { $0 } + choice.others).filter { seen.insert($0).inserted }
         let query: [(String, String?)] = [("name", name)] + digests.prefix(Limits.digests).map { ("digest", $0) }
         if let lookup: ImageLookup = await ask(ImageLookup.path, query) {
             (choice.named, choice.running) = (lookup.named, lookup.byDigest)

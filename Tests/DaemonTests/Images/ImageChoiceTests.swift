@@ -23,71 +23,118 @@ import Testing
 
     private static let pulled = ClusterImage(held("official", isPulled: true), nodes: ["n"])
 
-    private var choice = ImageChoice(name: name)
+    private var choice = ImageChoice(name: name, now: Timestamp(seconds: 1000))
 
     @Test mutating func theNewestBuildOfAnotherNodeNeedsNoRegistry() {
         choice.named = [Self.built("new", at: 2), Self.built("old")]
-        choice.service.digest = "old"
+        choice.current = "old"
         #expect(choice.withoutRegistry == .init(digest: "new"))
     }
 
-    @Test mutating func aForcedUpdateDoesNotReturnToAnOlderImageOfThisManager() {
-        (choice.own, choice.service.digest) = (Self.held("old"), "new")
+    @Test(arguments: [true, false], [nil, "old", "new"] as [String?])
+    mutating func theNewestBuildWinsOverAnOlderOneOfThisManager(isBuiltByStack: Bool, current: String?) {
+        (choice.own, choice.current, choice.isBuiltByStack) = (Self.held("old"), current, isBuiltByStack)
         choice.named = [Self.built("new", at: 2), Self.built("old")]
-        #expect(choice.withoutRegistry?.digest == "old" && choice.withoutRegistry?.warning?.contains("older") == true)
-        choice.isForced = true
-        #expect(choice.withoutRegistry?.digest == "new" && choice.withoutRegistry?.warning?.contains("stays") == true)
+        let outcome = choice.withoutRegistry ?? choice.registryFails(Self.refusal)
+        #expect(outcome.digest == "new")
+        #expect(outcome.warning?.hasSuffix("use app:1@old") == (current == "new" ? nil : true))
     }
 
-    @Test(arguments: [true, false])
-    mutating func theBuildOfAStackDoesNotHideTheRegistryFromOthers(isOnThisManager: Bool) {
+    @Test mutating func aBuildThatTheLeaderHasNotHeardOfYetIsTheNewest() {
+        (choice.own, choice.named, choice.current) = (Self.held("new", at: 2), [Self.built("old")], "old")
+        #expect(choice.withoutRegistry == .init(digest: "new"))
+    }
+
+    @Test mutating func theBuildOfThisDeploymentWinsOverANodeWhoseClockIsAhead() {
+        (choice.own, choice.named, choice.current) = (Self.held("new"), [Self.built("old", at: 600)], "old")
+        (choice.isBuiltByStack, choice.isJustBuilt) = (true, true)
+        #expect(choice.withoutRegistry == .init(digest: "new"))
+    }
+
+    @Test(arguments: [true, false], [[], ["theirs"]] as [[String]])
+    mutating func aBuildDoesNotHideTheRegistryFromOtherServices(isOnThisManager: Bool, others: [String]) {
         choice.own = isOnThisManager ? Self.held("theirs") : nil
-        (choice.named, choice.others) = ([Self.built("theirs")], [.init(digest: "theirs", isBuilt: true)])
+        (choice.named, choice.others) = ([Self.built("theirs")], others)
         #expect(choice.withoutRegistry == nil)
         #expect(choice.registryHas("official").digest == "official")
         #expect(choice.registryHas("official").warning?.contains("app:1@theirs") == true)
-        #expect(choice.registryFails(Self.refusal, isAnswer: true) == .init(digest: "theirs"))
-        #expect(choice.registryFails(Self.refusal, isAnswer: false).warning != nil)
-        choice.service.isBuilt = true
+        choice.isBuiltByStack = true
         #expect(choice.withoutRegistry == .init(digest: "theirs"))
     }
 
+    @Test mutating func aStackDoesNotReturnToAnOlderBuildAfterItsLastOneWasPushed() {
+        (choice.own, choice.named, choice.isBuiltByStack) = (Self.held("old"), [Self.pulled, Self.built("old")], true)
+        #expect(choice.withoutRegistry == nil && choice.registryFails(Self.refusal).digest == "official")
+    }
+
+    @Test(arguments: [(400, "official"), (401, "ours")] as [(Int64, String)])
+    mutating func aBuildComesBeforeTheRegistryForTenMinutes(builtAt: Int64, expected: String) {
+        choice.named = [Self.built("ours", at: builtAt)]
+        let outcome = choice.registryHas("official")
+        let other = expected == "ours" ? "official" : "ours"
+        #expect(outcome.digest == expected && outcome.warning?.hasSuffix("use app:1@\(other)") == true)
+    }
+
     @Test(arguments: [true, false])
-    mutating func aBuildOnAnotherNodeDoesNotReplaceTheImageOfARegistry(isAnswer: Bool) {
-        (choice.named, choice.running, choice.service.digest) = ([Self.built("theirs")], [Self.pulled], "official")
+    mutating func aRecentBuildHidesNothingIfItIsAStacksOrTheNameWasPulled(isOfStack: Bool) {
+        choice.own = Self.held("theirs", at: 999)
+        choice.named = [Self.built("theirs", at: 999)] + (isOfStack ? [] : [Self.pulled])
+        choice.isBuiltForOthers = isOfStack
+        #expect(choice.withoutRegistry == nil && choice.registryHas("official").digest == "official")
+    }
+
+    @Test mutating func aBuildRunsIfTheRegistryProvidesNoImage() {
+        choice.named = [Self.built("ours")]
+        #expect(choice.registryFails(Self.refusal) == .init(digest: "ours"))
+        #expect(choice.registryFails(ImageError(.unavailable, "no network")) == .init(digest: "ours"))
+        let late = choice.registryFails(SilentRegistries.Timeout(domain: "docker.io", limit: .seconds(4)))
+        #expect(late.digest == "ours" && late.warning?.hasPrefix("docker.io does not answer") == true)
+    }
+
+    @Test(arguments: [true, false])
+    mutating func aBuildDoesNotReplaceAPulledImageWhileTheRegistryFails(isRunning: Bool) {
+        choice.named = [Self.built("theirs")] + (isRunning ? [] : [Self.pulled])
+        if isRunning { (choice.running, choice.current) = ([Self.pulled], "official") }
         #expect(choice.withoutRegistry == nil && choice.buildAfterRegistry == nil)
-        #expect(choice.registryFails(Self.refusal, isAnswer: isAnswer).digest == "official")
+        let outcome = choice.registryFails(Self.refusal)
+        #expect(outcome.digest == "official" && outcome.warning?.hasSuffix("use app:1@theirs") == true)
+    }
+
+    @Test mutating func aPullBeforeTheBuildDoesNotMoveAServiceToTheRegistry() {
+        (choice.own, choice.current) = (Self.held("official", isPulled: true), "ours")
+        choice.named = [Self.built("ours", at: 2), Self.pulled]
+        #expect(choice.withoutRegistry == .init(digest: "ours"))
     }
 
     @Test mutating func aPushedImageReplacesTheImageOfAnotherRegistry() {
-        (choice.named, choice.running, choice.service.digest) = ([Self.built("pushed")], [Self.pulled], "official")
+        (choice.named, choice.running, choice.current) = ([Self.built("pushed")], [Self.pulled], "official")
         choice.named[0].isPushed = true
         #expect(choice.withoutRegistry?.digest == "pushed" && choice.withoutRegistry?.warning != nil)
     }
 
     @Test mutating func copiesAloneDoNotMakeAnImageTheRegistrys() {
-        (choice.named, choice.running, choice.service.digest) = ([Self.built("new")], [Self.pulled], "official")
+        (choice.named, choice.running, choice.current) = ([Self.built("new")], [Self.pulled], "official")
         choice.running[0].isCopy = true
-        #expect(choice.withoutRegistry == .init(digest: "new"))
+        #expect(choice.registryFails(Self.refusal) == .init(digest: "new"))
     }
 
     @Test mutating func goingFromABuildToTheRegistryIsWarnedOf() {
-        (choice.own, choice.named) = (Self.held("official", isPulled: true), [Self.built("ours"), Self.pulled])
-        choice.service.digest = "ours"
+        (choice.own, choice.named) = (Self.held("official", at: 2, isPulled: true), [Self.built("ours"), Self.pulled])
+        choice.current = "ours"
         #expect(choice.withoutRegistry == nil)
         #expect(choice.registryHas("official").warning?.contains("It now gets that of its registry") == true)
-        choice.service.isBuilt = true
+        choice.isBuiltByStack = true
         #expect(choice.withoutRegistry == .init(digest: "ours"))
     }
 
     @Test mutating func replacingAnImageThatNoConnectedNodeHasIsWarnedOf() {
-        (choice.named, choice.service.digest) = ([Self.built("other")], "lost")
-        #expect(choice.withoutRegistry?.warning?.hasPrefix("No connected node has") == true)
+        (choice.named, choice.current) = ([Self.built("other")], "lost")
+        #expect(choice.registryFails(Self.refusal).warning?.hasPrefix("No connected node has") == true)
     }
 
     @Test mutating func aRestartKeepsTheImageWhileTheRegistryIsAway() {
-        (choice.own, choice.service.digest) = (Self.held("earlier", isPulled: true), "official")
+        (choice.own, choice.current) = (Self.held("earlier", isPulled: true), "official")
         (choice.running, choice.isForced) = ([Self.pulled], true)
-        #expect(choice.registryFails(Self.refusal, isAnswer: false).digest == "official")
+        #expect(choice.registryFails(Self.refusal).digest == "official")
     }
 }

@@ -30,7 +30,8 @@ import Testing
         let loop = try EventLoop(name: "names")
         defer { loop.stop() }
         let registry = HTTPServer(loop: loop) { _ in HTTPResponse(.notFound) }
-        let name = image("\(try registry.listen(on: .ipv4(.loopback, 0)))")
+        let domain = "\(try registry.listen(on: .ipv4(.loopback, 0)))"
+        let name = image(domain)
         let engine = try await NodeEngine.open(
             .init(
                 engineID: Identifier.random(), dataDirectory: folder.file("data"), runDirectory: folder.file("run")),
@@ -38,7 +39,7 @@ import Testing
         // An archive without a file.
         try Files.write(folder.file("root.tar"), [UInt8](repeating: 0, count: 1024))
         _ = try await engine.images.importRootFileSystem(
-            folder.file("root.tar"), reference: try ImageReference("here:1"))
+            folder.file("root.tar"), reference: try ImageReference("\(domain)/here:1"))
         let told = Mutex<String?>(nil)
         var leader = Router()
         leader.get("/cluster/images") { _ in try .json([ClusterImage]()) }
@@ -72,9 +73,9 @@ import Testing
 
     private static let former = "@sha256:" + String(repeating: "0a", count: 32)
 
-    @Test func anImageThatWasMadeHereNeedsNoRegistry() async throws {
-        let (image, warnings, described) = try await Self.deploy { _ in "here:1" }
-        #expect(image?.hasPrefix("here:1@sha256:") == true && image == described && warnings.isEmpty)
+    @Test func anImageThatWasMadeHereRunsIfItsRegistryHasNone() async throws {
+        let (image, warnings, described) = try await Self.deploy { "\($0)/here:1" }
+        #expect(image?.contains("/here:1@sha256:") == true && image == described && warnings.isEmpty)
     }
 
     @Test func anImageThatIsNowhereIsWarnedOf() async throws {
