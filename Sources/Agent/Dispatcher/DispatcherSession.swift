@@ -149,20 +149,19 @@ public actor DispatcherSession {
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)
         log.info("connected to a manager", ["session": session.id])
+        let reporter = (features.contains(.volumes) ? volumes : nil).map {
+            VolumeReporter(volumes: $0, connection: connection, time: time)
+        }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.receive(connection) }
             group.addTask { try await self.beat(connection, session.id) }
             group.addTask { try await self.listen() }
-            group.addTask { try await self.report(connection) }
+            group.addTask { try await self.report(connection, reporter) }
             group.addTask { try await self.registerAgain(connection, changes) }
             if let images = worker.images, features.contains(.images) {
                 group.addTask { try await Self.report(images, connection) }
             }
-            if let volumes, features.contains(.volumes) {
-                group.addTask { [time] in
-                    try await VolumeReporter(volumes: volumes, connection: connection, time: time).run()
-                }
-            }
+            if let reporter { group.addTask { try await reporter.run() } }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
                     var meter = UsageMeter(worker, jitter: jitter)
@@ -319,12 +318,12 @@ public actor DispatcherSession {
     }
 
     /// Sends what changes as it changes; after a message that held much, waits for the more that is likely to come.
-    private func report(_ connection: any DispatcherConnection) async throws {
+    private func report(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws {
         let changes = Signal()
         await worker.report(to: changes)
         changes.wake()
         for await _ in changes.wakes {
-            let count = try await sendStatuses(connection)
+            let count = try await sendStatuses(connection, reporter)
             guard count > 0 else { continue }
             if count == DispatchLimits.statusesPerMessage { changes.wake() }
             try await time.pause(for: min(DispatchLimits.statusInterval, DispatchLimits.statusPause * count))
@@ -345,13 +344,15 @@ public actor DispatcherSession {
         throw CancellationError()
     }
 
-    /// Sends statuses that have changed; answers how many.
-    private func sendStatuses(_ connection: any DispatcherConnection) async throws -> Int {
+    /// Sends the statuses that have changed, and returns their number.
+    private func sendStatuses(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws -> Int {
         isReporting = true
         defer { isReporting = false }
         let statuses = await worker.takeChangedStatuses(atMost: DispatchLimits.statusesPerMessage)
         guard !statuses.isEmpty else { return 0 }
         do {
+            // The managers bind a task to its anonymous volumes before they let it start.
+            if await worker.mayHaveNewVolumes(statuses) { try await reporter?.send() }
             try await connection.send(.taskStatuses(statuses))
         } catch {
             await worker.putBack(statuses)

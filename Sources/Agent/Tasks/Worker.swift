@@ -185,6 +185,14 @@ public actor Worker {
     /// Gives back statuses that could not be sent; newer ones stand.
     func putBack(_ statuses: [TaskStatusUpdate]) { unreported.putBack(statuses) }
 
+    /// Whether one of the statuses is that of a stack's task whose container is created and waits for its start.
+    func mayHaveNewVolumes(_ statuses: [TaskStatusUpdate]) -> Bool {
+        statuses.contains { update in
+            guard update.status.state == .ready, let task = machines[update.taskID]?.task else { return false }
+            return task.desiredState == .ready && task.passesAnonymousVolumes
+        }
+    }
+
     /// The cluster's networks that this node takes part in.
     public var networks: [OverlayNetwork] { networkState.networks }
 

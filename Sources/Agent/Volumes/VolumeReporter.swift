@@ -13,25 +13,38 @@ struct VolumeReporter {
         static let countShare = 100
     }
 
-    let volumes: any NodeVolumes
-    let connection: any DispatcherConnection
-    let time: any TimeSource
+    private let volumes: any NodeVolumes
+    private let connection: any DispatcherConnection
+    private let time: any TimeSource
+    private let sizes = Sizes()
+    /// Reports must arrive in the order in which they were made: the managers take an absent volume for removed.
+    private let turn = Gate(width: 1)
+
+    init(volumes: any NodeVolumes, connection: any DispatcherConnection, time: any TimeSource) {
+        self.volumes = volumes
+        self.connection = connection
+        self.time = time
+    }
+
+    /// Sends a report of the volumes that exist now.
+    func send() async throws {
+        await turn.enter()
+        defer { turn.leave() }
+        var report = await volumes.report()
+        let known = await sizes.byName
+        for index in report.volumes.indices { report.volumes[index].size = known[report.volumes[index].name] }
+        try await connection.send(.volumes(report))
+    }
 
     /// Runs until the task is cancelled or the connection fails.
     func run() async throws {
         let changes = Signal()
         volumes.notify(changes)
-        let sizes = Sizes()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 changes.wake()
                 for await _ in changes.wakes {
-                    var report = await volumes.report()
-                    let known = await sizes.byName
-                    for index in report.volumes.indices {
-                        report.volumes[index].size = known[report.volumes[index].name]
-                    }
-                    try await connection.send(.volumes(report))
+                    try await send()
                     try await time.pause(for: Limits.pause)
                 }
             }

@@ -75,9 +75,9 @@ struct ManagerFolder: Sendable {
     private func refusal(_ what: String) -> ConfigurationError {
         ConfigurationError(
             "\(what). The manager does not start, because the cluster could lose acknowledged changes. If files of \(path) "
-                + "were moved, move them back. Otherwise replace this manager: run 'clusterctl node rm --force' for this node on "
-                + "another manager, move \(dataDirectory)/identity.json and \(dataDirectory)/manager-* away here, and join again. "
-                + "Scale services with volumes on this node to 0 first, or they start elsewhere without their data. "
+                + "were moved, move them back. Otherwise replace this manager: run 'clusterctl node demote' and 'clusterctl node rm' "
+                + "for this node on another manager, move \(dataDirectory)/identity.json and \(dataDirectory)/manager-* away here, "
+                + "and join again. Tasks with volumes on this node wait for it. "
                 + "If this is the only manager, start clusterd once with --force-new-cluster. If that fails too, restore a backup "
                 + "with 'clusterctl manager restore'")
     }

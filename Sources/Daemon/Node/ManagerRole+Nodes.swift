@@ -72,6 +72,12 @@ extension ManagerRole {
         guard try HTTPJSON.encode(request.description).count <= Limits.descriptionBytes else {
             throw HTTPError(.badRequest, "the description of the node is larger than \(Limits.descriptionBytes) bytes")
         }
+        guard role != .manager || request.description.commandLevel ?? CommandLevel.first >= members.level().level else {
+            throw HTTPError(
+                .badRequest,
+                "this host runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first, or join "
+                    + "with the worker token")
+        }
         let node = PeerIdentity(
             nodeID: Identifier.random(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = WallClock.now()

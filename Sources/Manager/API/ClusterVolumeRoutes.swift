@@ -59,14 +59,22 @@ struct ClusterVolumeRoutes: Sendable {
         }
     }
 
-    private static func summary(of record: ClusterVolume, _ snapshot: Snapshot) -> VolumeSummary {
+    static func summary(of record: ClusterVolume, _ snapshot: Snapshot) -> VolumeSummary {
         let node = snapshot.get(Node.self, record.nodeID)
         let global = snapshot.taskSet(onNode: record.nodeID).filter { task in
             task.slot == nil && task.status.state.isOnNode
                 && task.localVolumeNames(nodeID: record.nodeID, node?.description).contains(record.volume.name)
         }
         let slots = record.slots.isEmpty ? [record.volume.owner].compactMap(\.self) : record.slots
-        let users = slots.map { snapshot.service(usingSlot: $0) == nil ? "\($0) (removed)" : $0 }
+        let users = slots.map { slot in
+            if snapshot.service(usingSlot: slot) == nil { return "\(slot) (removed)" }
+            let isHere =
+                record.slots.contains(slot)
+                || snapshot.taskSet(onNode: record.nodeID).contains {
+                    $0.desiredState <= .running && $0.slotName == slot
+                }
+            return isHere ? slot : "\(slot) (moved)"
+        }
         return VolumeSummary(
             record, status: status(of: record, on: node, snapshot),
             users: users + Set(global.map(\.serviceName)).sorted() + (record.volume.containers ?? []))

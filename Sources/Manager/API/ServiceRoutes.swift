@@ -208,7 +208,9 @@ struct ServiceRoutes: Sendable {
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
-            let warnings = ServiceWarnings.list(for: kept, after: service)
+            let warnings =
+                ServiceWarnings.list(for: kept, after: service)
+                + VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).lostBinding
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "

@@ -17,9 +17,6 @@ enum ServiceWarnings {
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
         ] + ScaleLabel.all).sorted()
 
-    /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
-    private static let stackPrefix = "martlet.stack."
-
     /// - Parameter former: the service before the change; nil for a new one.
     static func list(for service: Service, after former: Service?) -> [String] {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
@@ -36,7 +33,8 @@ enum ServiceWarnings {
 
     private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
         let unknown = (spec.labels ?? [:]).keys.filter {
-            $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: stackPrefix) && !knownLabels.contains($0)
+            $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
+                && !knownLabels.contains($0)
         }
         return unknown.sorted().prefix(limit).map { label in
             let meant =

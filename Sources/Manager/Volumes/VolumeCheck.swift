@@ -113,6 +113,19 @@ struct VolumeCheck {
             : "anonymous volumes pass to the next task on the same node, but a task that moves starts with empty ones"
     }
 
+    /// Warns of a change after which the anonymous volumes of a task no longer keep it on its node.
+    var lostBinding: [String] {
+        let slot = service.example(slot: 1).slotName
+        guard former?.spec.isBoundByAnonymousVolumes == true, !spec.isBoundByAnonymousVolumes, spec.replicas != 0,
+            !spec.leavesDataBehind,
+            let record = snapshot.volumes(ownedBy: slot).first(where: { $0.slots.contains(slot) })
+        else { return [] }
+        return [
+            "the anonymous volumes on \(record.hostname) no longer keep \(slot) there, because the service may now run twice. "
+                + "A task that moves starts with empty ones. Name the volumes in the file if the data matters"
+        ]
+    }
+
     private static func list(_ hosts: [String]) -> String {
         let sorted = Set(hosts).sorted()
         return sorted.prefix(5).joined(separator: ", ") + (sorted.count > 5 ? " and \(sorted.count - 5) more" : "")

@@ -90,7 +90,9 @@ struct VolumeChoices {
         let host = node.description.hostname
         let names = volumes.names(on: node)
         guard !names.isEmpty || !volumes.anonymous(on: node.id).isEmpty else {
-            throw Refusal(.invalid, "\(volumes.slot) mounts no local volume on \(host)")
+            let advice = ". To start it without its anonymous volumes, run 'clusterctl volume release \(volumes.slot)'"
+            throw Refusal(
+                .invalid, "\(volumes.slot) mounts no local volume on \(host)" + (volumes.bound.isEmpty ? "" : advice))
         }
         guard !node.status.hasLeft else { throw Refusal(.invalid, "\(host) has left the cluster") }
         let known = draft.snapshot.volumes(onNode: node.id)

@@ -15,6 +15,9 @@ enum StartGate {
         var room = JobRoom(tasks, stopping, in: service)
         let lost = slotsOnLostNodes(tasks, draft)
         let orphaned = Set(tasks.filter { $0.status.state == .orphaned }.compactMap(Slot.key))
+        // Only a node knows the volumes that an image declares. It reports them before it says that the task is ready.
+        let main = draft.groups.main(of: service.id).flatMap { draft.snapshot.get(Service.self, $0) } ?? service
+        let awaitsVolumeReport = main.spec.isBoundByAnonymousVolumes && !main.spec.leavesDataBehind
         for task in waiting where Succession.predecessor(of: task, in: draft.snapshot) == nil {
             if let notBefore = task.notBefore, isAhead(notBefore, of: task, in: service, draft.now) {
                 draft.wake(service.id, at: notBefore)
@@ -24,7 +27,7 @@ enum StartGate {
             // It may still be placed where the one before it runs, and both would write to the same files. Its node is a change, after which
             // it is looked at again.
             if task.nodeID == nil, let key, lost.contains(key), hasFiles(task, draft) { continue }
-            if waitsForData(task, in: service, &draft) { continue }
+            if waitsForData(task, in: service, &draft) || task.status.state < .ready && awaitsVolumeReport { continue }
             if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, draft) {
                 draft.wake(service.id, at: instant)
                 continue

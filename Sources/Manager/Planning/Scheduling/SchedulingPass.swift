@@ -62,7 +62,7 @@ struct SchedulingPass {
         guard !waiting.isEmpty else { return }
         pass.discountPredecessors(of: waiting)
         var unplaced = pass.placeMembers(waiting, &draft)
-        unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }), &draft)
+        unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }, at: draft.now), &draft)
         if hold == nil { DisplacementPass.plan(unplaced, context, &draft) }
     }
 
@@ -78,6 +78,8 @@ struct SchedulingPass {
         var wait: String?
         /// False for a task that waits whatever room the nodes have.
         var isPlaceable = true
+        /// When such a task is tried again, if nothing changes before.
+        var retry: Timestamp?
 
         var priority = PlacementLabels.defaultPriority
 
@@ -102,10 +104,10 @@ struct SchedulingPass {
     /// The groups in the order in which they are placed: by priority, then who needs no other's company, then who has data on a node, so
     /// that nobody takes the room that the task before left there, then the oldest first, so that who has waited longest gets what
     /// becomes free.
-    private func groups(of waiting: [ClusterTask]) -> [Group] {
+    private func groups(of waiting: [ClusterTask], at now: Timestamp) -> [Group] {
         var groups: [Group] = []
         var known: [Version: Int] = [:]
-        var volumes = VolumePlacement(snapshot, context)
+        var volumes = VolumePlacement(snapshot, context, at: now)
         for task in waiting {
             let version = Version(task, context)
             if let index = version.flatMap({ known[$0] }) {
@@ -144,7 +146,7 @@ struct SchedulingPass {
     /// Places members of groups first, in the room that is kept for them. From then on nobody else gets what others of them still need.
     private mutating func placeMembers(_ waiting: [ClusterTask], _ draft: inout Draft) -> [Group] {
         let members = waiting.filter { $0.mainTask != nil }
-        let unplaced = place(groups(of: members), &draft)
+        let unplaced = place(groups(of: members, at: draft.now), &draft)
         for task in members {
             guard let placed = draft.snapshot.get(ClusterTask.self, task.id), placed.status.state == .assigned,
                 let index = placed.nodeID.flatMap({ indices[$0] })
@@ -160,7 +162,10 @@ struct SchedulingPass {
 
     /// Places what fits, and returns the groups of which some tasks are left, with these.
     private mutating func place(_ groups: [Group], _ draft: inout Draft) -> [Group] {
-        for group in groups where !group.isPlaceable { explain(group.wait ?? "", to: group.tasks, &draft) }
+        for group in groups where !group.isPlaceable {
+            explain(group.wait ?? "", to: group.tasks, &draft)
+            if let retry = group.retry { draft.wake(group.tasks[0].serviceID, at: retry) }
+        }
         let groups = groups.filter(\.isPlaceable)
         // The scheduler would look at every node all the same.
         guard !groups.isEmpty else { return [] }

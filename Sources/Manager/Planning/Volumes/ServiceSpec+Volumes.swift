@@ -24,6 +24,12 @@ extension ServiceSpec {
         }?.source
     }
 
+    /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
+    static let stackNotePrefix = "martlet.stack."
+
+    /// Whether `clusterctl stack deploy` wrote it. Its labels then name the volumes that it shares.
+    var hasStackNotes: Bool { labels?.keys.contains { $0.hasPrefix(bytes: Self.stackNotePrefix) } ?? false }
+
     /// The volumes of its stack that must be on the node of its own.
     var volumeGroup: [String] { labels?[VolumeLabel.group]?.split(byte: ",").map(String.init) ?? [] }
 

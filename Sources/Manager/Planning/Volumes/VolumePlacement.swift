@@ -5,12 +5,19 @@ internal import Store
 
 /// Directs waiting tasks to the nodes that have their data, during one `SchedulingPass`.
 struct VolumePlacement {
+    /// How long replicas with a new volume wait for further services of a stack that `docker stack deploy` creates.
+    static let stackPause: Duration = .seconds(3)
+
     private let snapshot: Snapshot
+    private let now: Timestamp
     private let context: PlacementContext
     /// By stack and name of a new shared volume: the slot that is placed first. The others follow it in the next round.
     private var creators: [String: String] = [:]
+    /// By stack: when its youngest service was created.
+    private var creations: [String: Timestamp] = [:]
 
-    init(_ snapshot: Snapshot, _ context: PlacementContext) {
+    init(_ snapshot: Snapshot, _ context: PlacementContext, at now: Timestamp) {
+        self.now = now
         self.snapshot = snapshot
         self.context = context
     }
@@ -75,6 +82,10 @@ struct VolumePlacement {
     private mutating func chooseFirstNode(_ group: inout SchedulingPass.Group, _ volumes: SlotVolumes) {
         let spec = volumes.service.spec
         guard volumes.isBinding, let stack = spec.stack else { return }
+        if let end = endOfPause(for: volumes, in: stack) {
+            group.retry = end
+            return group.hold("waiting for the other services of the stack, which may share its volumes")
+        }
         for name in spec.volumeGroup + volumes.ownNames {
             let key = "\(stack) \(name)"
             if let first = creators[key], first != volumes.slot {
@@ -86,5 +97,20 @@ struct VolumePlacement {
         var placement = group.pending.placement ?? Placement()
         placement.constraints = (placement.constraints ?? []) + spec.volumeGroupConstraints
         group.pending.placement = placement
+    }
+
+    /// Docker's client creates the services of a stack in any order, and does not say which of them share a volume. Replicas that were
+    /// spread at once could not join a single replica that comes a moment later.
+    private mutating func endOfPause(for volumes: SlotVolumes, in stack: String) -> Timestamp? {
+        let spec = volumes.service.spec
+        guard spec.replicas ?? 0 > 1, !spec.hasStackNotes,
+            volumes.fixedNames.contains(where: { !volumes.ownNames.contains($0) && snapshot.volumes(named: $0).isEmpty }
+            )
+        else { return nil }
+        let youngest =
+            creations[stack] ?? snapshot.all(Service.self) { $0.spec.stack == stack }.map(\.createdAt).max() ?? now
+        creations[stack] = youngest
+        // A time in the future is from a leader whose clock ran ahead.
+        return youngest <= now && now < youngest + Self.stackPause ? youngest + Self.stackPause : nil
     }
 }

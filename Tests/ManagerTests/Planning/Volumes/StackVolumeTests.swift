@@ -38,6 +38,22 @@ import Testing
         #expect(nodes.count == 5 && Set(nodes).count == 1)
     }
 
+    /// As `docker stack deploy` does it: one service after the other, without labels that name the group.
+    @Test func replicasThatAreCreatedJustBeforeTheSingleReplicaJoinIt() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let mounts = [mount("static")]
+        for (name, replicas) in [("web", UInt64(3)), ("app", 1)] {
+            try world.add(name, replicas: replicas, labels: stack) { $0.taskTemplate.containerSpec?.mounts = mounts }
+            for _ in 0..<3 {
+                try world.reconcile()
+                try world.stepAgents()
+            }
+        }
+        try world.settle()
+        let nodes = ["app", "web"].flatMap(world.nodes)
+        #expect(nodes.count == 4 && Set(nodes).count == 1)
+    }
+
     /// Only the last service has both volumes, and a constraint.
     @Test func theFirstServiceOfAGroupChoosesANodeThatSuitsAll() throws {
         var world = try World(seed: 3, nodes: 3)
@@ -107,6 +123,48 @@ import Testing
         try world.fail("db")
         #expect(world.nodes("db").contains(home) == stays)
         #expect(world.running("db").count == Int(replicas))
+    }
+
+    @Test func aSingleTaskIsNotToldToStartBeforeItsNodeHasCreatedItsContainer() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.add("db", labels: stack)
+        for _ in 0..<30 {
+            try world.reconcile()
+            for task in world.snapshot.tasks(ofService: "db") {
+                #expect(task.status.state >= .ready || task.desiredState == .ready)
+            }
+            try world.stepAgents()
+        }
+        #expect(world.running("db").count == 1)
+    }
+
+    @Test(arguments: [(UInt64(0), 0), (1, 0), (2, 1)])
+    func scalingUpWarnsThatAnonymousVolumesNoLongerBind(replicas: UInt64, warnings: Int) throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: [], labels: stack)
+        try world.report([NodeVolume(name: "0123456789abcdef", owner: "db.1")], from: world.nodes("db")[0])
+        try world.settle()
+        let former = try #require(world.snapshot.get(Service.self, "db"))
+        var scaled = former
+        scaled.spec.mode = .replicated(replicas)
+        #expect(VolumeCheck(service: scaled, former: former, snapshot: world.snapshot).lostBinding.count == warnings)
+    }
+
+    @Test func anAnonymousVolumeThatItsTaskHasLeftIsListedAsMoved() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: ["data"], labels: stack)
+        let home = world.nodes("db")[0]
+        let other = home == "node1" ? "node2" : "node1"
+        let volumes = [NodeVolume(name: "anonymous", owner: "db.1"), NodeVolume(name: "data")]
+        try world.report(volumes, from: home)
+        try world.settle()
+        try world.bind("db", to: other, allowsEmpty: true)
+        try world.report(volumes, from: other)
+        try world.settle()
+        let snapshot = world.snapshot
+        let rows = snapshot.volumes(named: "anonymous").map { ClusterVolumeRoutes.summary(of: $0, snapshot) }
+        let users = Dictionary(uniqueKeysWithValues: rows.map { ($0.node, $0.users) })
+        #expect(users == [home: ["db.1 (moved)"], other: ["db.1"]])
     }
 
     @Test func aMissingExternalVolumeIsRefusedUnlessANodeMayHaveIt() throws {

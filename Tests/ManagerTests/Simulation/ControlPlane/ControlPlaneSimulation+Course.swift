@@ -99,7 +99,7 @@ extension ControlPlaneSimulation {
     private func checkDrainedNodes() {
         for node in state.snapshot.all(Node.self) where node.isDrained {
             for task in state.snapshot.tasks(onNode: node.id)
-            where task.desiredState <= .running && !task.status.state.isTerminal && !task.spec.hasLocalVolume {
+            where task.desiredState <= .running && !task.status.state.isTerminal && !task.hasData {
                 fail("\(task.id) stays on \(node.id), which is drained")
             }
         }
@@ -136,7 +136,7 @@ extension ControlPlaneSimulation {
         try run(for: .seconds(20))
         for service in state.snapshot.all(Service.self) {
             let waiting = state.snapshot.tasks(onNode: lost.id).count {
-                $0.serviceID == service.id && $0.desiredState == .running && $0.spec.hasLocalVolume
+                $0.serviceID == service.id && $0.desiredState == .running && $0.hasData
             }
             let wanted = wantedTasks(of: service, nodes: nodes.count - 1) - waiting
             let running = state.snapshot.tasks(ofService: service.id).count {
@@ -166,4 +166,9 @@ extension ControlPlaneSimulation {
         }
         try run(for: .zero)
     }
+}
+
+extension ClusterTask {
+    /// Whether it has a volume on its node. The image of each stack's service declares one here.
+    fileprivate var hasData: Bool { spec.hasLocalVolume || passesAnonymousVolumes }
 }

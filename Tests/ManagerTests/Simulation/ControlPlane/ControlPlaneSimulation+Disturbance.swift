@@ -64,7 +64,8 @@ extension ControlPlaneSimulation {
     func update(_ service: Service?) {
         let image = pick([.steady, .steady, .steady, .brief, .faulty, .broken] as [PretendImage]) ?? .steady
         let (step, wide) = (random.below(1_000), random.below(3))
-        let order = pick(["start-first", "stop-first", "stop-first"])
+        // Anonymous volumes bind only a task that stops first.
+        let order = service?.spec.stack == nil ? pick(["start-first", "stop-first", "stop-first"]) : "stop-first"
         let action = pick(["rollback", "pause", "continue"])
         change(service, "\(image) \(step), \(order ?? "")") { spec in
             spec.taskTemplate.containerSpec?.image = image.rawValue

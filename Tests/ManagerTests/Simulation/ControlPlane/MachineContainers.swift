@@ -36,7 +36,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
     private let nodeID: String
     private let clock: MachineClock
     private var containers: [String: Container] = [:]
-    private var volumes: Set<String> = []
+    private var volumes: [String: NodeVolume] = [:]
     private var volumeListener: Signal?
     /// How often the machine has lost its power: what was being done then is never answered.
     private var boot = 0
@@ -98,8 +98,14 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
 
     // MARK: Volumes
 
+    /// Its named volumes, and an anonymous one if it belongs to a stack.
+    private static func volumes(of specification: ContainerSpecification) -> [NodeVolume] {
+        specification.mounts.compactMap(\.volumeName).map { NodeVolume(name: $0) }
+            + [specification.volumeOwner].compactMap { $0.map { NodeVolume(name: "of-\($0)", owner: $0) } }
+    }
+
     func report() async -> VolumeReport {
-        VolumeReport(engineID: nodeID, volumes: volumes.sorted().map { NodeVolume(name: $0) })
+        VolumeReport(engineID: nodeID, volumes: volumes.values.sorted { $0.name < $1.name })
     }
     func size(of name: String) async -> Int64? { 0 }
     func notify(_ listener: Signal) { volumeListener = listener }
@@ -117,7 +123,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
             specification: specification, image: ContentDigest(of: []), state: .created, arguments: [],
             stopSignal: 15, createdAt: clock.wall)
         containers[specification.id] = Container(record: record)
-        for name in specification.mounts.compactMap(\.volumeName) where volumes.insert(name).inserted {
+        for volume in Self.volumes(of: specification) where volumes.updateValue(volume, forKey: volume.name) == nil {
             volumeListener?.wake()
         }
         return record
@@ -134,7 +140,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         simulation.containers.began(Self.task(of: container.record), on: nodeID)
         simulation.volumes.began(
             Self.task(of: container.record), on: nodeID,
-            with: container.record.specification.mounts.compactMap(\.volumeName))
+            with: Self.volumes(of: container.record.specification).map(\.name))
         switch image {
         case .steady, .broken: break
         case .brief: end(id, code: 0, within: 0..<5_000)

@@ -114,13 +114,13 @@ extension ControlPlaneSimulation {
 
     /// A removed service is created again at once, while its tasks still stop.
     private func volumeCommand() {
-        let name: WorkloadService = random.below(2) == 0 ? .database : .shards
+        let name = pick([WorkloadService.database, .shards, .anonymous]) ?? .database
         guard let id = service(name)?.id else { return createMissingServices() }
         switch random.below(5) {
         case 0, 1:
             write("remove \(id)") { if let service = $0.get(Service.self, id) { try $0.remove(service) } }
             time.after(.milliseconds(Int64(random.below(1_000)))) { [self] in createMissingServices() }
-        case 2: scale(name, within: 0...(name == .database ? 1 : 3))
+        case 2: scale(name, within: 0...(name == .shards ? 3 : 1))
         default: update(service(name))
         }
     }
@@ -165,7 +165,7 @@ extension ControlPlaneSimulation {
             spec.taskTemplate.containerSpec?.env = ["STEP=last"]
             spec.mode = .replicated(3)
         }
-        if name == .database {
+        if name == .database || name == .anonymous {
             spec.taskTemplate.containerSpec?.env = ["STEP=last"]
             spec.mode = .replicated(1)
         }

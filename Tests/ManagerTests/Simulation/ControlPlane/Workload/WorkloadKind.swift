@@ -75,7 +75,7 @@ enum WorkloadKind: CaseIterable {
                     name, .steady, .replicated(replicas), random.below(3) == 0 ? Self.blueGreenLabels : [:])
                 spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: volume, target: "/data")]
                 return spec
-            }
+            } + [Self.spec(.anonymous, .steady, .replicated(1), [StackLabel.name: "stack"])]
         }
     }
 
@@ -101,6 +101,8 @@ enum WorkloadKind: CaseIterable {
 enum WorkloadService: String {
     case job, globalJob, skippingJob, replacingJob, main, sidecar, initTask, canary, blueGreen, low, high, scaled
     case database, shards
+    /// The service of a stack whose image declares a volume.
+    case anonymous
 
     /// Nil for an ordinary service.
     init?(_ service: Service) { self.init(rawValue: service.name ?? "") }
