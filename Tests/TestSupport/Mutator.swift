@@ -4,12 +4,11 @@ import Platform
 /// Damages messages of any protocol in the ways that parsers get wrong: flipped, lost, doubled and spliced bytes, a cut, a
 /// piece of another message, and bits of the protocol's own grammar where they do not belong.
 public struct Mutator: Sendable {
-    /// How long each parser is fed: `MARTLET_FUZZ_SECONDS`, ten seconds unless it is set.
-    public static let duration: Duration = .seconds(
-        ProcessInfo.processInfo.environment["MARTLET_FUZZ_SECONDS"].flatMap { Int($0) } ?? 10)
-
-    /// So many messages there are in any case, also on a machine that stands still for longer than that.
-    private static let minimum = 1_000
+    /// How long each parser is fed beyond its fixed number of messages: `MARTLET_FUZZ_SECONDS`, which `Tests/Long/fuzz` sets.
+    private static let duration: Duration? = ProcessInfo.processInfo.environment["MARTLET_FUZZ_SECONDS"].flatMap(
+        Int.init
+    )
+    .map { .seconds($0) }
 
     private let corpus: [[UInt8]]
     private let spice: [[UInt8]]
@@ -57,22 +56,20 @@ public struct Mutator: Sendable {
         return pieces
     }
 
-    /// Damaged messages one after the other for `duration`, on a thread of its own; answers how many there were.
+    /// Gives the parser damaged messages on a thread of its own, and returns their number. A seed always gives the same ones.
     @discardableResult
     public consuming func feed(
-        _ parser: @escaping @Sendable (_ bytes: [UInt8], _ mutator: inout Mutator) -> Void
+        atLeast minimum: Int = 5_000, _ parser: @escaping @Sendable (_ bytes: [UInt8], _ mutator: inout Mutator) -> Void
     ) async throws -> Int {
         let start = self
         return try await runOnThread(named: "mutator") {
             var mutator = start
-            let end = ContinuousClock.now + Self.duration
+            let end = Self.duration.map { ContinuousClock.now + $0 }
             var count = 0
-            while count < Self.minimum || ContinuousClock.now < end {
-                for _ in 0..<100 {
-                    let bytes = mutator.next()
-                    parser(bytes, &mutator)
-                    count += 1
-                }
+            while count < minimum || end.map({ ContinuousClock.now < $0 }) == true {
+                let bytes = mutator.next()
+                parser(bytes, &mutator)
+                count += 1
             }
             return count
         }

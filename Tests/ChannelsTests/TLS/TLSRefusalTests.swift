@@ -253,7 +253,7 @@ import Testing
         let mutator = Mutator(
             flights, spice: [[0x16, 3, 3], [0x17, 3, 3, 0, 1], [0x15, 3, 3, 0, 2, 1, 0], [0x14, 3, 3, 0, 1, 1]],
             seed: seed)
-        let count = try await mutator.feed { bytes, mutator in
+        let count = try await mutator.feed(atLeast: 1_000) { bytes, mutator in
             var end = TLSSession(Bool.random(using: &mutator.random) ? serverContext : clientContext)
             _ = end.handshake()
             for piece in mutator.pieces(of: bytes) {
