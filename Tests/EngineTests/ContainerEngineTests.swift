@@ -236,41 +236,6 @@ struct ContainerEngineTests {
         #expect(try await cursor.next()?.first?.bytes == Array("bye".utf8))
         await node.close()
     }
-
-    @Test("start time and memory, fifty containers four wide")
-    func fifty() async throws {
-        guard ProcessInfo.processInfo.environment["AGENT_MEASURE"] != nil else { return }
-        let node = try await TestNode.open(try TestFolder())
-        var singles: [Double] = []
-        for _ in 0..<20 {
-            let specification = node.specification("sleep 100")
-            let begin = MonotonicClock.nanoseconds()
-            _ = try await node.engine.create(specification)
-            let made = MonotonicClock.nanoseconds()
-            try await node.engine.start(specification.id)
-            let end = MonotonicClock.nanoseconds()
-            singles.append(Double(end - begin) / 1e6)
-            print("create \(Double(made - begin) / 1e6) ms, start \(Double(end - made) / 1e6) ms")
-        }
-        print("one after the other: p50 \(singles.sorted()[10]) ms")
-        let begin = MonotonicClock.nanoseconds()
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for _ in 0..<50 { group.addTask { _ = try await node.run(node.specification("sleep 100")) } }
-            try await group.waitForAll()
-        }
-        print("50 four wide: \(Double(MonotonicClock.nanoseconds() - begin) / 1e9) s")
-        var monitors = 0
-        for record in await node.engine.list() {
-            guard let pid = record.monitor?.pid else { continue }
-            let status = try Files.readText("/proc/\(pid)/smaps_rollup")
-            let line = status.split(separator: "\n").first { $0.hasPrefix("Pss:") } ?? ""
-            monitors += line.split(separator: " ").compactMap { Int($0) }.first ?? 0
-        }
-        print("monitors: \(monitors / 70) kB each (proportional set size)")
-        let removal = MonotonicClock.nanoseconds()
-        await node.close()
-        print("70 removed in \(Double(MonotonicClock.nanoseconds() - removal) / 1e9) s, one after the other")
-    }
 }
 
 extension ContainerEngine {

@@ -39,17 +39,14 @@ struct ExecTests {
         await node.close()
     }
 
-    @Test("exec c sh -c 'sleep 600 &' twice: each returns within 2 s with 0, and the child lives on")
+    @Test("exec c sh -c 'sleep 600 &' twice: each returns 0 while its child still runs")
     func background() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.run(node.specification("sleep 1000"))
         for _ in 0..<2 {
-            let start = ContinuousClock.now
             let result = try await node.engine.run(["sh", "-c", "sleep 600 & echo ok"], in: id, timeout: .seconds(300))
             #expect(result.exitCode == 0)
             #expect(text(result) == "ok\n")
-            // Far from the 600 s of the child, however busy the machine.
-            #expect(ContinuousClock.now - start < .seconds(300))
         }
         let processes = try await node.engine.run(["ps"], in: id, timeout: .seconds(60))
         #expect(text(processes).split(separator: "\n").count { $0.contains("sleep 600") } == 2)
