@@ -63,4 +63,14 @@ struct RemovedContainerTests {
         try await eventually { networking.sandboxes.isEmpty }
         await node.close()
     }
+
+    @Test func containersOfAFormerNodeAreGoneBeforeTheNewOneTakesTasks() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        var specification = node.specification("sleep 600")
+        specification.labels[TaskLabels.taskID] = "former"
+        _ = try await node.run(specification)
+        _ = try await openWorker(node)
+        #expect(await node.engine.list().isEmpty)
+        await node.close()
+    }
 }

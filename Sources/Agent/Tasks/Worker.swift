@@ -103,12 +103,7 @@ public actor Worker {
             let container = containers[task.containerID]?.seen(by: task)
             run(machines[task.id]?.resume(container: container, at: loop.time.wall) ?? [], of: task.id)
         }
-        // A container of a task that is forgotten belongs to nobody.
-        let wanted = Set(machines.keys.map(Self.containerID))
-        for (id, record) in containers where !wanted.contains(id) {
-            guard record.specification.labels[TaskLabels.taskID] != nil else { continue }
-            removeStray(id)
-        }
+        await removeStrays(among: containers.values)
     }
 
     // MARK: Assignments
@@ -340,18 +335,6 @@ public actor Worker {
         }
         // Ends with the container; holds nothing but the worker.
         Task { handle(.exited(await containers.end(of: taskID)), of: taskID) }
-    }
-
-    private func removeStray(_ id: String) {
-        // Nothing waits for it: a stray that stays is found again at the next start.
-        Task {
-            do {
-                try await engine.remove(id, force: true, withVolumes: true)
-            } catch {
-                log.warning(
-                    "cannot remove a container without a task", ["container": id, "error": String(describing: error)])
-            }
-        }
     }
 
     private func persist(_ taskID: String) {
