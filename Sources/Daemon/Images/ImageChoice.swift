@@ -10,12 +10,8 @@ struct ImageChoice {
         var warning: String?
     }
 
-    /// How long after a build a new service of that name is taken to be its builder's.
-    private static let recentTime: Duration = .seconds(600)
-
     /// As nodes list it.
     let name: String
-    let now: Timestamp
     /// The image of that name on the manager that was asked.
     var own: HeldImage?
     /// The images of that name on all nodes, the newest first.
@@ -76,14 +72,11 @@ struct ImageChoice {
     /// The build that counts if the registry provides no image; nil if the cluster has the registry's image.
     var buildAfterRegistry: String? { pulled == nil ? build : nil }
 
-    /// The build that counts even if the registry has the name: one that was made by hand a moment ago, presumably for this service.
-    var recentBuild: String? {
-        guard let build = buildAfterRegistry, !isBuiltByStack, !isBuiltForOthers else { return nil }
-        let times = [own?.namedAt(name)] + images(build).map(\.namedAt)
-        return times.compactMap { $0 }.contains { now - $0 < Self.recentTime } ? build : nil
-    }
+    /// The build that counts even if the registry has the name: one that was made by hand, under a name that the cluster has never pulled.
+    /// A stranger who owns that name at the registry must not replace it.
+    var handBuild: String? { isBuiltByStack || isBuiltForOthers ? nil : buildAfterRegistry }
 
-    /// Tells users who meant the build how to get it.
+    /// Advice for users who meant the build.
     private func advice(insteadOf digest: String) -> String? {
         guard let build, build != digest else { return nil }
         return "To run the image that a node has built or loaded under that name, use \(name)@\(build)"
@@ -91,11 +84,11 @@ struct ImageChoice {
 
     /// The choice once the registry has named its image.
     func registryHas(_ digest: String) -> Outcome {
-        if let build = recentBuild, build != digest {
+        if let build = handBuild, build != digest {
             return Outcome(
                 digest: build,
                 warning:
-                    "The service gets the \(name) that a node has just built or loaded. To run the image that its registry has "
+                    "The service gets the \(name) that a node has built or loaded. To run the image that its registry has "
                     + "under that name, use \(name)@\(digest)")
         }
         var outcome = outcome(digest, isBuild: false)

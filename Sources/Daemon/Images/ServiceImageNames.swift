@@ -85,7 +85,7 @@ struct ServiceImageNames: Sendable {
         }
         let full = reference.withDefaultTag.description
         let choice = await choice(of: full, own: await images.image(named: full), for: nil, Spec())
-        var build = choice.withoutRegistry?.digest ?? choice.recentBuild
+        var build = choice.withoutRegistry?.digest ?? choice.handBuild
         if build == nil {
             do {
                 let hasBuild = choice.buildAfterRegistry != nil
@@ -177,7 +177,7 @@ struct ServiceImageNames: Sendable {
     ///
     /// - Parameter reference: the ID or name of the service that is to be updated.
     private func choice(of name: String, own: HeldImage?, for reference: String?, _ spec: Spec) async -> ImageChoice {
-        var choice = ImageChoice(name: name, now: WallClock.now(), own: own)
+        var choice = ImageChoice(name: name, own: own)
         var service: Service?
         if let reference { service = await ask("/services/" + PercentCoding.encode(reference), []) }
         let image = { (service: Service) in PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "") }

@@ -23,7 +23,7 @@ import Testing
 
     private static let pulled = ClusterImage(held("official", isPulled: true), nodes: ["n"])
 
-    private var choice = ImageChoice(name: name, now: Timestamp(seconds: 1000))
+    private var choice = ImageChoice(name: name)
 
     @Test mutating func theNewestBuildOfAnotherNodeNeedsNoRegistry() {
         choice.named = [Self.built("new", at: 2), Self.built("old")]
@@ -52,9 +52,10 @@ import Testing
     }
 
     @Test(arguments: [true, false], [[], ["theirs"]] as [[String]])
-    mutating func aBuildDoesNotHideTheRegistryFromOtherServices(isOnThisManager: Bool, others: [String]) {
+    mutating func aStacksBuildDoesNotHideTheRegistryFromOtherServices(isOnThisManager: Bool, others: [String]) {
         choice.own = isOnThisManager ? Self.held("theirs") : nil
         (choice.named, choice.others) = ([Self.built("theirs")], others)
+        choice.isBuiltForOthers = true
         #expect(choice.withoutRegistry == nil)
         #expect(choice.registryHas("official").digest == "official")
         #expect(choice.registryHas("official").warning?.contains("app:1@theirs") == true)
@@ -67,16 +68,14 @@ import Testing
         #expect(choice.withoutRegistry == nil && choice.registryFails(Self.refusal).digest == "official")
     }
 
-    @Test(arguments: [(400, "official"), (401, "ours")] as [(Int64, String)])
-    mutating func aBuildComesBeforeTheRegistryForTenMinutes(builtAt: Int64, expected: String) {
-        choice.named = [Self.built("ours", at: builtAt)]
-        let outcome = choice.registryHas("official")
-        let other = expected == "ours" ? "official" : "ours"
-        #expect(outcome.digest == expected && outcome.warning?.hasSuffix("use app:1@\(other)") == true)
+    @Test mutating func aRegistryThatTheClusterHasNotUsedDoesNotReplaceABuildByHand() {
+        choice.named = [Self.built("ours")]
+        let outcome = choice.registryHas("strangers")
+        #expect(outcome.digest == "ours" && outcome.warning?.hasSuffix("use app:1@strangers") == true)
     }
 
     @Test(arguments: [true, false])
-    mutating func aRecentBuildHidesNothingIfItIsAStacksOrTheNameWasPulled(isOfStack: Bool) {
+    mutating func aBuildHidesNothingIfItIsAStacksOrTheNameWasPulled(isOfStack: Bool) {
         choice.own = Self.held("theirs", at: 999)
         choice.named = [Self.built("theirs", at: 999)] + (isOfStack ? [] : [Self.pulled])
         choice.isBuiltForOthers = isOfStack
