@@ -160,7 +160,7 @@ let package = Package(
             of: [
                 "Daemon", "Manager", "Agent", "Discovery", "Engine", "Images", "ContainerTestSupport", "Names", "Raft",
                 "RaftSimulation", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
-            ], besides: ["Golden"]),
+            ], besides: ["Golden", "Access/rights.txt"]),
         tests(
             "ClusterctlTests",
             of: [
