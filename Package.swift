@@ -49,29 +49,32 @@ let package = Package(
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Raft", "Discovery", "Engine", "Images", "Names", "Overlay", "Store", "HTTP",
+                "Manager", "Agent", "Raft", "Discovery", "Engine", "Access", "Images", "Names", "Overlay", "Store",
+                "HTTP",
                 "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
 
         // The two sides of the dispatcher protocol; neither imports the other.
         floor(
             "Manager",
-            on: ["Scheduler", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
+            on: ["Scheduler", "Access", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
         floor("Agent", on: ["Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
         floor("Scheduler", on: ["Model", "Platform"]),
-        floor("Discovery", on: ["Store", "HTTP", "Transfers", "Model", "Platform", "CLinux"]),
+        floor("Discovery", on: ["Access", "Store", "HTTP", "Transfers", "Model", "Platform", "CLinux"]),
         floor(
             "Engine",
             on: [
-                "Images", "Overlay", "Names", "HTTP", "GRPC", "Channels", "Transfers", "DockerAPI", "YAML", "Platform",
+                "Access", "Images", "Overlay", "Names", "HTTP", "GRPC", "Model", "Channels", "Transfers", "DockerAPI",
+                "YAML", "Platform",
                 "CLinux",
             ]),
         floor("Compose", on: ["Model", "DockerAPI", "YAML", "Platform"]),
 
-        // Replicated tables and change feed; images; networks; names.
+        // Rights of routes; replicated tables and change feed; images; networks; names.
+        floor("Access", on: ["HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Store", on: ["Model", "Platform"]),
         floor("Images", on: ["DockerAPI", "Transfers", "Platform", "CArchive", "CCurl", "CLinux"]),
         floor("Overlay", on: ["Model", "Platform", "CLinux"]),
@@ -113,6 +116,7 @@ let package = Package(
         tests("ModelTests", of: ["Model", "DockerAPI", "Platform"]),
         tests("HTTPTests", of: ["HTTP", "DockerAPI", "Channels", "Platform"]),
         tests("GRPCTests", of: ["GRPC", "Platform"]),
+        tests("AccessTests", of: ["Access", "DockerAPI"]),
         tests("StoreTests", of: ["Store", "Model", "Platform"]),
         // One seed, one history: the simulator that RaftTests runs, and the program that runs it alone.
         .target(
@@ -139,7 +143,8 @@ let package = Package(
         tests(
             "EngineTests",
             of: [
-                "Engine", "Images", "ContainerTestSupport", "HTTP", "GRPC", "Channels", "DockerAPI", "Platform",
+                "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "GRPC", "Channels", "DockerAPI",
+                "Platform",
                 "CArchive", "CLinux",
             ]),
         tests(
@@ -158,7 +163,8 @@ let package = Package(
         tests(
             "DaemonTests",
             of: [
-                "Daemon", "Manager", "Agent", "Discovery", "Engine", "Images", "ContainerTestSupport", "Names", "Raft",
+                "Daemon", "Manager", "Agent", "Discovery", "Engine", "Access", "Images", "ContainerTestSupport",
+                "Names", "Raft",
                 "RaftSimulation", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
             ], besides: ["Golden", "Access/rights.txt"]),
         tests(

@@ -61,7 +61,8 @@ public enum DaemonCommand {
         let (audit, forwarding) = try AuditLog.open(configuration, loop: loops.api)
         // What is not sent by then is sent after the next start.
         defer { forwarding?.cancel() }
-        let server = HTTPServer(loop: loops.api, handler: EngineAPIRoutes.handler(for: node, audit: audit))
+        let gate = EngineAPIRoutes.gate(of: node, audit: audit)
+        let server = HTTPServer(loop: loops.api) { try await gate.respond(to: $0) }
         // The API answers before the node is a member again: what takes long says so instead of not being there.
         let certificates = try APICertificates(node)
         for host in configuration.hosts.isEmpty ? [configuration.controlSocket] : configuration.hosts {

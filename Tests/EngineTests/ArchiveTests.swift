@@ -1,3 +1,4 @@
+import Access
 import ContainerTestSupport
 import Foundation
 import Glibc
@@ -54,7 +55,6 @@ struct ArchiveTests {
 
     private func open() async throws -> Site {
         let node = try await TestNode.open(try TestFolder())
-        var router = Router()
         // Only its networks are taken: none of these containers has one.
         let folder = try TestFolder()
         defer { folder.remove() }
@@ -64,7 +64,10 @@ struct ArchiveTests {
         let engine = NodeEngine(
             configuration: configuration, images: node.images, containers: node.engine, resolver: other.resolver,
             networks: other.networks, workplace: other.workplace)
-        ContainerRoutes(node: engine).register(in: &router)
+        let routes = APIRoutes { routes in
+            ContainerRoutes(node: engine).register(in: &routes)
+        }
+        let router = Router(unchecked: routes.all)
         return Site(node: node, router: router)
     }
 

@@ -1,3 +1,4 @@
+import Access
 import DockerAPI
 import Foundation
 import HTTP
@@ -10,8 +11,10 @@ import Testing
 
 @Suite(.timeLimit(.minutes(15))) struct EventTests {
     private func lines(_ events: EngineEvents, _ query: [(String, String)]) async throws -> [[String: Any]] {
-        var router = Router(prefixes: ["", "/v{version}"])
-        EventRoutes(events: events).register(in: &router)
+        let routes = APIRoutes { routes in
+            EventRoutes(events: events).register(in: &routes)
+        }
+        let router = Router(unchecked: routes.all)
         let response = try await router.respond(to: HTTPRequest(.get, "/events", query: query))
         let bytes = try await response.body.collect(upTo: 1 << 20)
         return try bytes.split(separator: UInt8(ascii: "\n")).map {

@@ -1,3 +1,4 @@
+import Access
 import ContainerTestSupport
 import HTTP
 import Images
@@ -43,8 +44,10 @@ struct LocalNetworkRoutesTests {
         configuration.cgroupParent = "/martlet-test/\(Identifier.random().prefix(8))"
         configuration.hostNamespace = host
         let node = try await NodeEngine.open(configuration, loop: loop)
-        var router = Router()
-        ContainerRoutes(node: node).register(in: &router)
+        let routes = APIRoutes { routes in
+            ContainerRoutes(node: node).register(in: &routes)
+        }
+        var router = Router(unchecked: routes.all)
         LocalNetworkRoutes(node: node).register(in: &router)
         try await body(node, router)
         for record in await node.containers.list() { try await node.containers.remove(record.id, force: true) }

@@ -1,3 +1,4 @@
+import Access
 import ContainerTestSupport
 import DockerAPI
 import Foundation
@@ -20,9 +21,11 @@ struct RoutesTests {
             engineID: "n1", dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run")
         configuration.cgroupParent = "/martlet-test/\(Identifier.random().prefix(8))"
         let node = try await NodeEngine.open(configuration, loop: loop)
-        var router = Router(prefixes: ["", "/v{version}"])
-        ContainerRoutes(node: node).register(in: &router)
-        ImageRoutes(node: node).register(in: &router)
+        let routes = APIRoutes { routes in
+            ContainerRoutes(node: node).register(in: &routes)
+            ImageRoutes(node: node).register(in: &routes)
+        }
+        let router = Router(unchecked: routes.all)
         try await body(node, router)
         for record in await node.containers.list() { try await node.containers.remove(record.id, force: true) }
     }

@@ -5,7 +5,7 @@ enum Floors {
         ["Platform"],
         ["Channels", "Transfers", "DockerAPI", "YAML"],
         ["HTTP", "GRPC", "Model"],
-        ["Store", "Images", "Overlay", "Names"],
+        ["Access", "Store", "Images", "Overlay", "Names"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose"],
         ["Manager", "Agent"],
         ["Daemon"],

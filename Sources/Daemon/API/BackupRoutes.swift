@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Model
 import Platform
@@ -8,8 +9,8 @@ import Store
 struct BackupRoutes: Sendable {
     let node: LocalNode
 
-    func register(in router: inout Router) {
-        router.get("/swarm/backup") { _ in
+    func register(in routes: inout APIRoutes) {
+        routes.node.get("/swarm/backup", .admin(.cluster, .all)) { _ in
             let backup = try await node.managerRole().backup()
             var headers: HTTPHeaders = ["Content-Type": "application/octet-stream"]
             headers[BackupHeaders.cluster] = backup.header.clusterID
@@ -18,7 +19,7 @@ struct BackupRoutes: Sendable {
             headers[BackupHeaders.doubt] = backup.doubt.map { $0.replacing("\n", with: " ") }
             return HTTPResponse(.ok, headers: headers, body: .stream(of: backup.pieces))
         }
-        router.change(.post, "/swarm/restore") { request in
+        routes.node.change(.post, "/swarm/restore", .admin(.cluster, .all)) { request in
             let (advertise, dataPath) = (request.query["advertiseAddr"], request.query["dataPathAddr"])
             return try .json(await node.restore(request.body, advertise: advertise, dataPath: dataPath))
         }

@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Model
 
@@ -5,8 +6,12 @@ import Model
 struct DataKeyRoutes: Sendable {
     let node: LocalNode
 
-    func register(in router: inout Router) {
-        router.get("/swarm/data-key") { _ in try .json(await node.managerRole().dataKeys) }
-        router.change(.post, "/swarm/data-key/rotate") { _ in try .json(await node.managerRole().rotateDataKey()) }
+    func register(in routes: inout APIRoutes) {
+        routes.node.get("/swarm/data-key", .admin(.cluster, .all).unaudited) { _ in
+            try .json(await node.managerRole().dataKeys)
+        }
+        routes.node.change(.post, "/swarm/data-key/rotate", .admin(.cluster, .all)) { _ in
+            try .json(await node.managerRole().rotateDataKey())
+        }
     }
 }

@@ -1,85 +1,110 @@
+import Access
 import Agent
 import Discovery
 import Engine
 import HTTP
+import Manager
 import Model
 import Platform
 
-/// Every route of a node: those about itself, and those about the cluster, which whoever leads it answers.
+/// Every route of a node: those about itself, those about containers, and those that the leader answers.
 enum EngineAPIRoutes {
-    /// Beginnings of paths that are the cluster's.
-    private static let clusterPaths = [
-        "/services", "/tasks", "/nodes", "/swarm", "/secrets", "/configs", "/tokens", "/cluster",
-    ]
-
-    private static func router(for node: LocalNode) -> Router {
-        var router = Router(prefixes: ["", "/v{version}"])
-        SystemRoutes(node: node).register(in: &router)
-        SwarmRoutes(node: node).register(in: &router)
-        BackupRoutes(node: node).register(in: &router)
-        DataKeyRoutes(node: node).register(in: &router)
-        ContainerRoutes(node: node.agent.engine).register(in: &router)
-        ImageRoutes(node: node.agent.engine).register(in: &router)
-        EventRoutes(events: node.agent.engine.containers.events).register(in: &router)
-        VolumeRoutes(node: node.agent.engine).register(in: &router)
-        UsageRoutes(node: node.agent.engine).register(in: &router)
+    static func routes(of node: LocalNode) -> [APIRoute] {
+        let (engine, sharesImages) = (node.agent.engine, node.configuration.sharesImages)
         let cluster = ClusterForwarding { try await node.clusterAuthority() }
-        NetworkRoutes(node: node, cluster: cluster).register(in: &router)
-        if node.configuration.sharesImages {
-            let names = ServiceImageNames(
-                images: node.images, cluster: cluster, takesDigests: { await node.takesImageDigests },
-                pushed: { await ClusterRepositories(node: node).digest(of: $0) })
-            for pattern in ["/services/create", "/services/{id}/update"] {
-                router.post(pattern) { try await names.respond(to: $0) }
-            }
-            router.post("/cluster/services/plan") { try await names.plan($0) }
-            RegistryRoutes(node: node.agent.engine, describe: names.describe).register(in: &router)
+        let networks = NetworkRoutes(node: node, cluster: cluster)
+        let names = ServiceImageNames(
+            images: node.images, cluster: cluster, takesDigests: { await node.takesImageDigests },
+            pushed: { await ClusterRepositories(node: node).digest(of: $0) })
+        let registries =
+            sharesImages ? RegistryRoutes(node: engine, describe: names.describe) : RegistryRoutes(node: engine)
+        let own = APIRoutes { routes in
+            SystemRoutes(node: node).register(in: &routes)
+            SwarmRoutes(node: node).register(in: &routes)
+            BackupRoutes(node: node).register(in: &routes)
+            DataKeyRoutes(node: node).register(in: &routes)
+            ContainerRoutes(node: engine).register(in: &routes)
+            ImageRoutes(node: engine).register(in: &routes)
+            EventRoutes(events: engine.containers.events).register(in: &routes)
+            VolumeRoutes(node: engine).register(in: &routes)
+            UsageRoutes(node: engine).register(in: &routes)
+            registries.register(in: &routes)
+            networks.register(in: &routes)
+            MissingCalls.register(in: &routes)
+        }
+        let containers = ContainerForwarding(node: node)
+        var routes = RouteList(
+            own.node.all + own.container.all.map(containers.forwarded)
+                + ClusterAPI.routes.forwarded { try await cluster.respond(to: $0) })
+        networks.intercept(in: &routes)
+        if sharesImages {
+            routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }
+            routes.intercept(.post, "/services/{id}/update") { try await names.respond(to: $0) }
+            routes.intercept(.post, "/cluster/services/plan") { try await names.plan($0) }
         } else {
-            RegistryRoutes(node: node.agent.engine).register(in: &router)
-            router.get("/cluster/images") { _ in
+            routes.intercept(.get, "/cluster/images") { _ in
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
             }
         }
-        for path in clusterPaths {
-            for method in [HTTPMethod.get, .post, .put, .delete] {
-                router.on(method, path) { try await cluster.respond(to: $0) }
-                router.on(method, path + "/{rest...}") { try await cluster.respond(to: $0) }
-            }
-        }
-        return router
+        return routes.all
+    }
+
+    /// The routes about single containers, as the node that has the container answers them.
+    static func containerRoutes(of engine: NodeEngine) -> [APIRoute] {
+        APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
     /// Answers the leader's requests about containers of this node, and for its images.
     static func containerHandler(for engine: NodeEngine, sharesImages: Bool) -> HTTPHandler {
-        var router = Router(prefixes: ["", "/v{version}"])
-        ContainerRoutes(node: engine).register(in: &router)
+        let table = Self.table(of: containerRoutes(of: engine))
         let images = DistributionRoutes(images: engine.images)
-        return { [router] request in
+        return { request in
             if sharesImages, DistributionCall(request.path) != nil { return try await images.respond(to: request) }
-            guard ContainerCall(request.path) != nil else {
+            guard let match = try? table.match(request) else {
                 throw HTTPError(.forbidden, "managers may only ask about single containers and for images here")
             }
-            return try await router.respond(to: request)
+            return try await match.respond(to: request, with: match.value.handler)
         }
     }
 
-    /// Handles an authorized request; refuses unsupported versions of the API.
-    static func handler(for node: LocalNode, audit: AuditLog?) -> HTTPHandler {
-        let router = router(for: node)
-        let missing = MissingCalls.router
-        let containers = ContainerReach(node: node)
-        let discovery = node.discovery
-        let handler: HTTPHandler = { request in
-            // Consul's version is no version of the Engine API: managers and clusterctl ask both here.
-            if DiscoveryAPI.serves(request.path) { return await discovery.respond(to: request) }
-            try checkVersion(request.path)
-            if let answer = try await containers.respond(to: request) { return answer }
-            let isMissing = !router.serves(request) && missing.serves(request)
-            return try await (isMissing ? missing : router).respond(to: request)
+    /// The whole API of a node.
+    static func gate(of node: LocalNode, audit: AuditLog?) -> AccessGate {
+        let (table, discovery) = (Self.table(of: routes(of: node)), node.discovery)
+        return AccessGate(
+            audit: audit, calls: discovery.calls, isRootOfCluster: node.configuration.apiTLS == nil,
+            tokens: { discovery.tokens },
+            route: { request in
+                // Consul's version is no version of the Engine API: managers and clusterctl ask both here.
+                guard DiscoveryAPI.serves(request.path) else { return route(of: request, in: table) }
+                return AccessGate.Route(rights: DiscoveryAPI.rights(for: request)) { await discovery.respond(to: $0) }
+            })
+    }
+
+    private static func table(of routes: [APIRoute]) -> RouteTable<APIRoute> {
+        var table = RouteTable<APIRoute>(prefixes: APIRoute.prefixes)
+        for route in routes { table.add(route.method, route.pattern, route) }
+        return table
+    }
+
+    private static func route(of request: HTTPRequest, in table: RouteTable<APIRoute>) -> AccessGate.Route {
+        let match: RouteTable<APIRoute>.Match
+        do { match = try table.match(request) } catch {
+            let (rights, refusal) = (RouteRights.admin(.cluster, .all), error)
+            return AccessGate.Route(rights: request.method.isSafe ? rights.unaudited : rights) { request in
+                try checkVersion(request.path)
+                throw refusal
+            }
         }
-        return AccessGate.handler(
-            handler, audit, calls: discovery.calls, isRootOfCluster: node.configuration.apiTLS == nil
-        ) { discovery.tokens }
+        return AccessGate.Route(rights: match.value.rights(request)) { request in
+            try checkVersion(request.path)
+            return try await match.respond(to: request) { request in
+                // `/v{version}` also matches `/version` and `/volumes`.
+                if let version = request.captures["version"], APIVersion(version[...]) == nil {
+                    throw HTTPError(.notFound, "page not found")
+                }
+                return try await match.value.handler(request)
+            }
+        }
     }
 
     /// First parts of paths that begin with a `v` and are no version.

@@ -1,23 +1,25 @@
+import Access
 import HTTP
+import Model
 
-/// Calls of the Engine API that nothing answers yet. Clients are told so, instead of that a page was not found. A route that comes to
-/// be goes before these.
+/// Calls of the Engine API that nothing answers yet. Clients are told so, instead of that a page was not found.
 enum MissingCalls {
-    private static let calls: [(methods: [HTTPMethod], path: String, what: String)] = [
-        ([.get, .post, .delete], "/plugins", "docker plugin"),
-        ([.get, .post, .delete], "/plugins/{rest...}", "docker plugin"),
-        ([.get, .post], "/containers/{id}/checkpoints", "docker checkpoint"),
-        ([.delete], "/containers/{id}/checkpoints/{checkpoint}", "docker checkpoint"),
-        ([.put], "/volumes/{name}", "docker volume update"),
-    ]
-
-    static let router: Router = {
-        var router = Router(prefixes: ["", "/v{version}"])
-        for (methods, path, what) in calls {
-            for method in methods {
-                router.on(method, path) { _ in throw HTTPError(.notImplemented, "\(what) is not supported yet") }
-            }
+    static func register(in routes: inout APIRoutes) {
+        let (plugins, checkpoints) = (unsupported("docker plugin"), unsupported("docker checkpoint"))
+        for pattern in ["/plugins", "/plugins/{rest...}"] {
+            routes.node.get(pattern, .admin(.cluster, .all).unaudited, plugins)
+            routes.node.post(pattern, .admin(.cluster, .all), plugins)
+            routes.node.on(.delete, pattern, .admin(.cluster, .all), plugins)
         }
-        return router
-    }()
+        let write = RouteRights.write(.container, .all, reach: .never)
+        routes.node.get("/containers/{id}/checkpoints", write.unaudited, checkpoints)
+        routes.node.post("/containers/{id}/checkpoints", write, checkpoints)
+        routes.node.on(.delete, "/containers/{id}/checkpoints/{checkpoint}", write, checkpoints)
+        routes.node.on(
+            .put, "/volumes/{name}", .write(.volume, .all, reach: .never), unsupported("docker volume update"))
+    }
+
+    private static func unsupported(_ command: String) -> HTTPHandler {
+        return { _ in throw HTTPError(.notImplemented, "\(command) is not supported yet") }
+    }
 }

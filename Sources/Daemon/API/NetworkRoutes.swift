@@ -1,3 +1,4 @@
+import Access
 import Agent
 import DockerAPI
 import Engine
@@ -22,19 +23,25 @@ struct NetworkRoutes: Sendable {
         local = LocalNetworkRoutes(node: node.agent.engine) {
             await node.isManager ? [] : await node.agent.worker?.networks.map(EngineNetwork.init) ?? []
         }
-        var router = Router(prefixes: ["", "/v{version}"])
+        var router = Router(prefixes: APIRoute.prefixes)
         local.register(in: &router)
         localRouter = router
     }
 
-    func register(in router: inout Router) {
-        router.get("/networks") { try await list($0) }
-        router.post("/networks/create") { try await create($0) }
-        router.post("/networks/prune") { try await prune($0) }
-        router.get("/networks/{id}") { try await answer($0, .read) }
-        router.delete("/networks/{id}") { try await answer($0, .write) }
-        router.post("/networks/{id}/connect") { try await answer($0, .write) }
-        router.post("/networks/{id}/disconnect") { try await answer($0, .write) }
+    /// Adds the routes that the leader does not have.
+    func register(in routes: inout APIRoutes) {
+        let write = RouteRights.write(.network, .all, reach: .never)
+        routes.node.post("/networks/{id}/connect", write) { try await answer($0, .write) }
+        routes.node.post("/networks/{id}/disconnect", write) { try await answer($0, .write) }
+    }
+
+    /// Adds this node's networks to the leader's routes.
+    func intercept(in routes: inout RouteList) {
+        routes.intercept(.get, "/networks") { try await list($0) }
+        routes.intercept(.post, "/networks/create") { try await create($0) }
+        routes.intercept(.post, "/networks/prune") { try await prune($0) }
+        routes.intercept(.get, "/networks/{id}") { try await answer($0, .read) }
+        routes.intercept(.delete, "/networks/{id}") { try await answer($0, .write) }
     }
 
     private static let refusal = HTTPError(

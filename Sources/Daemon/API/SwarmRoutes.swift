@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Model
 
@@ -6,27 +7,27 @@ import Model
 struct SwarmRoutes: Sendable {
     let node: LocalNode
 
-    func register(in router: inout Router) {
-        router.change(.post, "/swarm/init") { request in
+    func register(in routes: inout APIRoutes) {
+        routes.node.change(.post, "/swarm/init", .admin(.cluster, .all)) { request in
             let wish = try await request.decode(SwarmInitRequest.self)
             return try .json(await node.initialize(wish))
         }
-        router.change(.post, "/swarm/join") { request in
+        routes.node.change(.post, "/swarm/join", .admin(.cluster, .all)) { request in
             let wish = try await request.decode(SwarmJoinRequest.self)
             try await node.join(wish)
             return HTTPResponse(.ok)
         }
-        router.post("/swarm/reconnect") { request in
+        routes.node.post("/swarm/reconnect", .admin(.cluster, .all)) { request in
             let wish = try await request.decode(SwarmReconnectRequest.self)
             try await node.reconnect(to: wish.remoteAddresses)
             return HTTPResponse(.ok)
         }
-        router.change(.post, "/swarm/leave") { request in
+        routes.node.change(.post, "/swarm/leave", .admin(.cluster, .all)) { request in
             let force = request.query.flag("force")
             try await node.leave(force: force)
             return HTTPResponse(.ok)
         }
-        router.change(.post, "/swarm/unlock") { request in
+        routes.node.change(.post, "/swarm/unlock", .admin(.cluster, .all)) { request in
             let key = try await request.decode(SwarmUnlockKey.self)
             try await node.unlock(key.unlockKey)
             return HTTPResponse(.ok)

@@ -1,3 +1,4 @@
+import Access
 import Agent
 import Engine
 import HTTP
@@ -9,8 +10,8 @@ import Platform
 struct SystemRoutes: Sendable {
     let node: LocalNode
 
-    func register(in router: inout Router) {
-        router.get("/_ping") { _ in
+    func register(in routes: inout APIRoutes) {
+        routes.node.get("/_ping", .open) { _ in
             let headers: HTTPHeaders = [
                 "Api-Version": EngineAPI.newest, "Ostype": "linux", "Docker-Experimental": "false",
                 "Builder-Version": "2", "Server": "Martlet/\(EngineAPI.product) (linux)",
@@ -19,8 +20,8 @@ struct SystemRoutes: Sendable {
             ]
             return HTTPResponse(.ok, headers: headers, body: HTTPBody("OK"))
         }
-        router.get("/version") { _ in try .json(HostFacts.current.engineVersion) }
-        router.get("/info") { request in
+        routes.node.get("/version", .open) { _ in try .json(HostFacts.current.engineVersion) }
+        routes.node.get("/info", .open) { request in
             var info = await info()
             if let id = request.headers[AccessToken.callerField] {
                 guard let token = node.discovery.tokens?.tokens[id] else { throw AccessTokens.unknown }
@@ -28,7 +29,7 @@ struct SystemRoutes: Sendable {
             }
             return try .json(info)
         }
-        router.get("/metrics") { _ in await Self.metrics() }
+        routes.node.get("/metrics", .read(.cluster, .all)) { _ in await Self.metrics() }
     }
 
     /// Text exposition format 0.0.4.

@@ -1,44 +1,43 @@
-import Discovery
+import Access
 import HTTP
 import Platform
 
 /// The entrance of the API: finds out who calls, refuses what the caller may not do, and records changes in the audit log.
 struct AccessGate: Sendable {
-    let routes: HTTPHandler
-    let audit: AuditLog?
-    let calls: OpenCalls
-    /// The tokens of this moment; nil if the node is no manager.
-    let tokens: @Sendable () -> AccessTokens?
-    /// Whether clients' certificates are those of the cluster, which may take them back.
-    let isRootOfCluster: Bool
-
-    /// A handler that lets admitted calls through to `routes`.
-    static func handler(
-        _ routes: @escaping HTTPHandler, _ audit: AuditLog?, calls: OpenCalls = OpenCalls(),
-        isRootOfCluster: Bool = false, tokens: @escaping @Sendable () -> AccessTokens? = { nil }
-    ) -> HTTPHandler {
-        let gate = AccessGate(
-            routes: routes, audit: audit, calls: calls, tokens: tokens, isRootOfCluster: isRootOfCluster)
-        return { try await gate.respond(to: $0) }
+    /// The handler of a request, with the rights that it needs.
+    struct Route: Sendable {
+        let rights: RouteRights
+        let handler: HTTPHandler
     }
 
-    private func respond(to request: HTTPRequest) async throws -> HTTPResponse {
+    var audit: AuditLog?
+    var calls = OpenCalls()
+    /// Whether clients' certificates are those of the cluster, which may revoke them.
+    var isRootOfCluster = false
+    /// The tokens of this moment; nil if the node is no manager.
+    var tokens: @Sendable () -> AccessTokens? = { nil }
+    /// Finds the route of a request. One lookup gives both rights and handler, so they cannot disagree about a path.
+    let route: @Sendable (HTTPRequest) -> Route
+
+    /// Calls the handler of the request's route if the caller is admitted.
+    nonisolated(nonsending) func respond(to request: HTTPRequest) async throws -> HTTPResponse {
         let caller = try Caller(request, tokens)
         // A connection may outlive the manager that the node was. Nobody would tell it that the certificate was taken back.
         if isRootOfCluster, case .client = caller.identity, tokens() == nil {
             throw HTTPError(
                 .serviceUnavailable, "this node is no longer a manager, or is stopping. Use another manager")
         }
+        let route = self.route(request)
         // The manager that forwards a call has recorded it.
-        guard let audit, AuditEntry.isWorthy(request), !caller.isManager else {
-            return try await answer(try caller.admit(request), of: caller)
+        guard let audit, route.rights.audit != .nothing, !caller.isManager else {
+            return try await answer(try caller.admit(request, to: route.rights), of: caller, by: route)
         }
         var entry = AuditEntry(request, by: caller)
         let result: Result<HTTPResponse, any Error>
         do {
-            var admitted = try caller.admit(request)
-            entry.object = try await AuditEntry.object(of: &admitted)
-            result = .success(try await answer(admitted, of: caller))
+            var admitted = try caller.admit(request, to: route.rights)
+            if route.rights.audit == .callAndName { entry.object = try await AuditEntry.object(of: &admitted) }
+            result = .success(try await answer(admitted, of: caller, by: route))
         } catch {
             result = .failure(error)
         }
@@ -50,11 +49,10 @@ struct AccessGate: Sendable {
         return try result.get()
     }
 
-    private func answer(_ request: HTTPRequest, of caller: Caller) async throws -> HTTPResponse {
-        guard caller.tokenID != nil || caller.endsAt != nil else { return try await routes(request) }
+    private func answer(_ request: HTTPRequest, of caller: Caller, by route: Route) async throws -> HTTPResponse {
+        guard caller.tokenID != nil || caller.endsAt != nil else { return try await route.handler(request) }
         var request = request
         try await caller.checkTransaction(&request)
-        try await caller.checkReach(&request)
-        return try await calls.answer(request, by: caller, known: tokens, routes)
+        return try await calls.answer(request, needing: route.rights, by: caller, known: tokens, route.handler)
     }
 }

@@ -12,12 +12,6 @@ struct AuditEntry: Sendable {
         static let nameBytes = 1_024
     }
 
-    /// Reads that reveal how to join or open the cluster.
-    private static let sensitive: Set<Substring> = ["swarm", "swarm/unlockkey", "swarm/backup"]
-
-    /// Reads that reveal a container's files, or let a caller speak to its program.
-    private static let waysOut = ["archive", "export", "attach/ws"].map { CallPattern("containers/*/\($0)") }
-
     var time: Timestamp
     var caller: Caller
     var from: String
@@ -45,24 +39,10 @@ struct AuditEntry: Sendable {
         duration = ContinuousClock.now - start
     }
 
-    /// Whether a call is written down: every one that may change something, and those that give away what lets others in.
-    static func isWorthy(_ request: HTTPRequest) -> Bool {
-        guard request.method == .get || request.method == .head else { return true }
-        // Behind any version, also one that is none.
-        let whole = request.path.drop { $0 != "/" }.dropFirst()
-        let behind = whole.drop { $0 != "/" }.dropFirst()
-        let segments = CallPattern.segments(request.path)
-        return sensitive.contains(whole) || sensitive.contains(behind) || waysOut.contains { $0.matches(segments) }
-    }
-
     /// The name in the body of a call that makes something; the body is whole then.
     ///
     /// - Throws: `HTTPError` 413 for more than such a body may have.
     static func object(of request: inout HTTPRequest) async throws -> String? {
-        let path = plain(request.path)
-        guard request.method == .post, path.hasSuffix("/create") || path == "swarm/client-certificate",
-            !path.hasPrefix("images/")
-        else { return nil }
         let bytes = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
         request.body = HTTPBody(bytes)
         return (try? RequestJSON.peek(Named.self, into: bytes))?.name ?? request.query["name"]
@@ -84,11 +64,6 @@ struct AuditEntry: Sendable {
         let name: String?
 
         enum CodingKeys: String, CodingKey { case name = "Name" }
-    }
-
-    /// Without the version and the first slash.
-    private static func plain(_ path: String) -> String {
-        CallPattern.segments(path).joined(separator: "/")
     }
 
     /// One line of JSON.

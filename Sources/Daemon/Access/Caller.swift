@@ -1,3 +1,4 @@
+import Access
 import Channels
 import Discovery
 import HTTP
@@ -49,13 +50,22 @@ struct Caller: Sendable, Equatable {
     /// Whether this is a caller without a token where tokens are needed.
     var isAnonymous: Bool { identity == .token(AccessToken.anonymous) }
 
-    /// Whether one with a token would be let in with the call as things are.
-    func mayGoOn(with request: HTTPRequest, _ known: AccessTokens) throws -> Bool {
-        guard let token = tokenID.flatMap({ known.tokens[$0] }) else { return false }
-        let rights = try Caller(token).catalogRights(for: request)
-        // A call that began with other rights would go on with them.
-        guard rights == .all || rights == (try? catalogRights(for: request)) else { return false }
-        return token.expiresAt.map { known.now < $0 } ?? true
+    /// Whether the caller's token, as it is now, still allows a call that is open.
+    func mayGoOn(with request: HTTPRequest, needing rights: RouteRights, _ known: AccessTokens) -> Bool {
+        guard let token = tokenID.flatMap({ known.tokens[$0] }), token.expiresAt.map({ known.now < $0 }) ?? true else {
+            return false
+        }
+        let present = Caller(token)
+        do {
+            try present.check(request, against: rights)
+            return true
+        } catch {
+            // A call that is limited to names would go on with the names that it began with.
+            guard DiscoveryAPI.serves(request.path), let names = try? present.catalogRights(for: request) else {
+                return false
+            }
+            return names == (try? catalogRights(for: request))
+        }
     }
 
     /// Finds the caller by its certificate, or else by its token.
@@ -109,31 +119,39 @@ struct Caller: Sendable, Equatable {
 
     var isManager: Bool { if case .manager = identity { true } else { false } }
 
-    /// The request as it goes on to the routes, here or on the manager that leads, which hold the caller to the labels of objects.
+    /// The request as its handler gets it, here or on another node: with the caller's name, token and `ReachLimit`.
     ///
     /// - Throws: `HTTPError` 403 for a call that goes beyond what the caller may.
-    func admit(_ request: HTTPRequest) throws(HTTPError) -> HTTPRequest {
-        try check(request)
-        // A manager says whom it has let in.
+    func admit(_ request: HTTPRequest, to rights: RouteRights) throws(HTTPError) -> HTTPRequest {
+        try check(request, against: rights)
+        // A manager has set these headers for the caller that it admitted.
         if isManager { return request }
         var admitted = request
         admitted.headers[AccessToken.callerField] = tokenID
         admitted.headers[CallerName.field] = "\(self)"
+        admitted.headers[ReachLimit.field] = reachLimit(for: rights)
         return admitted
     }
 
+    /// The right that the caller lacks to reach the node. Nil also for a token that is admitted by labels: the leader checks these.
+    private func reachLimit(for rights: RouteRights) -> String? {
+        guard rights.reach == .possible, case .policy(let policy) = right, let need = rights.need,
+            policy.allows(need.access, need.kind), !policy.allows(.admin, need.kind)
+        else { return nil }
+        return "\(self) lacks admin of \(need.kind.rawValue)"
+    }
+
     /// - Throws: `HTTPError` 403 for a call that goes beyond what the caller may.
-    func check(_ request: HTTPRequest) throws(HTTPError) {
+    func check(_ request: HTTPRequest, against rights: RouteRights) throws(HTTPError) {
         switch right {
         case .all: return
-        case .read: if ReadOnlyCalls.contain(request.method, request.path) { return }
+        case .read: if rights.admitsReadOnly { return }
         case .policy(let policy):
-            guard let need = AccessNeed(request),
-                !policy.allows(need.access, need.kind, key: need.key, isSingle: need.isSingle)
+            guard let need = rights.need, !policy.allows(need.access, need.kind, key: need.key, isSingle: need.isSingle)
             else { return }
             // Its body names the keys.
             if request.path == Self.transactionPath, policy.rules.contains(where: { $0.allows(.read, .key) }) { return }
-            if policy.mayAllow(need.access, need.kind), LabelledCalls.contain(request.method, request.path) { return }
+            if rights.scope == .byLabels, policy.mayAllow(need.access, need.kind) { return }
             throw HTTPError(
                 .forbidden,
                 "Permission denied: \(self) lacks \(need.access.rawValue) of \(need.kind.rawValue)"

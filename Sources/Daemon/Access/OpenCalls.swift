@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Platform
 import Synchronization
@@ -9,13 +10,14 @@ final class OpenCalls: Sendable {
     private struct Call {
         let caller: Caller
         let request: HTTPRequest
+        let rights: RouteRights
         let end: AsyncStream<HTTPError>.Continuation
 
         /// Why it must not go on; nil if it may.
         func refusal(_ known: AccessTokens?) -> HTTPError? {
             guard caller.tokenID != nil else { return nil }
             guard let known else { return OpenCalls.noManager }
-            return (try? caller.mayGoOn(with: request, known)) == true ? nil : OpenCalls.ended
+            return caller.mayGoOn(with: request, needing: rights, known) ? nil : OpenCalls.ended
         }
     }
 
@@ -49,10 +51,10 @@ final class OpenCalls: Sendable {
     ///   - caller: one with a token, or whose right ends by itself.
     ///   - known: the tokens of this moment.
     func answer(
-        _ request: HTTPRequest, by caller: Caller, known: @escaping @Sendable () -> AccessTokens?,
-        _ handler: @escaping HTTPHandler
+        _ request: HTTPRequest, needing rights: RouteRights, by caller: Caller,
+        known: @escaping @Sendable () -> AccessTokens?, _ handler: @escaping HTTPHandler
     ) async throws -> HTTPResponse {
-        let hold = Hold(calls: self, caller: caller, request: request, known: known)
+        let hold = Hold(calls: self, caller: caller, request: request, rights: rights, known: known)
         let response =
             Self.mayWait(request) ? try await hold.run { try await handler(request) } : try await handler(request)
         return response.held { body in try await hold.run { try await body() } }
@@ -68,11 +70,12 @@ final class OpenCalls: Sendable {
         let calls: OpenCalls
         let caller: Caller
         let request: HTTPRequest
+        let rights: RouteRights
         let known: @Sendable () -> AccessTokens?
 
         func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
             let (ends, end) = AsyncStream<HTTPError>.makeStream(bufferingPolicy: .bufferingNewest(1))
-            let call = Call(caller: caller, request: request, end: end)
+            let call = Call(caller: caller, request: request, rights: rights, end: end)
             let number = calls.enter(call)
             defer { calls.leave(number) }
             // It may have been taken back before anybody knew of this call.

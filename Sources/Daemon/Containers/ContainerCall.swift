@@ -2,50 +2,27 @@ import Engine
 import HTTP
 import Platform
 
-/// A request about one container, by its path: `/containers/{container}/...` or `/exec/{exec}/...`.
-struct ContainerCall: Equatable {
+/// A request that matched one of `APIRoutes.container`: `/containers/{id}/...` or `/exec/{exec}/...`.
+struct ContainerCall {
     /// The container as the caller names it. An exec's ID begins with that of its container (`ExecIdentifier`).
     let reference: String
-    /// The path before and behind the reference, as it came; nil if it names an exec, which stays as it is.
-    private let around: (before: String, behind: String)?
+    private let request: HTTPRequest
 
-    private enum Limits {
-        /// Of a reference; no container has a longer name.
-        static let referenceBytes = 1024
-    }
-
-    /// Second parts of a path that name no container.
-    private static let collections: Set<Substring> = ["create", "json", "prune"]
-
-    /// Nil for another request.
-    init?(_ path: String) {
-        let segments = CallPattern.segments(path)
-        guard segments.count >= 2, let kind = segments.first, kind == "containers" || kind == "exec" else { return nil }
-        let name = segments[segments.startIndex + 1]
-        guard !name.isEmpty, name.utf8.count <= Limits.referenceBytes,
-            let reference = try? PercentCoding.decode(String(name))
-        else { return nil }
-        if kind == "exec" {
-            guard segments.count > 2 else { return nil }
-            self.reference = String(reference.prefix(ExecIdentifier.containerCharacters))
-            around = nil
+    init(_ request: HTTPRequest) throws(HTTPError) {
+        self.request = request
+        if let exec = request.captures["exec"] {
+            reference = String(exec.prefix(ExecIdentifier.containerCharacters))
         } else {
-            // `/containers/json/json` is about a container of that name; `GET /containers/json` is the list.
-            guard segments.count > 2 || !Self.collections.contains(name) else { return nil }
-            self.reference = reference
-            around = (String(path[..<name.startIndex]), String(path[name.endIndex...]))
+            reference = try request.capture("id")
         }
     }
 
-    /// The request's target with another name for the container.
-    func target(_ target: String, naming id: String) -> String {
-        guard let around else { return target }
-        let query = target.firstIndex(byte: "?").map { String(target[$0...]) } ?? ""
-        return around.before + id + around.behind + query
-    }
-
-    static func == (left: ContainerCall, right: ContainerCall) -> Bool {
-        left.reference == right.reference && left.around?.before == right.around?.before
-            && left.around?.behind == right.around?.behind
+    /// The request's target with another name for the container. The ID of an exec stays as it is.
+    func target(naming id: String) -> String {
+        guard request.captures["exec"] == nil else { return request.target }
+        let (version, rest) = request.path.cut(bytes: "/containers/")
+        let action = rest?.cut(byte: "/").after.map { "/\($0)" } ?? ""
+        let query = request.target.cut(byte: "?").after.map { "?\($0)" } ?? ""
+        return "\(version)/containers/\(id)\(action)\(query)"
     }
 }

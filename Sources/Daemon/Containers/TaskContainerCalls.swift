@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Manager
 import Model
@@ -15,26 +16,24 @@ struct TaskContainerCalls: Sendable {
     private static let forbidden = HTTPError(
         .forbidden, "Permission denied: the right to reach the container has ended")
 
-    /// Adds the routes to those of the cluster's state.
-    func register(in router: inout Router) {
-        for method in [HTTPMethod.get, .head, .post, .put, .delete] {
-            for pattern in ["/containers/{id}", "/containers/{id}/{rest...}", "/exec/{id}/{rest...}"] {
-                router.on(method, pattern) { try await respond(to: $0) }
-            }
-        }
+    /// Adds the container routes to those of the cluster's state.
+    func register(_ routes: [APIRoute], in router: inout Router) {
+        for route in routes { router.on(route.method, route.pattern) { try await respond(to: $0, route) } }
     }
 
-    private func respond(to given: HTTPRequest) async throws -> HTTPResponse {
+    private func respond(to given: HTTPRequest, _ route: APIRoute) async throws -> HTTPResponse {
         var request = given
-        guard let call = ContainerCall(request.path) else { throw HTTPError(.notFound, "page not found") }
+        let call = try ContainerCall(request)
         let tokenID = request.headers[AccessToken.callerField]
-        var access = AccessNeed(request)?.access ?? .admin
-        if tokenID != nil, try await Self.isPrivileged(&request) { access = .admin }
+        var access = route.rights(request).need?.access ?? .admin
+        if tokenID != nil, route.pattern == "/containers/{id}/exec", try await Self.isPrivileged(&request) {
+            access = .admin
+        }
         let container = try manager.container(call.reference, for: access, tokenID: tokenID)
         var onward = HTTPRequest(
-            request.method, call.target(request.target, naming: container.id), headers: request.headers,
+            request.method, call.target(naming: container.id), headers: request.headers,
             body: request.body)
-        // Rights are checked here. The node trusts managers.
+        // The token is checked here. The node trusts managers, and applies the request's `ReachLimit`.
         onward.headers[AccessToken.callerField] = nil
         // Over an idle connection a node that is gone would be noticed late.
         try await manager.waitForNode(of: container)
@@ -55,10 +54,14 @@ struct TaskContainerCalls: Sendable {
         }
     }
 
+    private struct CommandRequest: Decodable {
+        let isPrivileged: Bool?
+
+        enum CodingKeys: String, CodingKey { case isPrivileged = "Privileged" }
+    }
+
     /// Whether a command is to have all rights on the node; the request's body is whole then.
     private static func isPrivileged(_ request: inout HTTPRequest) async throws -> Bool {
-        let segments = CallPattern.segments(request.path)
-        guard request.method == .post, segments.first == "containers", segments.last == "exec" else { return false }
         let bytes = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
         request.body = HTTPBody(bytes)
         return try RequestJSON.peek(CommandRequest.self, into: bytes).isPrivileged == true

@@ -42,7 +42,7 @@ struct DiscoveryHost: Sendable {
     /// As if the request had come in on this manager's own discovery port.
     private func handIn(_ request: HTTPRequest) async throws -> HTTPResponse {
         if DiscoveryNode.isLocal(request) {
-            try node.tokens?.caller(onDiscoveryPort: request)?.check(request)
+            try node.tokens?.caller(onDiscoveryPort: request)?.check(discovery: request)
             // Checks may run programs: nobody registers any here from another node.
             throw HTTPError(
                 .internalServerError,
@@ -76,7 +76,7 @@ struct DiscoveryHost: Sendable {
         let caller = try node.tokens?.caller(onDiscoveryPort: call)
         // Who does not ask for them would take the call for allowed as a whole.
         guard request.query.contains(Self.rightsOption) else {
-            try caller?.check(call)
+            try caller?.check(discovery: call)
             return HTTPResponse(.noContent)
         }
         let rights = try caller?.catalogRights(for: call) ?? .all

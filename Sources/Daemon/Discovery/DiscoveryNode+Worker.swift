@@ -1,3 +1,4 @@
+import Access
 import Discovery
 import HTTP
 import Model
@@ -95,7 +96,7 @@ extension DiscoveryNode {
     /// answers, what was allowed before still is: health checks whose programs report go on.
     private func admit(_ request: HTTPRequest, by reach: ManagerReach) async throws -> CatalogRights {
         let word = AccessTokens.word(of: request)
-        let need = AccessNeed(request).map { "\($0.access) \($0.kind)" } ?? ""
+        let need = DiscoveryAPI.rights(for: request).need.map { "\($0.access) \($0.kind)" } ?? ""
         let call = need + " " + Digest.hex(Digest.sha256(word ?? ""))
         var query: [(String, String?)] = [("method", request.method.name), ("target", request.target)]
         if await reach.takes(.namedRights) { query.append((DiscoveryHost.rightsOption, nil)) }

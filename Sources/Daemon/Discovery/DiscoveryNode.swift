@@ -1,3 +1,4 @@
+import Access
 import Discovery
 import HTTP
 import Model
@@ -123,7 +124,7 @@ final class DiscoveryNode: Sendable {
         if let methods = DiscoveryAPI.methods(for: request) { return methods }
         let caller: Caller?
         do { caller = try tokens?.caller(onDiscoveryPort: request) } catch { return failure(error) }
-        guard let audit = port.withLock({ $0.audit }), AuditEntry.isWorthy(request) else {
+        guard let audit = port.withLock({ $0.audit }), DiscoveryAPI.rights(for: request).audit != .nothing else {
             return await respond(to: request, of: caller)
         }
         var entry = AuditEntry(request, by: caller ?? .anyone)
@@ -157,7 +158,8 @@ final class DiscoveryNode: Sendable {
             try await caller.checkTransaction(&request)
             if caller.isAnonymous { return await respond(to: request, within: rights) }
             return try await calls.answer(
-                request, by: caller, known: { [self] in tokens }, { [self] in await respond(to: $0, within: rights) })
+                request, needing: DiscoveryAPI.rights(for: request), by: caller, known: { [self] in tokens },
+                { [self] in await respond(to: $0, within: rights) })
         } catch {
             return failure(error)
         }

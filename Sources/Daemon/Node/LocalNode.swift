@@ -50,7 +50,7 @@ actor LocalNode {
         return LocalNode(configuration: configuration, agent: agent, loops: loops)
     }
 
-    private init(configuration: DaemonConfiguration, agent: NodeAgent, loops: Loops) {
+    init(configuration: DaemonConfiguration, agent: NodeAgent, loops: Loops) {
         self.configuration = configuration
         self.agent = agent
         self.loops = loops

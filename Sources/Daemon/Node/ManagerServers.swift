@@ -37,7 +37,8 @@ struct ManagerServers: Sendable {
                 feed: CatalogFeed(environment.discovery.catalog, loop: loop) { store.revision }
             ).respond)
         var router = manager.router()
-        TaskContainerCalls(manager: manager, connections: nodes).register(in: &router)
+        TaskContainerCalls(manager: manager, connections: nodes)
+            .register(EngineAPIRoutes.containerRoutes(of: environment.agent.engine), in: &router)
         self.router = router
     }
 }

@@ -20,10 +20,13 @@ struct RegistryHost: Sendable {
             images: engine.images, downloads: engine.registries.downloads, index: ClusterRepositories(node: node)
         ) { NodeImageSource($0, through: nodes) }
         let discovery = node.discovery
-        let gate = AccessGate.handler(
-            { await routes.respond(to: $0) }, audit, calls: discovery.calls,
-            isRootOfCluster: node.configuration.apiTLS == nil, tokens: { discovery.tokens })
-        server = HTTPServer(loop: loop, render: Self.answer) { try await gate(Self.withToken($0)) }
+        let gate = AccessGate(
+            audit: audit, calls: discovery.calls, isRootOfCluster: node.configuration.apiTLS == nil,
+            tokens: { discovery.tokens },
+            route: { request in
+                AccessGate.Route(rights: RepositoryRoutes.rights(for: request)) { await routes.respond(to: $0) }
+            })
+        server = HTTPServer(loop: loop, render: Self.answer) { try await gate.respond(to: Self.withToken($0)) }
         var securing: HTTPServer.Securing?
         if !node.configuration.opensAPI { securing = { try await certificates.secure($0) } }
         do {

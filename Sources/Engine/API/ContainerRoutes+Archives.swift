@@ -1,17 +1,29 @@
+import Access
 import FoundationEssentials
 import Glibc
 import HTTP
 import Images
+import Model
 import Platform
 
 /// Files into and out of containers.
 extension ContainerRoutes {
-    func registerArchives(in router: inout Router) {
-        router.get("/containers/{id}/archive") { try await archive($0) }
-        router.head("/containers/{id}/archive") { try await look($0) }
-        router.put("/containers/{id}/archive") { try await unpack($0) }
-        router.get("/containers/{id}/changes") { try await changes($0) }
-        router.get("/containers/{id}/export") { try await export($0) }
+    func registerArchives(in routes: inout APIRoutes) {
+        routes.container.get("/containers/{id}/archive", .write(.container, .byLabels, reach: .possible)) {
+            try await archive($0)
+        }
+        routes.container.on(.head, "/containers/{id}/archive", .write(.container, .byLabels, reach: .possible)) {
+            try await look($0)
+        }
+        routes.container.on(.put, "/containers/{id}/archive", .write(.container, .byLabels, reach: .possible)) {
+            try await unpack($0)
+        }
+        routes.container.get("/containers/{id}/changes", .write(.container, .byLabels, reach: .never).unaudited) {
+            try await changes($0)
+        }
+        routes.container.get("/containers/{id}/export", .write(.container, .byLabels, reach: .never)) {
+            try await export($0)
+        }
     }
 
     private func path(_ request: HTTPRequest) throws -> ContainerPath {
@@ -23,7 +35,7 @@ extension ContainerRoutes {
 
     /// The container, the path in it, and what is there, as a header.
     private func find(_ path: ContainerPath, _ request: HTTPRequest) async throws -> (String, HTTPHeaders) {
-        let record = try await find(request)
+        let record = try await enter(request)
         do {
             let status = try await engine.withFiles(of: record.id) { try $0.status(of: path) }
             let text = Data(try HTTPJSON.encode(EnginePathStatus(status))).base64EncodedString()
@@ -83,7 +95,7 @@ extension ContainerRoutes {
     }
 
     private func unpack(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let record = try await find(request)
+        let record = try await enter(request)
         // The last part is followed as well: the archive goes into what it means.
         let path = try ContainerPath((request.query["path"].map { $0.isEmpty ? $0 : $0 + "/" }) ?? "")
         guard request.query["path"]?.isEmpty == false else {

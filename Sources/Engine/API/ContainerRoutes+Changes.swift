@@ -1,25 +1,41 @@
+import Access
 import DockerAPI
 import Glibc
 import HTTP
+import Model
 import Platform
 
 /// Starting, stopping and changing containers.
 extension ContainerRoutes {
-    func registerChanges(in router: inout Router) {
-        router.change(.post, "/containers/{id}/start") { try await start($0) }
-        router.change(.post, "/containers/{id}/stop") { try await stop($0) }
-        router.change(.post, "/containers/{id}/restart") { try await restart($0) }
-        router.change(.post, "/containers/{id}/kill") { try await kill($0) }
-        router.change(.post, "/containers/{id}/pause") { request in
+    func registerChanges(in routes: inout APIRoutes) {
+        routes.container.change(.post, "/containers/{id}/start", .write(.container, .all, reach: .never)) {
+            try await start($0)
+        }
+        routes.container.change(.post, "/containers/{id}/stop", .write(.container, .byLabels, reach: .never)) {
+            try await stop($0)
+        }
+        routes.container.change(.post, "/containers/{id}/restart", .write(.container, .byLabels, reach: .never)) {
+            try await restart($0)
+        }
+        routes.container.change(.post, "/containers/{id}/kill", .write(.container, .byLabels, reach: .never)) {
+            try await kill($0)
+        }
+        routes.container.change(.post, "/containers/{id}/pause", .write(.container, .byLabels, reach: .never)) {
+            request in
             try await engine.pause(try await find(request).id)
             return HTTPResponse(.noContent)
         }
-        router.change(.post, "/containers/{id}/unpause") { request in
+        routes.container.change(.post, "/containers/{id}/unpause", .write(.container, .byLabels, reach: .never)) {
+            request in
             try await engine.unpause(try await find(request).id)
             return HTTPResponse(.noContent)
         }
-        router.change(.post, "/containers/{id}/rename") { try await rename($0) }
-        router.change(.delete, "/containers/{id}") { try await remove($0) }
+        routes.container.change(.post, "/containers/{id}/rename", .write(.container, .all, reach: .possible)) {
+            try await rename($0)
+        }
+        routes.container.change(.delete, "/containers/{id}", .write(.container, .all, reach: .never)) {
+            try await remove($0)
+        }
     }
 
     private func start(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -81,7 +97,8 @@ extension ContainerRoutes {
         guard let name = request.query["name"], !name.isEmpty else {
             throw HTTPError(.badRequest, "Neither old nor new names may be empty")
         }
-        try await engine.rename(try await find(request).id, to: name)
+        // Other containers may join the network of the one with this name.
+        try await engine.rename(try await enter(request).id, to: name)
         return HTTPResponse(.noContent)
     }
 

@@ -1,22 +1,28 @@
+import Access
 import DockerAPI
 import HTTP
+import Model
 import Platform
 
 /// Talking to a container: its streams, its terminal, its end and its processes.
 extension ContainerRoutes {
-    func registerInteraction(in router: inout Router) {
-        router.post("/containers/{id}/attach") { try await attach($0) }
-        router.get("/containers/{id}/attach/ws") { request in
+    func registerInteraction(in routes: inout APIRoutes) {
+        routes.container.post("/containers/{id}/attach", .write(.container, .byLabels, reach: .possible)) {
+            try await attach($0)
+        }
+        routes.container.get("/containers/{id}/attach/ws", .write(.container, .byLabels, reach: .possible)) { request in
             // A WebSocket's messages are the program's bytes: stdout and stderr are not told apart.
             try .webSocket(request, try await conversation(request, isFramed: false))
         }
-        router.post("/containers/{id}/resize") { request in
+        routes.container.post("/containers/{id}/resize", .write(.container, .byLabels, reach: .never)) { request in
             try await engine.resize(try await find(request).id, to: Self.terminalSize(request))
             return HTTPResponse(.ok)
         }
-        router.post("/containers/{id}/wait") { try await wait($0) }
-        router.get("/containers/{id}/top") { try await top($0) }
-        router.get("/containers/{id}/logs") { try await logs($0) }
+        routes.container.post("/containers/{id}/wait", .write(.container, .byLabels, reach: .never)) {
+            try await wait($0)
+        }
+        routes.container.get("/containers/{id}/top", .read(.container, .byLabels)) { try await top($0) }
+        routes.container.get("/containers/{id}/logs", .read(.container, .byLabels)) { try await logs($0) }
     }
 
     /// The query's `h` and `w`.
@@ -51,7 +57,7 @@ extension ContainerRoutes {
 
     /// Connects a client with the container's own streams, as the request's query says.
     private func conversation(_ request: HTTPRequest, isFramed: Bool) async throws -> HTTPResponse.Takeover {
-        let record = try await find(request)
+        let record = try await enter(request)
         let (query, specification, engine) = (request.query, record.specification, engine)
         let keys = try Self.detachKeys(query["detachKeys"])
         var streams: ExecSpecification.Streams = []

@@ -1,5 +1,7 @@
+import Access
 import FoundationEssentials
 import HTTP
+import Model
 import Platform
 
 /// Resource usage of containers, and their limits.
@@ -7,9 +9,11 @@ extension ContainerRoutes {
     /// Between two samples, as in Docker.
     private static let interval: Duration = .seconds(1)
 
-    func registerResources(in router: inout Router) {
-        router.get("/containers/{id}/stats") { try await statistics($0) }
-        router.change(.post, "/containers/{id}/update") { try await update($0) }
+    func registerResources(in routes: inout APIRoutes) {
+        routes.container.get("/containers/{id}/stats", .read(.container, .byLabels)) { try await statistics($0) }
+        routes.container.change(.post, "/containers/{id}/update", .write(.container, .all, reach: .possible)) {
+            try await update($0)
+        }
     }
 
     private func statistics(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -46,7 +50,8 @@ extension ContainerRoutes {
 
     private func update(_ request: HTTPRequest) async throws -> HTTPResponse {
         let record = try await find(request)
-        try await engine.changeLimits(of: record.id, to: try await request.decode(HostSettings.self))
+        try await engine.changeLimits(
+            of: record.id, to: try await request.decode(HostSettings.self), within: ReachLimit(request))
         let warnings = engine.limitWarnings(about: try await engine.record(record.id).specification)
         return try .json(["Warnings": warnings])
     }

@@ -1,6 +1,8 @@
+public import Access
 import DockerAPI
-public import HTTP
+import HTTP
 import Images
+import Model
 import Platform
 
 /// The Engine API's routes for containers of this node.
@@ -10,20 +12,30 @@ public struct ContainerRoutes: Sendable {
 
     public init(node: NodeEngine) { self.node = node }
 
-    /// Adds `/containers` to the router.
-    public func register(in router: inout Router) {
-        router.get("/containers/json") { try await list($0) }
-        router.get("/containers/{id}/json") { try await inspect($0) }
-        router.change(.post, "/containers/create") { try await create($0) }
-        registerChanges(in: &router)
-        registerResources(in: &router)
-        registerInteraction(in: &router)
-        registerExec(in: &router)
-        registerArchives(in: &router)
+    /// Adds `/containers` to the API.
+    public func register(in routes: inout APIRoutes) {
+        routes.node.get("/containers/json", .read(.container, .all)) { try await list($0) }
+        routes.container.get("/containers/{id}/json", .read(.container, .byLabels)) { try await inspect($0) }
+        routes.node.change(.post, "/containers/create", .write(.container, .all, reach: .possible).auditingName) {
+            try await create($0)
+        }
+        registerChanges(in: &routes)
+        registerResources(in: &routes)
+        registerInteraction(in: &routes)
+        registerExec(in: &routes)
+        registerArchives(in: &routes)
     }
 
     func find(_ request: HTTPRequest) async throws -> ContainerRecord {
         try await engine.find(request.capture("id"))
+    }
+
+    /// Finds the container for a call that gives access to all that the container reaches.
+    func enter(_ request: HTTPRequest, isPrivilegedCommand: Bool = false) async throws -> ContainerRecord {
+        let record = try await find(request)
+        try ReachLimit(request).check(
+            await engine.reach(of: record.specification, isPrivilegedCommand: isPrivilegedCommand))
+        return record
     }
 
     private func list(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -67,7 +79,7 @@ public struct ContainerRoutes: Sendable {
             // Whoever reads the list of containers looks for the ID.
             specification.standalone?.networkMode = "container:\(other.id)"
         }
-        let record = try await engine.create(specification)
+        let record = try await engine.create(specification, within: ReachLimit(request))
         var warnings =
             MountPlan.warnings(record.specification.mounts) + engine.limitWarnings(about: record.specification)
         if let standalone = specification.standalone, standalone.networkMode == "host",

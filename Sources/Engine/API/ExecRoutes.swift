@@ -1,24 +1,30 @@
+import Access
 import DockerAPI
 import HTTP
+import Model
 import Platform
 
 /// The Engine API's routes for processes beside a container's first one.
 extension ContainerRoutes {
-    func registerExec(in router: inout Router) {
-        router.post("/containers/{id}/exec") { try await createExec($0) }
-        router.post("/exec/{id}/start") { try await startExec($0) }
-        router.get("/exec/{id}/json") { request in
-            try .json(EngineExec(try await engine.execSession(request.capture("id"))))
+    func registerExec(in routes: inout APIRoutes) {
+        routes.container.post("/containers/{id}/exec", .write(.container, .byLabels, reach: .possible)) {
+            try await createExec($0)
         }
-        router.post("/exec/{id}/resize") { request in
-            try await engine.execSession(request.capture("id")).resize(Self.terminalSize(request))
+        routes.container.post("/exec/{exec}/start", .write(.container, .byLabels, reach: .possible)) {
+            try await startExec($0)
+        }
+        routes.container.get("/exec/{exec}/json", .write(.container, .byLabels, reach: .never).unaudited) { request in
+            try .json(EngineExec(try await engine.execSession(request.capture("exec"))))
+        }
+        routes.container.post("/exec/{exec}/resize", .write(.container, .byLabels, reach: .never)) { request in
+            try await engine.execSession(request.capture("exec")).resize(Self.terminalSize(request))
             return HTTPResponse(.ok)
         }
     }
 
     private func createExec(_ request: HTTPRequest) async throws -> HTTPResponse {
         let wish = try await request.decode(ExecRequest.self)
-        let record = try await find(request)
+        let record = try await enter(request, isPrivilegedCommand: wish.isPrivileged == true)
         let command = wish.command?.words ?? []
         guard let program = command.first, !program.isEmpty else {
             throw HTTPError(.badRequest, "No exec command specified")
@@ -40,8 +46,12 @@ extension ContainerRoutes {
 
     private func startExec(_ request: HTTPRequest) async throws -> HTTPResponse {
         let wish = try await request.decodeIfPresent(ExecStartRequest.self)
-        let (engine, session) = (engine, try await engine.execSession(request.capture("id")))
+        let (engine, session) = (engine, try await engine.execSession(request.capture("exec")))
         try await engine.refuseExec(session.containerID)
+        // Another caller may have created the command.
+        let container = try await engine.record(session.containerID).specification
+        try ReachLimit(request).check(
+            await engine.reach(of: container, isPrivilegedCommand: session.specification.isPrivileged))
         if wish?.isDetached == true {
             try session.claim()
             let process = try await engine.start(session)

@@ -1,7 +1,9 @@
+public import Access
 import DockerAPI
 import Glibc
-public import HTTP
+import HTTP
 import Images
+import Model
 import Platform
 
 /// The Engine API's routes for images of this node.
@@ -13,18 +15,22 @@ public struct ImageRoutes: Sendable {
 
     public init(node: NodeEngine) { self.node = node }
 
-    /// Adds `/images` to the router, and what makes images: `/build` and `/commit`.
-    public func register(in router: inout Router) {
-        BuildRoutes(node: node).register(in: &router)
-        router.get("/images/json") { try await list($0) }
-        router.post("/images/load") { try await load($0) }
-        router.post("/images/create") { try await create($0) }
-        router.get("/images/get") { try await save($0, $0.query.values(of: "names")) }
-        router.get("/images/{name...}/get") { try await save($0, [$0.capture("name")]) }
-        router.get("/images/{name...}/json") { try await inspect($0) }
-        router.get("/images/{name...}/history") { try await history($0) }
-        router.change(.post, "/images/{name...}/tag") { try await tag($0) }
-        router.change(.delete, "/images/{name...}") { try await remove($0) }
+    /// Adds `/images` to the API, and what makes images: `/build` and `/commit`.
+    public func register(in routes: inout APIRoutes) {
+        BuildRoutes(node: node).register(in: &routes)
+        routes.node.get("/images/json", .read(.image, .all)) { try await list($0) }
+        routes.node.post("/images/load", .write(.image, .all, reach: .never)) { try await load($0) }
+        routes.node.post("/images/create", .write(.image, .all, reach: .never)) { try await create($0) }
+        routes.node.get("/images/get", .read(.image, .all).confidential) {
+            try await save($0, $0.query.values(of: "names"))
+        }
+        routes.node.get("/images/{name...}/get", .read(.image, .all).confidential) {
+            try await save($0, [$0.capture("name")])
+        }
+        routes.node.get("/images/{name...}/json", .read(.image, .all)) { try await inspect($0) }
+        routes.node.get("/images/{name...}/history", .read(.image, .all)) { try await history($0) }
+        routes.node.change(.post, "/images/{name...}/tag", .write(.image, .all, reach: .never)) { try await tag($0) }
+        routes.node.change(.delete, "/images/{name...}", .write(.image, .all, reach: .never)) { try await remove($0) }
     }
 
     private func list(_ request: HTTPRequest) async throws -> HTTPResponse {

@@ -1,6 +1,8 @@
+public import Access
 import DockerAPI
-public import HTTP
+import HTTP
 import Images
+import Model
 import Platform
 
 /// How much disk the node's objects take, and the removal of those that nothing uses.
@@ -11,11 +13,13 @@ public struct UsageRoutes: Sendable {
 
     public init(node: NodeEngine) { self.node = node }
 
-    /// Adds `/system/df` and the prune calls of containers and images to the router.
-    public func register(in router: inout Router) {
-        router.get("/system/df") { try await usage($0) }
-        router.change(.post, "/containers/prune") { try await pruneContainers($0) }
-        router.change(.post, "/images/prune") { try await pruneImages($0) }
+    /// Adds `/system/df` and the prune calls of containers and images to the API.
+    public func register(in routes: inout APIRoutes) {
+        routes.node.get("/system/df", .read(.cluster, .all)) { try await usage($0) }
+        routes.node.change(.post, "/containers/prune", .write(.container, .all, reach: .never)) {
+            try await pruneContainers($0)
+        }
+        routes.node.change(.post, "/images/prune", .write(.image, .all, reach: .never)) { try await pruneImages($0) }
     }
 
     // MARK: Usage

@@ -1,5 +1,7 @@
+public import Access
 import DockerAPI
-public import HTTP
+import HTTP
+import Model
 import Platform
 
 /// The Engine API's routes for volumes of this node.
@@ -13,13 +15,15 @@ public struct VolumeRoutes: Sendable {
 
     public init(node: NodeEngine) { self.node = node }
 
-    /// Adds `/volumes` to the router.
-    public func register(in router: inout Router) {
-        router.get("/volumes") { try await list($0) }
-        router.change(.post, "/volumes/create") { try await create($0) }
-        router.change(.post, "/volumes/prune") { try await prune($0) }
-        router.get("/volumes/{name...}") { try await inspect($0) }
-        router.change(.delete, "/volumes/{name...}") { request in
+    /// Adds `/volumes` to the API.
+    public func register(in routes: inout APIRoutes) {
+        routes.node.get("/volumes", .read(.volume, .all)) { try await list($0) }
+        routes.node.change(.post, "/volumes/create", .write(.volume, .all, reach: .possible).auditingName) {
+            try await create($0)
+        }
+        routes.node.change(.post, "/volumes/prune", .write(.volume, .all, reach: .never)) { try await prune($0) }
+        routes.node.get("/volumes/{name...}", .read(.volume, .all)) { try await inspect($0) }
+        routes.node.change(.delete, "/volumes/{name...}", .write(.volume, .all, reach: .never)) { request in
             try await engine.removeVolume(request.capture("name"), force: request.query.flag("force"))
             return HTTPResponse(.noContent)
         }
@@ -77,6 +81,9 @@ public struct VolumeRoutes: Sendable {
         volume.driver = wish?.driver ?? ""
         volume.options = wish?.options ?? [:]
         volume.labels = wish?.labels ?? [:]
+        var outline = ContainerOutline()
+        outline.mounts = [.volume(volume.name, hasDriverOptions: !volume.options.isEmpty)]
+        try ReachLimit(request).check(outline.reach)
         if volume.name.isEmpty {
             volume.name = Identifier.randomHex(bytes: 32)
             volume.labels[Volume.anonymousLabel] = ""

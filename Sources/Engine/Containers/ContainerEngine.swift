@@ -1,3 +1,4 @@
+import Access
 import DockerAPI
 import Glibc
 public import Images
@@ -213,8 +214,13 @@ public actor ContainerEngine {
 
     /// Makes a container: mounts its root and writes its bundle. Nothing runs yet.
     public func create(_ specification: ContainerSpecification) async throws -> ContainerRecord {
+        try await create(specification, within: .unlimited)
+    }
+
+    /// The same for a caller of the API, who may be kept from reaching the node.
+    func create(_ specification: ContainerSpecification, within limit: ReachLimit) async throws -> ContainerRecord {
         try await checkDevices(of: specification)
-        let (record, image) = try await enroll(specification)
+        let (record, image) = try await enroll(specification, within: limit)
         let (id, specification) = (record.id, record.specification)
         do {
             // Persisted before anything is made.
@@ -238,7 +244,9 @@ public actor ContainerEngine {
     }
 
     /// Takes the ID, the name and the image of a new container.
-    private func enroll(_ specification: ContainerSpecification) async throws -> (ContainerRecord, Image) {
+    private func enroll(_ specification: ContainerSpecification, within limit: ReachLimit) async throws -> (
+        ContainerRecord, Image
+    ) {
         let id = specification.id
         guard id.utf8.count == 64, id.utf8.allSatisfy(\.isLowercaseHexDigit) else {
             throw EngineError(.invalid, "\"\(id.prefix(80))\" is not a container ID")
@@ -248,6 +256,8 @@ public actor ContainerEngine {
         guard entries[id] == nil else { throw EngineError(.conflict, "container \(id) already exists") }
         try refuseTaken(specification.name)
         var specification = try planMounts(of: settled(specification), image.configuration)
+        // No suspension lies between finding the other containers and this check.
+        try limit.check(reach(of: specification))
         if specification.standalone == nil {
             let exposed = (image.configuration.execution?.exposedPorts ?? [:]).keys
             specification.network.place?.exposedPorts = exposed.flatMap { (try? ContainerPort.list($0)) ?? [] }.sorted()

@@ -1,5 +1,7 @@
+public import Access
 import DockerAPI
-public import HTTP
+import HTTP
+import Model
 import Platform
 
 /// The Engine API's `GET /events`.
@@ -8,9 +10,9 @@ public struct EventRoutes: Sendable {
 
     public init(events: EngineEvents) { self.events = events }
 
-    /// Adds `/events` to the router.
-    public func register(in router: inout Router) {
-        router.get("/events") { try respond(to: $0) }
+    /// Adds `/events` to the API.
+    public func register(in routes: inout APIRoutes) {
+        routes.node.get("/events", .read(.cluster, .all)) { try respond(to: $0) }
     }
 
     private func respond(to request: HTTPRequest) throws -> HTTPResponse {

@@ -1,6 +1,8 @@
+public import Access
 public import DockerAPI
 public import HTTP
 public import Images
+import Model
 import Synchronization
 
 /// The Engine API's routes that reach registries: pull, push, search, login.
@@ -20,19 +22,19 @@ public struct RegistryRoutes: Sendable {
             describe ?? { try await node.registries.describe(try ImageReference($0), $1) }
     }
 
-    /// Adds them to the router; `POST /images/create` is the images' own and calls `pull`.
-    public func register(in router: inout Router) {
-        router.post("/images/{name...}/push") { try await push($0) }
-        router.get("/images/search") { try await search($0) }
-        router.get("/images/{name...}/tags") { request in
+    /// Adds the routes to the API; `POST /images/create` is the images' own and calls `pull`.
+    public func register(in routes: inout APIRoutes) {
+        routes.node.post("/images/{name...}/push", .write(.image, .all, reach: .never)) { try await push($0) }
+        routes.node.get("/images/search", .read(.image, .all)) { try await search($0) }
+        routes.node.get("/images/{name...}/tags", .read(.image, .all)) { request in
             try .json(
                 try await node.registries.tags(
                     of: try ImageReference(try request.capture("name")), try Self.credentials(request)))
         }
-        router.get("/distribution/{name...}/json") { request in
+        routes.node.get("/distribution/{name...}/json", .read(.image, .all)) { request in
             try .json(try await describe(try request.capture("name"), try Self.credentials(request)))
         }
-        router.post("/auth") { try await login($0) }
+        routes.node.post("/auth", .write(.image, .all, reach: .never)) { try await login($0) }
     }
 
     /// The login in the header `X-Registry-Auth`; nil without one.

@@ -1,3 +1,4 @@
+import Access
 import DockerAPI
 import FoundationEssentials
 import Platform
@@ -9,10 +10,12 @@ extension ContainerEngine {
     }
 
     /// Changes the limits and the restart policy of a container, also while it runs. What is absent or 0 stays.
-    func changeLimits(of id: String, to change: HostSettings) async throws {
+    func changeLimits(of id: String, to change: HostSettings, within limit: ReachLimit = .unlimited) async throws {
         let record = try record(id)
         var specification = record.specification
         try specification.change(to: change)
+        let former = reach(of: record.specification)
+        try limit.check(reach(of: specification).filter { !former.contains($0) })
         try specification.check()
         try HostShare.check(specification)
         if record.isAlive {

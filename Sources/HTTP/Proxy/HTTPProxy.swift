@@ -96,8 +96,10 @@ public enum HTTPProxy {
         return answer
     }
 
-    private static func endToEnd(_ headers: HTTPHeaders) -> HTTPHeaders {
-        let named = headers.tokens(of: "Connection")
+    /// The fields that are forwarded.
+    static func endToEnd(_ headers: HTTPHeaders) -> HTTPHeaders {
+        // Servers tell each other who calls in these fields, so a client must not be able to have them removed.
+        let named = headers.tokens(of: "Connection").filter { !$0.hasPrefix(bytes: "x-martlet-") }
         var kept = HTTPHeaders()
         for field in headers {
             let name = field.name.lowercased()

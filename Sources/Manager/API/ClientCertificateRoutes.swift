@@ -1,3 +1,4 @@
+internal import Access
 import Channels
 internal import HTTP
 internal import Model
@@ -14,19 +15,19 @@ struct ClientCertificateRoutes: Sendable {
         static let forgotten = 100
     }
 
-    func register(in router: inout Router) {
-        router.post("/swarm/client-certificate") { request in
-            try .json(await issue(try await request.decode(ClientCertificateRequest.self)))
+    static func register(in leader: inout LeaderRoutes) {
+        leader.post("/swarm/client-certificate", .admin(.cluster, .all).auditingName) { api, request in
+            try .json(await Self(api: api).issue(try await request.decode(ClientCertificateRequest.self)))
         }
-        router.get("/swarm/client-certificates") { _ in
+        leader.get("/swarm/client-certificates", .admin(.cluster, .all).unaudited) { api, _ in
             let (snapshot, now) = (api.snapshot, api.now())
             let issuers = Self.issuers(snapshot)
             return try .json(
                 snapshot.all(ClientCertificate.self).filter { !Self.isOver($0, now: now, issuers) })
         }
-        router.post("/swarm/client-certificates/{reference}/revoke") { request in
+        leader.post("/swarm/client-certificates/{reference}/revoke", .admin(.cluster, .all)) { api, request in
             try .json(
-                await revoke(try request.capture("reference"), alsoUnknown: request.query.flag("force")))
+                await Self(api: api).revoke(try request.capture("reference"), alsoUnknown: request.query.flag("force")))
         }
     }
 

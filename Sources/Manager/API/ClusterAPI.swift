@@ -1,3 +1,4 @@
+internal import Access
 internal import DockerAPI
 public import HTTP
 internal import Model
@@ -21,28 +22,31 @@ public struct ClusterAPI: Sendable {
         self.now = now
     }
 
-    /// All routes, with and without a version in front.
-    public func router() -> Router {
-        var router = Router(prefixes: ["", "/v{version}"])
-        ServiceRoutes(api: self).register(in: &router)
-        ServiceVersionRoutes(api: self).register(in: &router)
-        TaskRoutes(api: self).register(in: &router)
-        JobRoutes(api: self).register(in: &router)
-        ClusterUsageRoutes(api: self).register(in: &router)
-        NodeRoutes(api: self).register(in: &router)
-        NetworkRoutes(api: self).register(in: &router)
-        ClusterRoutes(api: self).register(in: &router)
-        ClientCertificateRoutes(api: self).register(in: &router)
-        FileRoutes<SecretKind>(api: self).register(in: &router)
-        FileRoutes<ConfigKind>(api: self).register(in: &router)
-        TokenRoutes(api: self).register(in: &router)
-        PlacementRoutes(api: self).register(in: &router)
-        ClusterVolumeRoutes(api: self).register(in: &router)
-        router.get("/cluster/images") { request in
-            try .json(operations.clusterImages(named: request.query["name"]))
+    /// The routes that the leader answers.
+    public static let routes: LeaderRoutes = {
+        var leader = LeaderRoutes()
+        ServiceRoutes.register(in: &leader)
+        ServiceVersionRoutes.register(in: &leader)
+        TaskRoutes.register(in: &leader)
+        JobRoutes.register(in: &leader)
+        ClusterUsageRoutes.register(in: &leader)
+        NodeRoutes.register(in: &leader)
+        NetworkRoutes.register(in: &leader)
+        ClusterRoutes.register(in: &leader)
+        ClientCertificateRoutes.register(in: &leader)
+        FileRoutes<SecretKind>.register(in: &leader)
+        FileRoutes<ConfigKind>.register(in: &leader)
+        TokenRoutes.register(in: &leader)
+        PlacementRoutes.register(in: &leader)
+        ClusterVolumeRoutes.register(in: &leader)
+        leader.get("/cluster/images", .read(.image, .all)) { api, request in
+            try .json(api.operations.clusterImages(named: request.query["name"]))
         }
-        return router
-    }
+        return leader
+    }()
+
+    /// Answers requests that a manager has admitted.
+    public func router() -> Router { Self.routes.router(over: self) }
 
     var snapshot: Snapshot { store.snapshot }
 

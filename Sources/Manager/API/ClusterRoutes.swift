@@ -1,3 +1,4 @@
+internal import Access
 internal import Channels
 internal import HTTP
 internal import Model
@@ -8,8 +9,8 @@ internal import Store
 struct ClusterRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/swarm") { _ in
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/swarm", .admin(.cluster, .all)) { api, _ in
             var (cluster, secrets) = try Self.objects(api.snapshot)
             cluster.spec.labels = cluster.spec.labels ?? [:]
             cluster.spec.raft = api.operations.consensus.overlaid(by: cluster.spec.raft)
@@ -19,15 +20,15 @@ struct ClusterRoutes: Sendable {
                     trustRoots: RootRotation.Wanted(secrets).roots.joined(),
                     progress: try RotationProgress(secrets, api.snapshot)))
         }
-        router.post("/swarm/update") { request in
-            try await update(request)
+        leader.post("/swarm/update", .admin(.cluster, .all)) { api, request in
+            try await Self(api: api).update(request)
             return HTTPResponse(.ok)
         }
-        router.post("/swarm/transfer") { request in
-            try await transfer(to: request.query["node"])
+        leader.post("/swarm/transfer", .admin(.cluster, .all)) { api, request in
+            try await Self(api: api).transfer(to: request.query["node"])
             return HTTPResponse(.accepted)
         }
-        router.get("/swarm/unlockkey") { _ in
+        leader.get("/swarm/unlockkey", .admin(.cluster, .all)) { api, _ in
             try .json(SwarmUnlockKey(unlockKey: try Self.objects(api.snapshot).1.unlockKey ?? ""))
         }
     }

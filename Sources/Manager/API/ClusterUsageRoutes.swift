@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -7,29 +8,36 @@ internal import Store
 struct ClusterUsageRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/cluster/usage") { request in
-            let view = try api.view(for: request)
-            let usage = api.operations.usage
-            var rows: [UsageRow]
-            switch request.query["of"] ?? "nodes" {
-            case "nodes": rows = nodes(view, usage)
-            case "services": rows = services(view, usage)
-            case "tasks": rows = tasks(view, usage)
-            case let other:
-                throw HTTPError(.badRequest, "'of' must be nodes, services or tasks, not '\(other.prefix(60))'")
-            }
-            switch request.query["sort"] ?? "name" {
-            case "name": break
-            case "cpu": rows = Self.sorted(rows, by: \.nanoCPUs)
-            case "memory": rows = Self.sorted(rows, by: \.memoryBytes)
-            case let other:
-                throw HTTPError(.badRequest, "'sort' must be name, cpu or memory, not '\(other.prefix(60))'")
-            }
-            let limit = request.query["limit"].map { Int($0) ?? -1 } ?? .max
-            guard limit >= 0 else { throw HTTPError(.badRequest, "'limit' must be a number of rows") }
-            return try .json(Array(rows.prefix(limit)))
+    static func register(in leader: inout LeaderRoutes) {
+        leader.on(.get, "/cluster/usage", rights: rights(for:)) { try .json(Self(api: $0).rows($1)) }
+    }
+
+    private static func rights(for request: HTTPRequest) -> RouteRights {
+        let kinds: [String: AccessPolicy.Kind] = ["nodes": .node, "services": .service, "tasks": .task]
+        return .read(kinds[request.query["of"] ?? "nodes"] ?? .cluster, .byLabels)
+    }
+
+    private func rows(_ request: HTTPRequest) throws -> [UsageRow] {
+        let view = try api.view(for: request)
+        let usage = api.operations.usage
+        var rows: [UsageRow]
+        switch request.query["of"] ?? "nodes" {
+        case "nodes": rows = nodes(view, usage)
+        case "services": rows = services(view, usage)
+        case "tasks": rows = tasks(view, usage)
+        case let other:
+            throw HTTPError(.badRequest, "'of' must be nodes, services or tasks, not '\(other.prefix(60))'")
         }
+        switch request.query["sort"] ?? "name" {
+        case "name": break
+        case "cpu": rows = Self.sorted(rows, by: \.nanoCPUs)
+        case "memory": rows = Self.sorted(rows, by: \.memoryBytes)
+        case let other:
+            throw HTTPError(.badRequest, "'sort' must be name, cpu or memory, not '\(other.prefix(60))'")
+        }
+        let limit = request.query["limit"].map { Int($0) ?? -1 } ?? .max
+        guard limit >= 0 else { throw HTTPError(.badRequest, "'limit' must be a number of rows") }
+        return Array(rows.prefix(limit))
     }
 
     /// The greatest first; those of which nothing is known last.

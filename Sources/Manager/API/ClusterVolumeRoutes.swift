@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -7,21 +8,21 @@ internal import Store
 struct ClusterVolumeRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/cluster/volumes") { request in
-            try checkLevel()
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/volumes", .read(.volume, .all)) { api, request in
+            try Self(api: api).checkLevel()
             let snapshot = api.snapshot
             let records = request.query["node"].map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
             return try .json(records.filter(snapshot.counts).map { Self.summary(of: $0, snapshot) })
         }
-        router.post("/cluster/volumes/bind") { request in
-            try await decide(request) { choices, choice, view in
+        leader.post("/cluster/volumes/bind", .write(.volume, .all, reach: .never)) { api, request in
+            try await Self(api: api).decide(request) { choices, choice, view in
                 guard let node = choice.node else { throw Refusal(.invalid, "the member Node is missing") }
                 return try choices.bind(to: try view.findNode(node), allowsEmpty: choice.allowsEmpty ?? false)
             }
         }
-        router.post("/cluster/volumes/release") { request in
-            try await decide(request) { choices, _, _ in try choices.release() }
+        leader.post("/cluster/volumes/release", .write(.volume, .all, reach: .never)) { api, request in
+            try await Self(api: api).decide(request) { choices, _, _ in try choices.release() }
         }
     }
 

@@ -1,3 +1,4 @@
+internal import Access
 import DockerAPI
 internal import HTTP
 internal import Model
@@ -16,22 +17,25 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
         enum CodingKeys: String, CodingKey { case id = "ID" }
     }
 
-    func register(in router: inout Router) {
+    static func register(in leader: inout LeaderRoutes) {
         let path = "/\(Object.kind)s"
-        router.get(path) { try .json(list($0)) }
-        router.post(path + "/create") { request in
-            let id = try await create(try await request.decode(FileSpec.self), for: request)
+        let write = RouteRights.write(Object.accessKind, .byLabels, reach: .never)
+        let read = RouteRights.read(Object.accessKind, .byLabels)
+        let show = Object.accessKind == .secret ? read.confidential : read
+        leader.get(path, show) { try .json(Self(api: $0).list($1)) }
+        leader.post(path + "/create", write.auditingName) { api, request in
+            let id = try await Self(api: api).create(try await request.decode(FileSpec.self), for: request)
             return try .json(Created(id: id), status: .created)
         }
-        router.get(path + "/{id}") { request in
+        leader.get(path + "/{id}", show) { api, request in
             try .json(api.view(for: request).find(Object.self, try request.capture("id")).shown)
         }
-        router.post(path + "/{id}/update") { request in
-            try await update(request)
+        leader.post(path + "/{id}/update", write) { api, request in
+            try await Self(api: api).update(request)
             return HTTPResponse(.ok)
         }
-        router.delete(path + "/{id}") { request in
-            try await remove(request)
+        leader.delete(path + "/{id}", write) { api, request in
+            try await Self(api: api).remove(request)
             return HTTPResponse(.noContent)
         }
     }

@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -20,20 +21,21 @@ struct JobRoutes: Sendable {
         }
     }
 
-    func register(in router: inout Router) {
-        router.get("/cluster/jobs") { request in
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/jobs", .read(.service, .byLabels)) { api, request in
             let view = try api.view(for: request)
-            return try .json(view.all(Service.self).filter(\.spec.isJob).map { summary($0, view.snapshot) })
+            return try .json(
+                view.all(Service.self).filter(\.spec.isJob).map { Self(api: api).summary($0, view.snapshot) })
         }
-        router.get("/cluster/jobs/{id}") { request in
+        leader.get("/cluster/jobs/{id}", .read(.service, .byLabels)) { api, request in
             let view = try api.view(for: request)
             let service = try view.find(Service.self, try request.capture("id"))
             guard service.spec.isJob else { throw HTTPError(.notFound, "\(service.name ?? service.id) is not a job") }
-            return try .json(summary(service, view.snapshot))
+            return try .json(Self(api: api).summary(service, view.snapshot))
         }
-        router.post("/cluster/jobs/{id}/runs") { request in
+        leader.post("/cluster/jobs/{id}/runs", .write(.service, .byLabels, reach: .possible)) { api, request in
             let (id, given) = (try request.capture("id"), try await request.decode(JobRunRequest.self))
-            try await checkLevel(for: given)
+            try await Self(api: api).checkLevel(for: given)
             let begun = try await api.update { transaction in
                 let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
@@ -44,7 +46,7 @@ struct JobRoutes: Sendable {
             }
             return try .json(begun, status: begun.isNew ? .created : .ok)
         }
-        router.delete("/cluster/jobs/{id}/runs/{number}") { request in
+        leader.delete("/cluster/jobs/{id}/runs/{number}", .write(.service, .byLabels, reach: .never)) { api, request in
             let id = try request.capture("id")
             guard let number = UInt64(try request.capture("number")) else {
                 throw HTTPError(.badRequest, "the number of a run must be a whole number")

@@ -1,3 +1,4 @@
+internal import Access
 import DockerAPI
 internal import HTTP
 internal import Model
@@ -25,13 +26,17 @@ struct NetworkRoutes: Sendable {
         }
     }
 
-    func register(in router: inout Router) {
-        router.get("/networks") { try .json(list($0)) }
-        router.post("/networks/create") { request in
-            try .json(try await create(try await request.decode(NetworkRequest.self), for: request), status: .created)
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/networks", .read(.network, .byLabels)) { try .json(Self(api: $0).list($1)) }
+        leader.post("/networks/create", .write(.network, .byLabels, reach: .never).auditingName) { api, request in
+            try .json(
+                try await Self(api: api).create(try await request.decode(NetworkRequest.self), for: request),
+                status: .created)
         }
-        router.post("/networks/prune") { try .json(PrunedNetworks(names: try await prune($0))) }
-        router.get("/networks/{id}") { request in
+        leader.post("/networks/prune", .write(.network, .all, reach: .never)) {
+            try .json(PrunedNetworks(names: try await Self(api: $0).prune($1)))
+        }
+        leader.get("/networks/{id}", .read(.network, .byLabels)) { api, request in
             // Each node has them. Docker's clients look for them when they create a service there.
             let word = try request.capture("id")
             if request.query["scope"] == "swarm", NetworkAttachmentConfig.predefined.contains(word) {
@@ -44,8 +49,8 @@ struct NetworkRoutes: Sendable {
             }
             return try .json(NetworkDetail(network))
         }
-        router.delete("/networks/{id}") { request in
-            try await remove(request)
+        leader.delete("/networks/{id}", .write(.network, .byLabels, reach: .never)) { api, request in
+            try await Self(api: api).remove(request)
             return HTTPResponse(.noContent)
         }
     }

@@ -1,3 +1,4 @@
+internal import Access
 import DockerAPI
 internal import HTTP
 internal import Model
@@ -7,18 +8,18 @@ internal import Store
 struct NodeRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/nodes") { try .json(await list($0)) }
-        router.get("/nodes/{id}") { request in
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/nodes", .read(.node, .byLabels)) { try .json(await Self(api: $0).list($1)) }
+        leader.get("/nodes/{id}", .read(.node, .byLabels)) { api, request in
             let node = try api.view(for: request).findNode(try request.capture("id"))
-            return try .json(await asOfNow([node])[0])
+            return try .json(await Self(api: api).asOfNow([node])[0])
         }
-        router.post("/nodes/{id}/update") { request in
-            try await update(request)
+        leader.post("/nodes/{id}/update", .write(.node, .byLabels, reach: .never)) { api, request in
+            try await Self(api: api).update(request)
             return HTTPResponse(.ok)
         }
-        router.delete("/nodes/{id}") { request in
-            try await remove(request)
+        leader.delete("/nodes/{id}", .admin(.node, .byLabels)) { api, request in
+            try await Self(api: api).remove(request)
             return HTTPResponse(.ok)
         }
     }

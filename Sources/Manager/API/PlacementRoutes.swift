@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -7,24 +8,24 @@ internal import Store
 struct PlacementRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/cluster/explain/{name}") { request in
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/explain/{name}", .read(.service, .all)) { api, request in
             let explanation = try PlacementExplanation(try api.view(for: request), try request.capture("name"))
             return try .json(try explanation.report(scalingNotes: api.operations.usage.notes))
         }
-        router.get("/cluster/rebalance") { _ in
+        leader.get("/cluster/rebalance", .read(.cluster, .all)) { api, _ in
             try .json(api.snapshot.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: api.now()))
         }
-        router.get("/cluster/rebalance/plan") { _ in
+        leader.get("/cluster/rebalance/plan", .read(.cluster, .all)) { api, _ in
             let snapshot = api.snapshot
             return try .json(try await runOnThread(named: "rebalance-plan") { RebalancePlan.moves(snapshot) })
         }
-        router.post("/cluster/rebalance") { request in
-            try await change(try await request.decode(RebalanceRequest.self))
+        leader.post("/cluster/rebalance", .admin(.cluster, .all)) { api, request in
+            try await Self(api: api).change(try await request.decode(RebalanceRequest.self))
             return HTTPResponse(.ok)
         }
-        router.delete("/cluster/rebalance") { _ in
-            try await stop()
+        leader.delete("/cluster/rebalance", .admin(.cluster, .all)) { api, _ in
+            try await Self(api: api).stop()
             return HTTPResponse(.ok)
         }
     }

@@ -1,3 +1,4 @@
+internal import Access
 import DockerAPI
 internal import HTTP
 internal import Model
@@ -34,24 +35,25 @@ struct ServiceRoutes: Sendable {
         }
     }
 
-    func register(in router: inout Router) {
-        router.get("/services") { try .json(list($0)) }
-        router.post("/services/create") { request in
-            let id = try await create(try await spec(of: request), for: request)
-            return try .json(Created(id: id, warnings: warnings(of: id)), status: .created)
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/services", .read(.service, .byLabels)) { try .json(Self(api: $0).list($1)) }
+        leader.post("/services/create", .write(.service, .byLabels, reach: .possible).auditingName) { api, request in
+            let routes = Self(api: api)
+            let id = try await routes.create(try await routes.spec(of: request), for: request)
+            return try .json(Created(id: id, warnings: routes.warnings(of: id)), status: .created)
         }
-        router.get("/services/{id}") { request in
-            var service = try find(request).shown(insertsDefaults: request.query.flag("insertDefaults"))
+        leader.get("/services/{id}", .read(.service, .byLabels)) { api, request in
+            var service = try Self(api: api).find(request).shown(insertsDefaults: request.query.flag("insertDefaults"))
             if service.spec.isScaled {
                 service.scaling = service.scaling ?? ScalingStatus()
                 service.scaling?.now = api.operations.usage.notes[service.id]
             }
             return try .json(service)
         }
-        router.post("/services/{id}/update") { request in
-            try .json(Updated(warnings: try await update(request)))
+        leader.post("/services/{id}/update", .write(.service, .byLabels, reach: .possible)) { api, request in
+            try .json(Updated(warnings: try await Self(api: api).update(request)))
         }
-        router.delete("/services/{id}") { request in
+        leader.delete("/services/{id}", .write(.service, .byLabels, reach: .never)) { api, request in
             let id = try request.capture("id")
             try await api.update { transaction in
                 let service = try AccessView(transaction.snapshot, for: request).find(Service.self, id, for: .write)
@@ -59,8 +61,8 @@ struct ServiceRoutes: Sendable {
             }
             return HTTPResponse(.ok)
         }
-        router.get("/services/{id}/logs") { request in
-            let service = try find(request)
+        leader.get("/services/{id}/logs", .read(.service, .byLabels)) { api, request in
+            let service = try Self(api: api).find(request)
             let isTTY = service.spec.taskTemplate.containerSpec?.tty ?? false
             return try LogAnswer(request, of: LogSubject(serviceID: service.id), isTTY: isTTY)
                 .response(from: api.operations)

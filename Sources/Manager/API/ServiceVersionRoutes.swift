@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -7,26 +8,36 @@ internal import Store
 struct ServiceVersionRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/cluster/services/{id}/versions") { try .json(versions($0)) }
-        router.post("/cluster/services/{id}/rollback") { request in
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/services/{id}/versions", .read(.service, .byLabels)) {
+            try .json(Self(api: $0).versions($1))
+        }
+        leader.post("/cluster/services/{id}/rollback", .write(.service, .byLabels, reach: .possible)) { api, request in
             guard let text = request.query["to"], let number = UInt64(text) else {
                 throw HTTPError(.badRequest, "the query parameter 'to' must be the number of a version")
             }
-            try await change(request, "rollback to \(number)") { try $0.rollBack($1, to: number, at: $2) }
+            try await Self(api: api).change(request, "rollback to \(number)") {
+                try $0.rollBack($1, to: number, at: $2)
+            }
             return HTTPResponse(.ok)
         }
-        router.post("/cluster/services/{id}/promote") { request in
-            try await change(request, "promoted") { try $0.promote($1, at: $2) }
+        leader.post("/cluster/services/{id}/promote", .write(.service, .byLabels, reach: .never)) { api, request in
+            try await Self(api: api).change(request, "promoted") { try $0.promote($1, at: $2) }
             return HTTPResponse(.ok)
         }
-        router.get(ImageLookup.path) { request in
+        leader.get(ImageLookup.path, .read(.image, .all)) { api, request in
             let digests = Set(request.query.values(of: "digest"))
             return try .json(await api.operations.lookUpImages(named: request.query["name"] ?? "", digests: digests))
         }
-        router.post("/cluster/services/plan") { try .json(try await plan($0)) }
-        router.post("/cluster/services/check") { try .json(try await ServiceCheck.objections($0, api)) }
-        router.post("/cluster/services/plans") { try .json(try await ServiceCheck.plans($0, api)) }
+        leader.post("/cluster/services/plan", .write(.service, .byLabels, reach: .never)) {
+            try .json(try await Self(api: $0).plan($1))
+        }
+        leader.post("/cluster/services/check", .write(.service, .byLabels, reach: .never)) {
+            try .json(try await ServiceCheck.objections($1, $0))
+        }
+        leader.post("/cluster/services/plans", .write(.service, .byLabels, reach: .never)) {
+            try .json(try await ServiceCheck.plans($1, $0))
+        }
     }
 
     private func change(

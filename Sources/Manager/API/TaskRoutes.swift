@@ -1,3 +1,4 @@
+internal import Access
 import DockerAPI
 internal import HTTP
 internal import Model
@@ -7,16 +8,16 @@ internal import Store
 struct TaskRoutes: Sendable {
     let api: ClusterAPI
 
-    func register(in router: inout Router) {
-        router.get("/tasks") { request in
-            let tasks = try list(request).map(\.shown)
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/tasks", .read(.task, .byLabels)) { api, request in
+            let tasks = try Self(api: api).list(request).map(\.shown)
             // Docker's clients ask so to show progress, and count a job's tasks from 0 there.
             let countsFromZero = request.query["filters"]?.contains("_up-to-date") ?? false
             return try .json(countsFromZero ? tasks.map(\.countedFromZero) : tasks)
         }
-        router.get("/tasks/{id}") { try .json(find($0).shown) }
-        router.get("/tasks/{id}/logs") { request in
-            let task = try find(request)
+        leader.get("/tasks/{id}", .read(.task, .byLabels)) { try .json(Self(api: $0).find($1).shown) }
+        leader.get("/tasks/{id}/logs", .read(.task, .byLabels)) { api, request in
+            let task = try Self(api: api).find(request)
             let isTTY = task.spec.containerSpec?.tty ?? false
             let subject = LogSubject(serviceID: task.serviceID, taskID: task.id)
             return try LogAnswer(request, of: subject, isTTY: isTTY).response(from: api.operations)

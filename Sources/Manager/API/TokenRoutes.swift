@@ -1,3 +1,4 @@
+internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
@@ -15,17 +16,19 @@ struct TokenRoutes: Sendable {
         static let secretBytes = 32
     }
 
-    func register(in router: inout Router) {
-        router.get("/tokens") { _ in try .json(api.snapshot.all(AccessToken.self).map { AccessTokenDetail($0) }) }
-        router.get("/tokens/{id}") { request in
-            try .json(AccessTokenDetail(try find(request, in: api.snapshot)))
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/tokens", .admin(.cluster, .all).unaudited) { api, _ in
+            try .json(api.snapshot.all(AccessToken.self).map { AccessTokenDetail($0) })
         }
-        router.post("/tokens/create") { request in
-            try .json(await create(try await request.decode(AccessTokenRequest.self)), status: .created)
+        leader.get("/tokens/{id}", .admin(.cluster, .all).unaudited) { api, request in
+            try .json(AccessTokenDetail(try Self(api: api).find(request, in: api.snapshot)))
         }
-        router.delete("/tokens/{id}") { request in
+        leader.post("/tokens/create", .admin(.cluster, .all).auditingName) { api, request in
+            try .json(await Self(api: api).create(try await request.decode(AccessTokenRequest.self)), status: .created)
+        }
+        leader.delete("/tokens/{id}", .admin(.cluster, .all)) { api, request in
             try await api.update { transaction in
-                let id = try find(request, in: transaction.snapshot).id
+                let id = try Self(api: api).find(request, in: transaction.snapshot).id
                 transaction.delete(AccessToken.self, id)
                 transaction.delete(TokenGrant.self, id)
             }

@@ -85,7 +85,7 @@ struct AccessView: Sendable {
         }
         // Without choices, no label would help.
         let object = choices.isEmpty ? kind.rawValue : "a \(kind.rawValue) with these labels"
-        let reason = purpose.map { ", which \($0) take" } ?? ""
+        let reason = purpose.map { ", which is needed for \($0)" } ?? ""
         let advice = choices.isEmpty ? "" : "; it has access with \(choices.joined(separator: " or "))"
         throw Refusal(
             .forbidden,

@@ -1,52 +1,81 @@
+internal import Access
 internal import DockerAPI
 internal import Model
+internal import Platform
 internal import Store
 
 /// Objects that a service lets its containers reach, compared with its writer's rights. Whoever writes a service can
-/// read what is in its containers. So the writer needs the right to read the secrets, configs and networks, and to be
-/// root on nodes where it binds their files.
+/// read what is in its containers. So the writer needs the right to read the secrets, configs and networks, and `admin`
+/// where the containers reach their node.
 struct ServiceReach: Sendable {
     let view: AccessView
 
     /// - Parameter former: what it was; a change that leaves the containers as they are needs nothing for what they have already.
     /// - Throws: `Refusal` for what the caller may not read, in the words for what is not there.
     func check(_ spec: ServiceSpec, from former: ServiceSpec? = nil) throws {
-        guard !view.isWhole else { return }
+        guard let policy = view.policy else { return }
         let container = spec.taskTemplate.containerSpec
-        let isSame = former != nil && container == former?.taskTemplate.containerSpec
-        let known = isSame ? Set(former?.attachedNetworks.map(\.target) ?? []) : []
-        if spec.isOnHostNetwork, !isSame || former?.isOnHostNetwork != true {
-            try view.check(.admin, .service, with: spec.labels, for: "networks of the node")
-        }
+        let unchanged = former?.taskTemplate.containerSpec == container ? former : nil
+        let known = Set(unchanged?.attachedNetworks.map(\.target) ?? [])
         for config in spec.attachedNetworks where !NetworkAttachmentConfig.predefined.contains(config.target) {
             let network = try view.snapshot.find(Network.self, config.target, kind: "network")
             guard known.contains(network.id) || view.shows(network) else {
                 throw Refusal(.notFound, "network \(config.target) not found", reason: .noSuchNetwork)
             }
         }
-        guard !isSame, let container else { return }
-        try check(Secret.self, container.secrets ?? [])
-        try check(Config.self, container.configs ?? [])
-        let hooks = (container.postStart ?? []) + (container.preStop ?? [])
-        let reachesNode =
-            container.mounts?.contains(where: self.reachesNode) == true
-            || Capabilities.exceedDefaults(container.capabilityAdd ?? [])
-            || container.options.reachesHost || hooks.contains { $0.isPrivileged == true }
-        if reachesNode {
-            try view.check(.admin, .service, with: spec.labels, for: "files, volumes, devices and rights of the node")
+        if unchanged == nil, let container {
+            try check(Secret.self, container.secrets ?? [])
+            try check(Config.self, container.configs ?? [])
+            // A volume may hold another team's data, which a caller who may change all services can read anyway.
+            if let name = container.mounts?.compactMap(\.volumeName).first, !policy.allows(.write, .service) {
+                try view.check(.admin, .service, with: spec.labels, for: "the volume \(name.prefix(200))")
+            }
+        }
+        let given = unchanged.map { reach(of: $0) } ?? []
+        if let added = reach(of: spec).first(where: { !given.contains($0) }) {
+            try view.check(.admin, .service, with: spec.labels, for: added.description)
         }
     }
 
-    /// A driver's options may name any directory of the node. A volume of a name may hold others' data, which who may change all services
-    /// can read anyway.
-    private func reachesNode(_ mount: Mount) -> Bool {
-        switch mount.type ?? .volume {
-        case .tmpfs: false
-        case .volume:
-            mount.volumeOptions?.driverConfig?.options?.isEmpty == false
-                || mount.source?.isEmpty == false && view.policy?.allows(.write, .service) == false
-        default: true
+    /// The ways to their node that the tasks will have, with the volumes and the main service as they are now.
+    private func reach(of spec: ServiceSpec) -> [NodeReach] {
+        var result = outline(of: spec)
+        // Each of the names counts: when one service is removed, the next one becomes the main service.
+        let mains = (spec.group?.mainNames(spec.labels) ?? []).flatMap { view.snapshot.named(Service.self, $0) }
+        result.joined = mains.flatMap { outline(of: $0.spec).reach }
+        return result.reach
+    }
+
+    private func outline(of spec: ServiceSpec) -> ContainerOutline {
+        var outline = ContainerOutline()
+        outline.isOnHostNetwork = spec.isOnHostNetwork
+        outline.logOptions = spec.taskTemplate.logDriver?.options ?? [:]
+        guard let container = spec.taskTemplate.containerSpec else { return outline }
+        outline.mounts = (container.mounts ?? []).map { mount -> ContainerOutline.Mount in
+            switch mount.type ?? .volume {
+            case .tmpfs: .memory
+            case .volume: .volume(mount.source ?? "", hasDriverOptions: hasDriverOptions(mount))
+            default: .path(mount.source ?? "")
+            }
         }
+        outline.options = container.options
+        outline.addedCapabilities = container.capabilityAdd ?? []
+        let hooks = (container.postStart ?? []) + (container.preStop ?? [])
+        outline.hasPrivilegedCommand = hooks.contains { $0.isPrivileged == true }
+        return outline
+    }
+
+    /// Whether the mount gives options, or may mean a volume that some node has with options of the local driver.
+    private func hasDriverOptions(_ mount: Mount) -> Bool {
+        if mount.volumeOptions?.driverConfig?.options?.isEmpty == false { return true }
+        guard let name = mount.volumeName else { return false }
+        // Placeholders can stand for any text.
+        let (start, placeholders) = name.cut(bytes: "{{")
+        let records =
+            placeholders == nil
+            ? view.snapshot.volumes(named: name)
+            : view.snapshot.all(ClusterVolume.self).filter { $0.volume.name.hasPrefix(bytes: String(start)) }
+        return records.contains { $0.volume.mounting != nil && $0.volume.driver == "local" }
     }
 
     private func check<Kind>(_ type: FileObject<Kind>.Type, _ references: [FileReference]) throws {

@@ -1,3 +1,4 @@
+import Access
 import HTTP
 import Model
 import Platform
@@ -73,54 +74,11 @@ import Testing
         #expect(error?.status == .forbidden && error?.message.hasPrefix("ACL not found") == true)
     }
 
-    static let needs: [(HTTPMethod, String, AccessPolicy.Access?, AccessPolicy.Kind)] = [
-        (.get, "/_ping", nil, .any), (.get, "/v1.41/version", nil, .any), (.get, "/v1/status/leader", nil, .any),
-        (.get, "/v1.41/services", .read, .service), (.post, "/services/create", .write, .service),
-        (.get, "/tasks/x/logs", .read, .task), (.delete, "/v1.41/nodes/x", .admin, .node),
-        (.get, "/secrets", .read, .secret), (.post, "/secrets/create", .write, .secret),
-        (.get, "/configs", .read, .config),
-        (.get, "/containers/json", .read, .container), (.get, "/containers/x/archive", .write, .container),
-        (.get, "/containers/x/attach/ws", .write, .container), (.get, "/exec/x/json", .write, .container),
-        (.get, "/swarm", .admin, .cluster), (.post, "/swarm/leave", .admin, .cluster),
-        (.get, "/tokens", .admin, .cluster),
-        (.post, "/tokens/create", .admin, .cluster), (.get, "/info", nil, .any),
-        (.post, "/info", .admin, .cluster), (.get, "/events", .read, .cluster),
-        (.get, "/anything", .admin, .cluster), (.get, "/cluster/images", .read, .image),
-        (.get, "/cluster/jobs", .read, .service), (.post, "/cluster/jobs/backup/runs", .write, .service),
-        (.get, "/cluster/usage", .read, .node), (.post, "/cluster/services/plans", .write, .service),
-        (.get, "/cluster/services/web/versions", .read, .service), (.post, "/cluster/services/plan", .write, .service),
-        (.post, "/v1.41/cluster/services/web/promote", .write, .service), (.get, "/cluster/info", .admin, .cluster),
-        (.get, "/cluster", .admin, .cluster),
-        (.get, "/%73ecrets", .admin, .cluster), (.get, "//services", .admin, .cluster), (.get, "/", .admin, .cluster),
-        (.get, "/v1/kv/app/a", .read, .key), (.put, "/v1/kv/app/a", .write, .key),
-        (.delete, "/v1/kv/app/a", .write, .key),
-        (.put, "/v1/txn", .write, .key), (.put, "/v1/operator/kv/compact", .admin, .key),
-        (.get, "/v1/session/list", .read, .session), (.put, "/v1/session/create", .write, .session),
-        (.get, "/v1/session/create", .write, .session), (.put, "/v1/status/leader", .admin, .cluster),
-        (.get, "/v1/agent/self", .read, .catalog), (.put, "/v1/agent/service/register", .write, .catalog),
-        (.get, "/v1/catalog/nodes", .read, .catalog), (.put, "/v1/catalog/register", .write, .catalog),
-        (.get, "/v1/health/service/web", .read, .catalog), (.get, "/v1/event/list", .read, .catalog),
-        (.put, "/v1/event/fire/deploy", .write, .catalog), (.get, "/v1/query", .read, .catalog),
-        (.post, "/v1/query", .write, .catalog), (.delete, "/v1/query/x", .write, .catalog),
-        (.get, "/v1/query/x/execute", .read, .catalog), (.get, "/v1/acl/tokens", .admin, .cluster),
-        (.get, "/v1/operator/autopilot/health", .read, .cluster), (.delete, "/v1/operator/raft/peer", .admin, .key),
-        (.get, "/v1/snapshot", .admin, .cluster),
-    ]
-
-    @Test(arguments: needs)
-    func callNeedsAccessToKind(
-        method: HTTPMethod, path: String, access: AccessPolicy.Access?, kind: AccessPolicy.Kind
-    ) {
-        let need = AccessNeed(request(method, path))
-        #expect(need?.access == access)
-        if access != nil { #expect(need?.kind == kind) }
-    }
-
     @Test func aPrefixIsOfBytesOfTheKeyItself() throws {
         let policy = AccessPolicy(rules: [.init(kind: .key, access: .write, prefix: "app/é")])
         let caller = Caller(token("ci", policy.rules))
         for (method, path) in [(HTTPMethod.put, "/v1/kv/app/%C3%A9"), (.get, "/v1/kv/app%2F%C3%A9x?recurse")] {
-            #expect(throws: Never.self) { try caller.check(request(method, path)) }
+            #expect(throws: Never.self) { try caller.check(discovery: request(method, path)) }
         }
         let other: [(HTTPMethod, String)] = [
             (.put, "/v1/kv/app/e%CC%81"), (.put, "/v1/kv/app/"), (.get, "/v1/kv/?recurse"), (.get, "/v1/kv"),
@@ -129,7 +87,7 @@ import Testing
             (.post, "/tokens/create"),
         ]
         for (method, path) in other {
-            let error = #expect(throws: HTTPError.self) { try caller.check(request(method, path)) }
+            let error = #expect(throws: HTTPError.self) { try caller.check(discovery: request(method, path)) }
             #expect(error?.status == .forbidden)
         }
     }
@@ -139,7 +97,7 @@ import Testing
         for (method, path) in [
             (HTTPMethod.put, "/v1/kv/app?cas=0"), (.get, "/v1/kv/app?raw&index=7"), (.delete, "/v1/kv/app"),
         ] {
-            #expect(throws: Never.self, "\(path)") { try caller.check(request(method, path)) }
+            #expect(throws: Never.self, "\(path)") { try caller.check(discovery: request(method, path)) }
         }
         let other: [(HTTPMethod, String)] = [
             (.get, "/v1/kv/app?recurse"), (.get, "/v1/kv/app?keys"), (.get, "/v1/kv/app?watch"),
@@ -147,7 +105,7 @@ import Testing
             (.get, "/v1/kv/app/"), (.get, "/v1/kv/ap"), (.get, "/v1/kv/"),
         ]
         for (method, path) in other {
-            #expect(throws: HTTPError.self, "\(path)") { try caller.check(request(method, path)) }
+            #expect(throws: HTTPError.self, "\(path)") { try caller.check(discovery: request(method, path)) }
         }
     }
 
@@ -159,7 +117,7 @@ import Testing
         func check(_ operations: String) async throws {
             var transaction = request(.put, "/v1/txn")
             transaction.body = HTTPBody("[\(operations)]")
-            try caller.check(transaction)
+            try caller.check(discovery: transaction)
             try await caller.checkTransaction(&transaction)
         }
         func operation(_ verb: String, _ key: String) -> String { #"{"KV":{"Verb":"\#(verb)","Key":"\#(key)"}}"# }
@@ -176,43 +134,15 @@ import Testing
         }
     }
 
-    /// As with services: whoever gets files of a node, or all rights on it, is root there.
-    @Test func whatReachesTheNodeTakesAdmin() async throws {
-        func check(_ access: AccessPolicy.Access, _ path: String, _ body: String) async throws {
-            let rules = [AccessPolicy.Kind.container, .volume].map { AccessPolicy.Rule(kind: $0, access: access) }
-            var call = request(.post, path)
-            call.body = HTTPBody(body)
-            let caller = Caller(token("ci", rules))
-            try caller.check(call)
-            try await caller.checkReach(&call)
-            // The route reads it again.
-            #expect(try await call.body.collect(upTo: 1 << 20) == Array(body.utf8))
+    @Test func tokenWithoutAdminIsGivenAReachLimit() throws {
+        func limit(_ access: AccessPolicy.Access, _ reach: RouteRights.Reach) throws -> String? {
+            let caller = Caller(token("ci", [.init(kind: .container, access: access)]))
+            let call = request(.post, "/containers/create", [ReachLimit.field: "from the client"])
+            return try caller.admit(call, to: .write(.container, .all, reach: reach)).headers[ReachLimit.field]
         }
-        func container(_ settings: String) -> String { #"{"Image":"web:1","HostConfig":{\#(settings)}}"# }
-        let plain = #""Binds":["data:/data"],"CapAdd":null,"Privileged":false,"Devices":[]"#
-        let hardened = #""CapDrop":["ALL"],"CapAdd":["NET_BIND_SERVICE"],"SecurityOpt":["no-new-privileges"]"#
-        let harmless = [
-            ("/v1.41/containers/create", container(plain)), ("/containers/create", container(hardened)),
-            ("/containers/web/exec", #"{"Cmd":["sh"],"Privileged":false}"#), ("/volumes/create", #"{"Name":"data"}"#),
-            ("/volumes/create", ""), ("/containers/web/start", ""),
-        ]
-        for (path, body) in harmless { try await check(.write, path, body) }
-        let reaching = [
-            ("/v1.41/containers/create", container(#""Binds":["/:/host"]"#)),
-            ("/containers/create", container(#""Privileged":true"#)),
-            ("/containers/create", container(#""privileged":true"#)),
-            ("/containers/create", container(#""CapAdd":["SYS_ADMIN"]"#)),
-            ("/containers/create", container(#""NetworkMode":"host""#)),
-            ("/containers/create", container(#""PidMode":"host""#)),
-            ("/containers/create", container(#""Mounts":[{"Type":"bind","Source":"/etc","Target":"/e"}]"#)),
-            ("/containers/web/exec", #"{"Cmd":["sh"],"Privileged":true}"#),
-            ("/volumes/create", #"{"Name":"v","DriverOpts":{"type":"none","o":"bind","device":"/"}}"#),
-        ]
-        for (path, body) in reaching {
-            let error = await #expect(throws: HTTPError.self, "\(body)") { try await check(.write, path, body) }
-            #expect(error?.status == .forbidden)
-            try await check(.admin, path, body)
-        }
+        #expect(try limit(.write, .possible) == "token ci lacks admin of container")
+        #expect(try limit(.admin, .possible) == nil)
+        #expect(try limit(.write, .never) == nil)
     }
 
     /// To register a program is not to deploy one.
@@ -247,9 +177,9 @@ import Testing
         #expect(throws: HTTPError.self) { try some.caller(onDiscoveryPort: get) }
         let closed = known(token("app", [writing]), token("anonymous", [reading]))
         get.headers["X-Consul-Token"] = nil
-        #expect(throws: Never.self) { try closed.caller(onDiscoveryPort: get)?.check(get) }
-        #expect(throws: HTTPError.self) { try closed.caller(onDiscoveryPort: put)?.check(put) }
-        #expect(throws: Never.self) { try closed.caller(onDiscoveryPort: shown)?.check(shown) }
+        #expect(throws: Never.self) { try closed.caller(onDiscoveryPort: get)?.check(discovery: get) }
+        #expect(throws: HTTPError.self) { try closed.caller(onDiscoveryPort: put)?.check(discovery: put) }
+        #expect(throws: Never.self) { try closed.caller(onDiscoveryPort: shown)?.check(discovery: shown) }
     }
 
     @Test func aCertificateCountsMoreThanAToken() async throws {
@@ -275,37 +205,17 @@ import Testing
         try await eventually { known.now().tokens.isEmpty }
     }
 
-    @Test func labelsOpenTheCallsThatHeedThem() throws {
-        let caller = Caller(token("ci", [.init(kind: .any, access: .write, labels: ["team=red"])]))
-        let allowed: [(HTTPMethod, String)] = [
-            (.get, "/v1.41/services"), (.post, "/services/create"), (.post, "/services/web/update"),
-            (.get, "/services/web/logs"), (.get, "/tasks/x"), (.get, "/tasks/x/logs"), (.post, "/nodes/x/update"),
-            (.get, "/info"),
-            (.delete, "/networks/a"), (.get, "/secrets/a"), (.post, "/v1.41/configs/a/update"),
-        ]
-        for (method, path) in allowed { #expect(throws: Never.self) { try caller.check(request(method, path)) } }
-        let other: [(HTTPMethod, String)] = [
-            (.delete, "/nodes/x"), (.get, "/containers/json"), (.get, "/images/json"), (.get, "/v1/kv/a"),
-            (.get, "/v1/catalog/services"), (.get, "/events"), (.get, "/tokens"), (.post, "/services/web/other"),
-            (.post, "/networks/prune"), (.put, "/services"), (.get, "/services/web/logs/x"), (.get, "/services/"),
-            (.get, "//services"), (.post, "/networks/a/connect"), (.get, "/services/%2e%2e/x"),
-        ]
-        for (method, path) in other {
-            let error = #expect(throws: HTTPError.self) { try caller.check(request(method, path)) }
-            #expect(error?.status == .forbidden, "\(method) \(path)")
-        }
-    }
-
     /// Who leads holds the caller to its labels: it hears from the manager that let the call in, and from nobody else, who that is.
     @Test func onlyManagersForwardCallerIdentity() throws {
+        let rights = RouteRights.read(.service, .byLabels)
         let forged: HTTPHeaders = ["x-martlet-caller-TOKEN": "idother"]
         let ci = Caller(token("ci", [.init(kind: .service, access: .write)]))
         var call = request(.get, "/services", forged)
-        #expect(try ci.admit(call).headers[AccessToken.callerField] == "idci")
-        #expect(try ci.admit(request(.get, "/services")).headers[AccessToken.callerField] == "idci")
+        #expect(try ci.admit(call, to: rights).headers[AccessToken.callerField] == "idci")
+        #expect(try ci.admit(request(.get, "/services"), to: rights).headers[AccessToken.callerField] == "idci")
         call.peer = HTTPPeer(entrance: .local(user: 0))
-        #expect(try Caller(call, { nil }).admit(call).headers[AccessToken.callerField] == nil)
+        #expect(try Caller(call, { nil }).admit(call, to: rights).headers[AccessToken.callerField] == nil)
         call.peer = HTTPPeer(nodeID: "n1", role: "manager")
-        #expect(try Caller(call, { nil }).admit(call).headers[AccessToken.callerField] == "idother")
+        #expect(try Caller(call, { nil }).admit(call, to: rights).headers[AccessToken.callerField] == "idother")
     }
 }

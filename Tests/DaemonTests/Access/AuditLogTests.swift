@@ -1,7 +1,9 @@
+import Access
 import Channels
 import Discovery
 import Foundation
 import HTTP
+import Model
 import Platform
 import TestSupport
 import Testing
@@ -38,19 +40,22 @@ import Testing
     @Test func everyWriteIsWrittenDownWithWhatCameOfIt() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let handler = AccessGate.handler(
-            { request in
-                if request.path.hasSuffix("/web") { throw HTTPError(.notFound, "no such service") }
-                // The body is whole for the handler, although the name was read from it.
-                #expect(try await request.body.collect(upTo: 1 << 20).count == (request.method == .post ? 41 : 0))
-                return HTTPResponse(.created)
-            }, AuditLog(path: path))
+        let answer: HTTPHandler = { request in
+            if request.path.hasSuffix("/web") { throw HTTPError(.notFound, "no such service") }
+            // The body is whole for the handler, although the name was read from it.
+            #expect(try await request.body.collect(upTo: 1 << 20).count == (request.method == .post ? 41 : 0))
+            return HTTPResponse(.created)
+        }
+        let audit = AuditLog(path: path)
+        let handler = AccessGate.handler(answer, audit)
+        let create = AccessGate.handler(needing: .admin(.secret, .all).auditingName, answer, audit)
+        let list = AccessGate.handler(needing: .read(.service, .all), answer, audit)
         let body = #"{"Name":"db","Data":"aHVudGVyMg==      "}"#
         #expect(body.utf8.count == 41)
-        _ = try await handler(request(.post, "/v1.41/secrets/create?token=hunter2", body))
+        _ = try await create(request(.post, "/v1.41/secrets/create?token=hunter2", body))
         await #expect(throws: HTTPError.self) { try await handler(request(.delete, "/v1.41/services/web")) }
         await #expect(throws: HTTPError.self) { try await handler(request(.put, "/v1/kv/a", "hunter2", try reader())) }
-        _ = try await handler(request(.get, "/v1.41/services"))
+        _ = try await list(request(.get, "/v1.41/services"))
         _ = try await handler(request(.get, "/v1.41/swarm/unlockkey"))
         _ = try await handler(request(.get, "/v41/swarm/unlockkey"))
         _ = try await handler(request(.get, "/vx/swarm"))
@@ -75,7 +80,8 @@ import Testing
     @Test func aNameIsOneLineWhateverIsInIt() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let handler = AccessGate.handler({ _ in HTTPResponse(.ok) }, AuditLog(path: path))
+        let handler = AccessGate.handler(
+            needing: .admin(.service, .all).auditingName, { _ in HTTPResponse(.ok) }, AuditLog(path: path))
         let names = [
             #"a\n{\"who\":\"somebody else\"}"#, #"\u0000\u001b[31m"#, String(repeating: "x", count: 100_000), "\\\"",
         ]

@@ -1,3 +1,4 @@
+import Access
 import Channels
 import Discovery
 import HTTP
@@ -41,50 +42,6 @@ import Testing
         }
     }
 
-    static let allowed: [(HTTPMethod, String)] = [
-        (.get, "/_ping"), (.head, "/_ping"), (.get, "/v1.41/_ping"), (.get, "/info"), (.get, "/v1.41/services"),
-        (.get, "/v1.41/services/web"), (.get, "/v1.41/services/web/logs"), (.get, "/v1.47/tasks/x/logs"),
-        (.get, "/nodes"), (.get, "/networks/a"), (.get, "/configs"), (.get, "/configs/nginx"),
-        (.get, "/containers/json"),
-        (.get, "/containers/abc/logs"), (.get, "/images/json"), (.get, "/images/team/web:1/json"),
-        (.get, "/v1.47/cluster/images"), (.get, "/cluster/jobs"), (.get, "/cluster/usage"),
-        (.get, "/cluster/services/web/versions"),
-        (.get, "/v1/kv/a/b"),
-        (.get, "/v1/status/leader"), (.get, "/v1/session/list"), (.get, "/v1/query"), (.get, "/v1/query/x/execute"),
-    ]
-
-    @Test(arguments: allowed) func readOnlyCallerMayRead(method: HTTPMethod, path: String) {
-        #expect(ReadOnlyCalls.contain(method, path))
-    }
-
-    static let forbidden: [(HTTPMethod, String)] = [
-        (.post, "/services/create"), (.delete, "/services/web"), (.put, "/services"),
-        (.post, "/v1.41/services/web/update"),
-        (.get, "/secrets"), (.get, "/v1.41/secrets/db"), (.get, "/swarm"), (.get, "/v1.41/swarm"),
-        (.get, "/swarm/unlockkey"), (.get, "/swarm/backup"), (.post, "/swarm/client-certificate"),
-        (.get, "/exec/x/json"), (.post, "/containers/x/exec"), (.get, "/containers/x/attach/ws"),
-        (.post, "/containers/x/attach"), (.get, "/containers/x/archive"), (.head, "/containers/x/archive"),
-        (.get, "/containers/x/export"), (.get, "/images/get"), (.get, "/images/web/get"), (.put, "/v1/kv/a"),
-        (.delete, "/v1/kv/a"), (.put, "/v1/txn"), (.put, "/v1/session/create"), (.put, "/v1/session/renew/x"),
-        (.get, "/v1/session/create"), (.get, "/v1/operator/kv/compact"),
-        (.get, "/services/../secrets"), (.get, "//secrets"), (.get, "/v1.41//secrets"), (.get, "/%73ecrets"),
-        (.get, "/v1.41/v1.41/secrets"), (.get, "/Secrets"), (.get, "secrets"), (.get, ""), (.get, "/"),
-        (.get, "/services/"), (.get, "/v1.41"), (.get, "/images//json/x"), (.get, "/containers/x/json/../archive"),
-        (.get, "/distribution/json"), (.post, "/cluster/services/web/rollback"), (.post, "/cluster/services/plan"),
-    ]
-
-    @Test(arguments: forbidden) func readOnlyCallerMayNotChangeOrReadSecrets(method: HTTPMethod, path: String) throws {
-        // What names no route of its own is let through to be not found; nothing here is a route that gives something away.
-        let isHarmless = ["/distribution/json"].contains(path)
-        #expect(ReadOnlyCalls.contain(method, path) == isHarmless)
-        let caller = try Caller(HTTPPeer(entrance: .secured(certificate(.readOnly))))
-        guard !isHarmless else { return }
-        let error = #expect(throws: HTTPError.self) { try caller.check(HTTPRequest(method, path)) }
-        #expect(error?.status == .forbidden)
-        let admin = try Caller(HTTPPeer(entrance: .secured(certificate(.admin))))
-        #expect(throws: Never.self) { try admin.check(HTTPRequest(method, path)) }
-    }
-
     /// The discovery API holds the call to the names in the rules; every other entrance refuses it.
     @Test func aTokenForOneServiceMayCallOnlyWhatLooksAtNames() throws {
         let rule = AccessPolicy.Rule(kind: .catalog, access: .write, key: "web", part: .service)
@@ -93,7 +50,7 @@ import Testing
             policy: AccessPolicy(rules: [rule]))
         let caller = Caller(token)
         let registration = HTTPRequest(.put, "/v1/agent/service/register")
-        #expect(throws: HTTPError.self) { try caller.check(registration) }
+        #expect(throws: HTTPError.self) { try caller.check(discovery: registration) }
         #expect(try caller.catalogRights(for: registration) != .all)
         #expect(try caller.catalogRights(for: HTTPRequest(.get, "/v1/status/leader")) == .all)
         for path in ["/v1/kv/web", "/v1/agent/metrics", "/v1/event/list", "/v1/operator/autopilot/health", "/services"]
@@ -106,7 +63,7 @@ import Testing
         let waiting = HTTPRequest(.get, "/v1/health/service/web?index=7")
         for (known, goesOn) in [(token, true), (narrower, false)] {
             let tokens = AccessTokens(tokens: ["web": known], now: .zero)
-            #expect(try caller.mayGoOn(with: waiting, tokens) == goesOn)
+            #expect(caller.mayGoOn(with: waiting, needing: DiscoveryAPI.rights(for: waiting), tokens) == goesOn)
         }
     }
 

@@ -1,3 +1,5 @@
+import Access
+import Discovery
 import HTTP
 import Model
 import Platform
@@ -25,23 +27,31 @@ import Testing
             proposer = Applying(store)
             let access = KnownAccess(store, time: clock) { calls.review($0) }
             self.access = access
-            handler = AccessGate.handler(
-                { request in
-                    if request.query["index"] != nil { try await Task.sleep(for: .seconds(300)) }
-                    if request.upgradeProtocol != nil {
-                        return .hijack(request) { stream in
-                            try await stream.write(Array("shell".utf8))
-                            _ = try await stream.read(upTo: 100)
-                        }
+            let answer: HTTPHandler = { request in
+                if request.query["index"] != nil { try await Task.sleep(for: .seconds(300)) }
+                if request.upgradeProtocol != nil {
+                    return .hijack(request) { stream in
+                        try await stream.write(Array("shell".utf8))
+                        _ = try await stream.read(upTo: 100)
                     }
-                    guard request.query["follow"] != nil else { return HTTPResponse(.ok, body: HTTPBody("short")) }
-                    return HTTPResponse(
-                        .ok,
-                        body: .stream { writer in
-                            try await writer.write("first")
-                            try await Task.sleep(for: .seconds(300))
-                        })
-                }, nil, calls: calls, tokens: { access.now() })
+                }
+                guard request.query["follow"] != nil else { return HTTPResponse(.ok, body: HTTPBody("short")) }
+                return HTTPResponse(
+                    .ok,
+                    body: .stream { writer in
+                        try await writer.write("first")
+                        try await Task.sleep(for: .seconds(300))
+                    })
+            }
+            let gate = AccessGate(
+                calls: calls, tokens: { access.now() },
+                route: { AccessGate.Route(rights: Self.rights(for: $0), handler: answer) })
+            handler = { try await gate.respond(to: $0) }
+        }
+
+        static func rights(for request: HTTPRequest) -> RouteRights {
+            if DiscoveryAPI.serves(request.path) { return DiscoveryAPI.rights(for: request) }
+            return request.method == .get ? .read(.service, .byLabels) : .write(.container, .byLabels, reach: .possible)
         }
 
         func put(_ name: String, _ rules: [AccessPolicy.Rule], expiresAt: Timestamp? = nil) async throws {

@@ -1,3 +1,4 @@
+import Access
 import Channels
 import Discovery
 import HTTP
@@ -12,16 +13,18 @@ struct RightsProbe {
     private static let authority = CertificateAuthority.make(clusterID: "c1")
 
     private let auditPath: String
+    private let rights: APIRoute.Rights
     private let admin: Certificate
     private let reader: Certificate
 
-    init(auditPath: String) throws {
+    init(auditPath: String, rights: @escaping APIRoute.Rights) throws {
         func certificate(_ role: ClientIdentity.Role) throws -> Certificate {
             try Self.authority.issue(
                 CertificateRequest(signedBy: .generate()), to: try #require(ClientIdentity(name: "jane", role: role)),
                 of: "c1", validity: .seconds(3600))
         }
         self.auditPath = auditPath
+        self.rights = rights
         (admin, reader) = (try certificate(.admin), try certificate(.readOnly))
     }
 
@@ -100,7 +103,7 @@ struct RightsProbe {
     }
 
     private func gate(for call: HTTPRequest, _ audit: AuditLog?, _ tokens: AccessTokens?) -> HTTPHandler {
-        AccessGate.handler({ _ in HTTPResponse(.ok) }, audit, tokens: { tokens })
+        AccessGate.handler(needing: rights(call), { _ in HTTPResponse(.ok) }, audit, tokens: { tokens })
     }
 
     private static let hash = AccessToken.hash(of: "secret")

@@ -1,5 +1,4 @@
 import HTTP
-import Model
 import Testing
 
 @testable import Daemon
@@ -26,12 +25,5 @@ import Testing
         }
         let denied = RegistryHost.answer(HTTPError(.forbidden, "token ci lacks write of image"))
         #expect(denied.status == .forbidden && denied.headers["WWW-Authenticate"] == nil)
-    }
-
-    @Test func policiesAboutImagesHoldForTheRegistry() {
-        #expect(AccessNeed(HTTPRequest(.get, "/v2/app/manifests/1")) == AccessNeed(HTTPRequest(.get, "/images/json")))
-        #expect(AccessNeed(HTTPRequest(.patch, "/v2/app/blobs/uploads/1"))?.access == .write)
-        #expect(ReadOnlyCalls.contain(.get, "/v2/team/app/blobs/sha256:1") && ReadOnlyCalls.contain(.get, "/v2/"))
-        #expect(!ReadOnlyCalls.contain(.post, "/v2/app/blobs/uploads/"))
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import ContainerTestSupport
 import DockerAPI
 import Foundation
@@ -41,9 +42,11 @@ struct BuildSite: Sendable {
             engineID: "n1", dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run")
         configuration.cgroupParent = "/martlet-test/\(Identifier.random().prefix(8))"
         let node = try await NodeEngine.open(configuration, loop: loop)
-        var router = Router(prefixes: ["", "/v{version}"])
-        ImageRoutes(node: node).register(in: &router)
-        UsageRoutes(node: node).register(in: &router)
+        let routes = APIRoutes { routes in
+            ImageRoutes(node: node).register(in: &routes)
+            UsageRoutes(node: node).register(in: &routes)
+        }
+        let router = Router(unchecked: routes.all)
         return BuildSite(node: node, router: router, folder: folder, loop: loop)
     }
 

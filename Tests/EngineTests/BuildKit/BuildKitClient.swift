@@ -30,7 +30,9 @@ final class BuildKitClient: Sendable {
     /// The paths that were asked for, by folder.
     let requests = FolderRequests()
 
-    init(_ site: BuildSite, _ files: Files, secrets: [String: String] = [:]) async throws {
+    init(_ site: BuildSite, _ files: Files, secrets: [String: String] = [:], headers: HTTPHeaders = HTTPHeaders())
+        async throws
+    {
         let path = site.folder.path + "/\(Identifier.randomHex(bytes: 4)).sock"
         server = HTTPServer(loop: site.loop, router: site.router)
         try server.listen(on: .unix(path))
@@ -43,7 +45,8 @@ final class BuildKitClient: Sendable {
         for method in methods { request.headers.add("X-Docker-Expose-Session-Grpc-Method", method) }
         session = HTTP2Connection(try #require(try await http.upgrade(request, to: "h2c").stream), as: .server)
         control = HTTP2Connection(
-            try #require(try await http.upgrade(HTTPRequest(.post, "/grpc"), to: "h2c").stream), as: .client)
+            try #require(try await http.upgrade(HTTPRequest(.post, "/grpc", headers: headers), to: "h2c").stream),
+            as: .client)
         var services = GRPCServer()
         services.on(methods[0]) { [requests] in try await Self.send(files, $0, requests) }
         services.answer(methods[1]) { message, _ in

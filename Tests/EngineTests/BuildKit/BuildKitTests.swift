@@ -1,3 +1,4 @@
+import Access
 import ContainerTestSupport
 import Foundation
 import GRPC
@@ -14,11 +15,11 @@ struct BuildKitTests {
     private static let base = "FROM \(TestImage.tag)\n"
 
     private func with(
-        _ files: BuildKitClient.Files, secrets: [String: String] = [:],
+        _ files: BuildKitClient.Files, secrets: [String: String] = [:], headers: HTTPHeaders = HTTPHeaders(),
         _ body: (BuildSite, BuildKitClient) async throws -> Void
     ) async throws {
         try await BuildSite.with { site in
-            let client = try await BuildKitClient(site, files, secrets: secrets)
+            let client = try await BuildKitClient(site, files, secrets: secrets, headers: headers)
             do { try await body(site, client) } catch {
                 await client.close()
                 throw error
@@ -147,6 +148,18 @@ struct BuildKitTests {
                 let error = try await client.build([name: value]).error
                 #expect(error?.code == .unimplemented && error?.message.contains(value) == true)
             }
+        }
+    }
+
+    @Test func limitedCallerCannotBuildOnAnotherNetwork() async throws {
+        var headers = HTTPHeaders()
+        headers[ReachLimit.field] = "token ci lacks admin of image"
+        try await with(["Dockerfile": Self.base + "RUN true"], headers: headers) { _, client in
+            for mode in ["host", "container:web"] {
+                let error = try await client.build(["force-network-mode": mode]).error
+                #expect(error?.message.contains("lacks admin of image") == true, "\(mode)")
+            }
+            #expect(try await client.build().error == nil)
         }
     }
 

@@ -40,6 +40,13 @@ import Testing
         }
     }
 
+    @Test func clientCannotHaveTheCallersIdentityRemoved() {
+        let forwarded = HTTPProxy.endToEnd([
+            "Connection": "X-Martlet-Caller-Token, X-Drop", "X-Martlet-Caller-Token": "id", "X-Drop": "1",
+        ])
+        #expect(forwarded.map(\.name) == ["X-Martlet-Caller-Token"])
+    }
+
     @Test func circlesAreBroken() async throws {
         try await Self.run { _ in
             .text("x")

@@ -265,6 +265,57 @@ import Testing
         }
     }
 
+    @Test func indirectWaysToTheNodeNeedAdmin() async throws {
+        try await run { (two: Two) async throws in
+            two.api.cluster.members.set(level: CommandLevel.current)
+            func create(_ body: String, as token: String?) async throws -> Int {
+                try await two.api.call(.post, "/services/create", body, as: token).status
+            }
+            let red = #","Labels":{"team":"red"}"#
+            let onHost = TestAPI.service("onhost", task: #","Networks":[{"Target":"host"}]"#, more: red)
+            #expect(try await create(onHost, as: nil) == 201)
+            func sidecar(_ name: String, of main: String, _ labels: String = "") -> String {
+                TestAPI.service(name, more: #","Labels":{"team":"red","martlet.group":"\#(main)"\#(labels)}"#)
+            }
+            #expect(try await create(sidecar("a", of: "onhost"), as: two.red) == 403)
+            #expect(try await create(sidecar("a", of: "redweb"), as: two.red) == 201)
+            // Once s_onhost is removed, the label means onhost.
+            #expect(try await create(TestAPI.service("s_onhost", more: red), as: two.red) == 201)
+            #expect(try await create(sidecar("b", of: "onhost", #","\#(StackLabel.name)":"s""#), as: two.red) == 403)
+
+            func logging(_ address: String) -> String {
+                let driver = #","LogDriver":{"Name":"syslog","Options":{"syslog-address":"\#(address)"}}"#
+                return TestAPI.service("logs", task: driver, more: red)
+            }
+            #expect(try await create(logging("unix:///run/a.sock"), as: two.red) == 403)
+            #expect(try await create(logging("tcp://logs.example:514"), as: two.red) == 201)
+            let version = two.version(Service.self, "logs")
+            let socket = logging("unix:///run/a.sock")
+            #expect(try await two.status(.post, "/services/logs/update", query: version, socket, as: two.red) == 403)
+
+            let bind = #","Mounts":[{"Type":"bind","Source":"/","Target":"/host"}]"#
+            let mode = #","Mode":{"ReplicatedJob":{}}"#
+            #expect(try await create(TestAPI.service("reader", container: bind, more: red + mode), as: nil) == 201)
+            #expect(try await create(TestAPI.service("job", more: red + mode), as: nil) == 201)
+            let variable = #"{"Parameters":{"F":"/host/f"}}"#
+            #expect(try await two.status(.post, "/cluster/jobs/reader/runs", variable, as: two.red) == 403)
+            #expect(try await two.status(.post, "/cluster/jobs/reader/runs", "{}", as: two.red) == 201)
+            #expect(try await two.status(.post, "/cluster/jobs/job/runs", variable, as: two.red) == 201)
+
+            let mounting = NodeVolume.mounting(driver: nil, options: ["o": "bind", "device": "/"])
+            let node = two.api.cluster.snapshot.all(Node.self)[0]
+            let record = ClusterVolume(
+                NodeVolume(name: "bound", mounting: mounting), on: node, state: .present, at: start)
+            try await two.api.cluster.store.update(through: two.api.cluster.proposer, at: start) { try $0.put(record) }
+            try await two.make("services", [.init(kind: .service, access: .write)])
+            for (volume, status) in [("bound", 403), ("bo{{.Service.Name}}", 403), ("data-{{.Task.Slot}}", 201)] {
+                let mount = #","Mounts":[{"Type":"volume","Source":"\#(volume)","Target":"/data"}]"#
+                #expect(
+                    try await create(TestAPI.service("und", container: mount), as: "services") == status, "\(volume)")
+            }
+        }
+    }
+
     @Test func aNodesRoleIsForItsAdmins() async throws {
         try await run { (two: Two) async throws in
             let node = two.api.cluster.snapshot.all(Node.self)[0]

@@ -1,3 +1,4 @@
+import Access
 import DockerAPI
 import FoundationEssentials
 import HTTP
@@ -55,6 +56,7 @@ struct BuildRequest: Sendable {
         options.arguments = try Self.object(query, "buildargs", of: String?.self).compactMapValues(\.self)
         try readSettings(query)
         options.allowsHostNetwork = settings.configuration.networkMode == "host"
+        try ReachLimit(request).check(reach)
         if let text = request.headers["X-Registry-Config"], !text.isEmpty {
             // Base64 for URLs.
             let plain = text.utf8.map { $0 == 0x2D ? 0x2B : $0 == 0x5F ? 0x2F : $0 }
@@ -72,6 +74,18 @@ struct BuildRequest: Sendable {
             else { throw HTTPError(.badRequest, "invalid header \(Self.secretsHeader)") }
             secrets = found.mapValues { [UInt8]($0) }
         }
+    }
+
+    /// The ways to the node that the steps would have. Each step looks up the container whose network it joins, so that one counts
+    /// as unknown.
+    var reach: [NodeReach] {
+        var outline = ContainerOutline()
+        outline.options = settings.options
+        outline.isOnHostNetwork = options.allowsHostNetwork
+        if let container = settings.configuration.networkMode?.after(bytes: "container:") {
+            outline.joined = [.network(ofContainer: String(container))]
+        }
+        return outline.reach
     }
 
     /// The client's login at the registry of an image.

@@ -1,7 +1,9 @@
+import Access
 import DockerAPI
 import Glibc
 import HTTP
 import Images
+import Model
 import Platform
 
 /// The Engine API's routes that make images: builds and commits.
@@ -19,12 +21,12 @@ struct BuildRoutes: Sendable {
         buildKit = BuildKit(node: node, workplace: workplace)
     }
 
-    /// Adds `/build` and `/commit` to the router.
-    func register(in router: inout Router) {
-        router.post("/build") { try await build($0) }
-        router.post("/build/prune") { try await prune($0) }
-        router.change(.post, "/commit") { try await commit($0) }
-        buildKit.register(in: &router)
+    /// Adds `/build` and `/commit` to the API.
+    func register(in routes: inout APIRoutes) {
+        routes.node.post("/build", .write(.image, .all, reach: .possible)) { try await build($0) }
+        routes.node.post("/build/prune", .write(.image, .all, reach: .never)) { try await prune($0) }
+        routes.node.change(.post, "/commit", .admin(.cluster, .all)) { try await commit($0) }
+        buildKit.register(in: &routes)
     }
 
     private func build(_ request: HTTPRequest) async throws -> HTTPResponse {

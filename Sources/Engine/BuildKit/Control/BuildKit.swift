@@ -1,6 +1,8 @@
+import Access
 import GRPC
 import HTTP
 import Images
+import Model
 import Platform
 
 /// Answers clients that speak BuildKit's protocol: `docker build` since version 23, `docker buildx` and `docker compose build`.
@@ -28,11 +30,11 @@ struct BuildKit: Sendable {
         jobs = Arrivals(loop: node.containers.loop)
     }
 
-    func register(in router: inout Router) {
-        router.post("/session") { try openSession($0) }
-        router.post("/grpc") { request in
+    func register(in routes: inout APIRoutes) {
+        routes.node.post("/session", .write(.image, .all, reach: .never)) { try openSession($0) }
+        routes.node.post("/grpc", .write(.image, .all, reach: .possible)) { request in
             try Self.checkUpgrade(request)
-            let services = services
+            let services = self.services(within: ReachLimit(request))
             return .hijack(request) { await services.serve(HTTP2Connection($0, as: .server)) }
         }
     }
@@ -68,9 +70,11 @@ struct BuildKit: Sendable {
 
     // MARK: Builds
 
-    private var services: GRPCServer {
+    private func services(within limit: ReachLimit) -> GRPCServer {
         var server = GRPCServer()
-        server.answer("/moby.buildkit.v1.Control/Solve") { message, _ in try await solve(try SolveRequest(message)) }
+        server.answer("/moby.buildkit.v1.Control/Solve") { message, _ in
+            try await solve(try SolveRequest(message), within: limit)
+        }
         server.on("/moby.buildkit.v1.Control/Status") { try await status($0) }
         server.on("/moby.buildkit.v1.Control/Session") { call in
             try await serve(CallStream(call)) { name in
@@ -92,7 +96,7 @@ struct BuildKit: Sendable {
             let (job, request) = (try await job(of: call), try BridgeSolveRequest(message))
             if let address = request.address { return BridgeSolveRequest.answer(try await look(at: address)) }
             let build = try await build(
-                request.frontend, request.options, request.hasDefinition, request.inputs, for: job)
+                request.frontend, request.options, request.hasDefinition, request.inputs, for: job, within: limit)
             return BridgeSolveRequest.answer(try await job.solve(build))
         }
         // Results are whole from the start.
@@ -118,7 +122,7 @@ struct BuildKit: Sendable {
 
     private func build(
         _ frontend: String, _ options: [String: String], _ hasDefinition: Bool, _ inputs: [String: String] = [:],
-        for job: SolveJob
+        for job: SolveJob, within limit: ReachLimit
     ) async throws -> SessionBuild {
         guard !hasDefinition else {
             throw GRPCStatus(.unimplemented, "builds of LLB definitions are not supported yet: use a Dockerfile")
@@ -132,6 +136,7 @@ struct BuildKit: Sendable {
             request.options.allowsHostNetwork =
                 request.settings.configuration.networkMode == "host"
                 || job.request.entitlements.contains("network.host")
+            try limit.check(request.reach)
             var build = SessionBuild(
                 node: node, workplace: workplace, request: request,
                 session: try await session(job.request.session), trace: job.trace)
@@ -146,7 +151,7 @@ struct BuildKit: Sendable {
         }
     }
 
-    private func solve(_ request: SolveRequest) async throws -> [UInt8] {
+    private func solve(_ request: SolveRequest, within limit: ReachLimit) async throws -> [UInt8] {
         let job = SolveJob(request, results)
         let output = try await output(of: request)
         jobs.add(job, as: request.build)
@@ -159,7 +164,8 @@ struct BuildKit: Sendable {
             if !request.frontend.isEmpty || request.hasDefinition {
                 group.addTask {
                     do {
-                        let build = try await build(request.frontend, request.options, request.hasDefinition, for: job)
+                        let build = try await build(
+                            request.frontend, request.options, request.hasDefinition, for: job, within: limit)
                         job.finish(.result(try await job.solve(build)))
                     } catch {
                         job.finish(.failure(GRPCStatus(describing: error)))

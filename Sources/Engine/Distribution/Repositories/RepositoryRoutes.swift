@@ -1,6 +1,8 @@
+public import Access
 import DockerAPI
 public import HTTP
 public import Images
+import Model
 import Platform
 
 /// A registry that clients push to and pull from: all of the OCI distribution API. Names are in an index that nodes share. Content that
@@ -24,6 +26,11 @@ public struct RepositoryRoutes: Sendable {
         uploads = BlobUploads(images)
         self.index = index
         self.source = source
+    }
+
+    /// The rights that a call needs. They are the same for all repositories.
+    public static func rights(for request: HTTPRequest) -> RouteRights {
+        request.method == .get || request.method == .head ? .read(.image, .all) : .write(.image, .all, reach: .never)
     }
 
     /// Answers all below `/v2/`. Errors are answers too.

@@ -1,3 +1,4 @@
+import Access
 import Agent
 import Engine
 import HTTP
@@ -5,7 +6,7 @@ import Model
 
 /// Decides who answers a request about a container: this node where it has the container, else the leader, which knows where every
 /// task is.
-struct ContainerReach: Sendable {
+struct ContainerForwarding: Sendable {
     let node: LocalNode
     private let cluster: ClusterForwarding
 
@@ -23,12 +24,20 @@ struct ContainerReach: Sendable {
         }
     }
 
-    /// The leader's answer; nil if this node is to answer.
-    func respond(to request: HTTPRequest) async throws -> HTTPResponse? {
-        guard let call = ContainerCall(request.path) else { return nil }
+    /// The route with a handler that asks the leader about containers of other nodes.
+    func forwarded(_ route: APIRoute) -> APIRoute {
+        APIRoute(route.method, route.pattern, rights: route.rights) { request in
+            if let answer = try await leadersAnswer(to: request, route.rights(request)) { return answer }
+            return try await route.handler(request)
+        }
+    }
+
+    /// Nil if this node is to answer.
+    private func leadersAnswer(to request: HTTPRequest, _ rights: RouteRights) async throws -> HTTPResponse? {
+        let call = try ContainerCall(request)
         // A manager has looked at its own containers.
         if request.peer.nodeID != nil { return try await cluster.respond(to: request) }
-        if !isBoundToLabels(request) {
+        if !isBoundToLabels(request, rights) {
             do {
                 _ = try await node.agent.engine.containers.find(call.reference)
                 return nil
@@ -45,9 +54,9 @@ struct ContainerReach: Sendable {
     }
 
     /// Only the leader can hold a caller to the labels of services.
-    private func isBoundToLabels(_ request: HTTPRequest) -> Bool {
+    private func isBoundToLabels(_ request: HTTPRequest, _ rights: RouteRights) -> Bool {
         guard let id = request.headers[AccessToken.callerField] else { return false }
-        guard let policy = node.discovery.tokens?.tokens[id]?.policy, let need = AccessNeed(request) else {
+        guard let policy = node.discovery.tokens?.tokens[id]?.policy, let need = rights.need else {
             return true
         }
         return !policy.allows(need.access, need.kind)

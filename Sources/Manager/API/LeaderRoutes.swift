@@ -1,0 +1,48 @@
+public import Access
+public import HTTP
+
+/// The routes that the leader answers. Their handlers get the state as an argument, so that every node knows their rights, also
+/// one that has no state.
+public struct LeaderRoutes: Sendable {
+    typealias Handler = nonisolated(nonsending) @Sendable (ClusterAPI, HTTPRequest) async throws -> HTTPResponse
+
+    private struct Route: Sendable {
+        let method: HTTPMethod
+        let pattern: String
+        let rights: APIRoute.Rights
+        let handler: Handler
+    }
+
+    private var all: [Route] = []
+
+    /// Adds a route whose rights depend on the request.
+    mutating func on(
+        _ method: HTTPMethod, _ pattern: String, rights: @escaping APIRoute.Rights, _ handler: @escaping Handler
+    ) {
+        all.append(Route(method: method, pattern: pattern, rights: rights, handler: handler))
+    }
+
+    mutating func get(_ pattern: String, _ rights: RouteRights, _ handler: @escaping Handler) {
+        on(.get, pattern, rights: { _ in rights }, handler)
+    }
+
+    mutating func post(_ pattern: String, _ rights: RouteRights, _ handler: @escaping Handler) {
+        on(.post, pattern, rights: { _ in rights }, handler)
+    }
+
+    mutating func delete(_ pattern: String, _ rights: RouteRights, _ handler: @escaping Handler) {
+        on(.delete, pattern, rights: { _ in rights }, handler)
+    }
+
+    /// The routes as any node serves them: `forward` takes their requests to the leader.
+    public func forwarded(by forward: @escaping HTTPHandler) -> [APIRoute] {
+        all.map { APIRoute($0.method, $0.pattern, rights: $0.rights, handler: forward) }
+    }
+
+    /// The routes as the leader answers them.
+    func router(over api: ClusterAPI) -> Router {
+        var router = Router(prefixes: APIRoute.prefixes)
+        for route in all { router.on(route.method, route.pattern) { try await route.handler(api, $0) } }
+        return router
+    }
+}
