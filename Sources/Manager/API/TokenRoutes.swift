@@ -24,7 +24,10 @@ struct TokenRoutes: Sendable {
             try .json(AccessTokenDetail(try Self(api: api).find(request, in: api.snapshot)))
         }
         leader.post("/tokens/create", .admin(.cluster, .all).auditingName) { api, request in
-            try .json(await Self(api: api).create(try await request.decode(AccessTokenRequest.self)), status: .created)
+            let body = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
+            try RequestJSON.peek(PolicyMembers.self, into: body).check()
+            let token = try RequestJSON.decode(AccessTokenRequest.self, from: body)
+            return try .json(await Self(api: api).create(token), status: .created)
         }
         leader.delete("/tokens/{id}", .admin(.cluster, .all)) { api, request in
             try await api.update { transaction in

@@ -43,7 +43,7 @@ import Testing
         (#"{"Name":"a","Policy":{"rules":[{"kind":"key","access":"read","prefix":""}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"key","access":"read","prefix":"a","key":"a"}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"catalog","access":"read","key":"a"}]}}"#, 400),
-        (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","label":["a"]}]}}"#, 501),
+        (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","label":["a"]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","labels":{"a":"b"}}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","labels":[]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","labels":["=b"]}]}}"#, 400),
@@ -59,6 +59,23 @@ import Testing
         try await TestAPI.run { api in
             let answer = try await api.call(.post, "/tokens/create", body)
             #expect(answer.status == status, "\(answer.text)")
+            #expect(api.cluster.snapshot.count(AccessToken.self) == 0)
+        }
+    }
+
+    @Test(arguments: [
+        (
+            #"{"rules":[{"kind":"*","access":"write","label":["team=web"]}]}"#,
+            "no member 'label'. Did you mean 'labels'?"
+        ),
+        (#"{"rules":[{"kind":"key","access":"write","Prefx":""}]}"#, "Did you mean 'prefix'?"),
+        (#"{"rules":[{"kind":"key","acess":"write"}]}"#, "Did you mean 'access'?"),
+        (#"{"rules":[{"kind":"node","access":"read","name":"a"}]}"#, "It can have: kind, access, labels"),
+        (#"{"rule":[]}"#, "Did you mean 'rules'?"),
+    ]) func unknownMemberOfAPolicyIsRefusedWithASuggestion(policy: String, advice: String) async throws {
+        try await TestAPI.run { api in
+            let answer = try await api.call(.post, "/tokens/create", #"{"Name":"a","Policy":\#(policy)}"#)
+            #expect(answer.status == 400 && answer.member("message")?.contains(advice) == true, "\(answer.text)")
             #expect(api.cluster.snapshot.count(AccessToken.self) == 0)
         }
     }

@@ -1,47 +1,46 @@
-public import Access
-public import HTTP
-internal import Model
-internal import Platform
+import HTTP
+import Model
+import Store
 
+/// Changes by callers that may change only some prepared queries or sessions. They are checked here, before the leader gets the call.
 extension DiscoveryAPI {
-    /// Query parameters with which a call about a key is still about that key alone.
-    private static let singleKeyOptions: Set<String> = [
-        "raw", "flags", "cas", "acquire", "release", "index", "wait", "consistent", "stale", "max_stale", "leader",
-        "cached", "dc", "ns", "partition", "pretty", "token",
-    ]
+    /// Sees to it that this member's state shows what was acknowledged before the call.
+    nonisolated(nonsending) func freshen() async throws { try await freshen(try ReadOptions(HTTPQuery())) }
 
-    /// The rights that a call needs. This API is dispatched by the part after `/v1/`, and so are its rights. A part that is not
-    /// named here needs `admin` of the cluster.
-    public static func rights(for request: HTTPRequest) -> RouteRights {
-        let isReading = request.method == .get || request.method == .head
-        let segments = (request.path.after(bytes: "/v1/") ?? "").split(
-            byte: "/", maxSplits: 2, omittingEmptySubsequences: false)
-        let (part, subject) = (segments.first ?? "", segments.dropFirst().first ?? "")
-        let access = { (kind: AccessPolicy.Kind) -> RouteRights in
-            isReading ? .read(kind, .all) : .write(kind, .all, reach: .never)
+    /// The request, whose body may have been read.
+    ///
+    /// - Throws: `HTTPError` 403.
+    nonisolated(nonsending) func checked(
+        _ request: HTTPRequest, changing path: QueryPath
+    ) async throws -> HTTPRequest {
+        if rights.isAll { return request }
+        if case .one(let id) = path {
+            try await freshen()
+            if let known = cluster.store.snapshot.get(PreparedQuery.self, id) { try rights.check(.write, known) }
         }
-        let rights: RouteRights
-        switch (part, subject) {
-        case ("kv", _):
-            let key = try? PercentCoding.decode(String(request.path.after(bytes: "/v1/kv/") ?? ""))
-            let isSingle = request.query.items.allSatisfy { singleKeyOptions.contains($0.name) }
-            rights = access(.key).about(key: key, isSingle: isSingle)
-        case ("txn", _): rights = .write(.key, .all, reach: .never)
-        case ("session", "list"), ("session", "info"), ("session", "node"): rights = access(.session)
-        case ("session", _): rights = .write(.session, .all, reach: .never)
-        case ("status", _) where isReading: rights = .open
-        case ("agent", "metrics") where isReading: rights = .read(.cluster, .all)
-        case ("catalog", _), ("health", _), ("agent", _), ("event", _), ("query", _): rights = access(.catalog)
-        case ("coordinate", _) where isReading: rights = .read(.catalog, .all)
-        case ("acl", "token") where isReading && request.path == "/v1/acl/token/self": rights = .open.confidential
-        case ("operator", "raft") where isReading, ("operator", "autopilot") where isReading:
-            rights = .read(.cluster, .all)
-        case ("operator", _) where isReading && subject != "kv": rights = .read(.cluster, .all).confidential
-        case ("operator", _): rights = .admin(.key, .all)
-        // Like a backup, it is audited although it changes nothing.
-        case ("snapshot", _): return .admin(.cluster, .all)
-        default: rights = .admin(.cluster, .all)
+        if request.method == .delete { return request }
+        let body = try await request.body.collect(upTo: QueryRequest.Limits.bodyBytes)
+        let wish = try RequestJSON.decode(QueryRequest.self, from: body)
+        let name = wish.name ?? ""
+        if !name.isEmpty || wish.template?.type?.isEmpty == false { try rights.check(.write, .query, name) }
+        var whole = request
+        whole.body = HTTPBody(body)
+        return whole
+    }
+
+    /// - Throws: `HTTPError` 403.
+    nonisolated(nonsending) func checkChange(ofSession id: String) async throws {
+        if rights.isAll { return }
+        try await freshen()
+        if let session = cluster.store.snapshot.part(SessionState.self).session(id) {
+            try rights.check(.write, .session, session.node)
         }
-        return isReading ? rights.unaudited : rights
+    }
+}
+
+extension CatalogRights {
+    /// A query without a name belongs to whoever knows its ID, as in Consul.
+    func check(_ access: AccessPolicy.Access, _ query: PreparedQuery) throws(HTTPError) {
+        if let name = query.name { try check(access, .query, name) }
     }
 }
