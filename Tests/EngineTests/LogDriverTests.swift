@@ -31,6 +31,14 @@ struct LogDriverTests {
 
     private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 
+    @Test(arguments: ["", "rfc3164", "rfc5424", "rfc5424micro"])
+    func lineBreakInATagDoesNotSplitTheMessage(format: String) throws {
+        let source = LogSource(Self.record, options: ["tag": "a\r\n<0>b"], host: "node1")
+        let message = try SyslogFormat(["syslog-format": format], isLocal: true).encode(Self.line, from: source)
+        #expect(message.firstIndex { $0 < 0x20 } == message.count - 1)
+        #expect(Self.text(message).contains("a__<0>b"))
+    }
+
     @Test("a line in each of syslog's forms")
     func syslog() throws {
         let stderr = 3 * 8 + 3

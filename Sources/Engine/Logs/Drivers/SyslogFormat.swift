@@ -36,17 +36,19 @@ struct SyslogFormat: Sendable, Equatable {
     func encode(_ line: ContainerLogLine, from source: LogSource) -> [UInt8] {
         // Errors for what came from stderr, information for the rest.
         let priority = facility * 8 + (line.stream == .stderr ? 3 : 6)
+        // A line break would end the message, and the rest of the tag could pose as another one.
+        let tag = String(decoding: source.tag.utf8.map { $0 < 0x20 ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
         let head =
             switch kind {
-            case .local: "<\(priority)>\(Self.stamp(line.timestamp)) \(source.tag)[\(source.shortID)]: "
+            case .local: "<\(priority)>\(Self.stamp(line.timestamp)) \(tag)[\(source.shortID)]: "
             case .rfc3164:
-                "<\(priority)>\(Self.stamp(line.timestamp)) \(source.host) \(source.tag)[\(source.shortID)]: "
+                "<\(priority)>\(Self.stamp(line.timestamp)) \(source.host) \(tag)[\(source.shortID)]: "
             case .rfc5424:
-                "<\(priority)>1 \(Timestamp(seconds: line.timestamp.seconds)) \(source.host) \(source.tag) "
-                    + "\(source.shortID) \(source.tag) - "
+                "<\(priority)>1 \(Timestamp(seconds: line.timestamp.seconds)) \(source.host) \(tag) "
+                    + "\(source.shortID) \(tag) - "
             case .rfc5424micro:
-                "<\(priority)>1 \(Self.micro(line.timestamp)) \(source.host) \(source.tag) \(source.shortID) "
-                    + "\(source.tag) - "
+                "<\(priority)>1 \(Self.micro(line.timestamp)) \(source.host) \(tag) \(source.shortID) "
+                    + "\(tag) - "
             }
         let message = Array(head.utf8) + line.bytes + [UInt8(ascii: "\n")]
         return isCounted ? Array("\(message.count) ".utf8) + message : message
