@@ -32,10 +32,13 @@ enum EngineAPIRoutes {
             networks.register(in: &routes)
             MissingCalls.register(in: &routes)
         }
-        let containers = ContainerForwarding(node: node)
+        let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
         var routes = RouteList(
-            own.node.all + own.container.all.map(containers.forwarded)
-                + ClusterAPI.routes.forwarded { try await cluster.respond(to: $0) })
+            own.node.all + containers + ClusterAPI.routes.forwarded { try await cluster.respond(to: $0) })
+        let commands = TokenCommands(
+            calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers))
+        let start = routes.route(.post, "/exec/{exec}/start")
+        routes.intercept(start.method, start.pattern) { try await commands.start($0, by: start) }
         networks.intercept(in: &routes)
         if sharesImages {
             routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }

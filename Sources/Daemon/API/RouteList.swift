@@ -7,7 +7,7 @@ struct RouteList {
 
     init(_ routes: [APIRoute]) { all = routes }
 
-    /// Replaces the handler of a route; its rights stay. For routes of the leader in which the node that is asked takes part.
+    /// Replaces the handler of a route; its rights stay. For routes of other nodes in which the node that is asked takes part.
     mutating func intercept(_ method: HTTPMethod, _ pattern: String, _ handler: @escaping HTTPHandler) {
         all[index(method, pattern)].handler = handler
     }

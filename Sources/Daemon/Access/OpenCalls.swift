@@ -60,6 +60,16 @@ final class OpenCalls: Sendable {
         return response.held { body in try await hold.run { try await body() } }
     }
 
+    /// Runs `body` for as long as the caller may make the call.
+    ///
+    /// - Throws: `HTTPError` 403 once its token does not allow it any more, 503 once the node is no manager.
+    func hold(
+        _ request: HTTPRequest, needing rights: RouteRights, by caller: Caller,
+        known: @escaping @Sendable () -> AccessTokens?, _ body: @escaping @Sendable () async throws -> Void
+    ) async throws {
+        try await Hold(calls: self, caller: caller, request: request, rights: rights, known: known).run(body)
+    }
+
     /// Consul's blocking queries.
     private static func mayWait(_ request: HTTPRequest) -> Bool {
         request.query["index"] != nil || request.query["wait"] != nil

@@ -20,6 +20,11 @@ extension ContainerRoutes {
             try await engine.execSession(request.capture("exec")).resize(Self.terminalSize(request))
             return HTTPResponse(.ok)
         }
+        // Docker has no such route.
+        routes.container.change(.post, "/exec/{exec}/kill", .write(.container, .byLabels, reach: .never)) { request in
+            try await engine.execSession(request.capture("exec")).kill()
+            return HTTPResponse(.noContent)
+        }
     }
 
     private func createExec(_ request: HTTPRequest) async throws -> HTTPResponse {

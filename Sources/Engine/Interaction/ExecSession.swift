@@ -16,6 +16,7 @@ final class ExecSession: Sendable {
         var phase = Phase.created
         var size: TerminalSize?
         var endedAt: ContinuousClock.Instant?
+        var isKilled = false
     }
 
     let id: String
@@ -62,6 +63,17 @@ final class ExecSession: Sendable {
         // It may have been asked for while the process was being made.
         if let size { process.output?.resize(size) }
     }
+
+    /// Kills the process with its children: now, or as soon as it has started.
+    func kill() async {
+        let phase = state.withLock { state in
+            state.isKilled = true
+            return state.phase
+        }
+        if case .running(let process) = phase { await process.kill() }
+    }
+
+    var isKilled: Bool { state.withLock { $0.isKilled } }
 
     func ended(_ code: Int32) {
         state.withLock { state in
@@ -141,6 +153,7 @@ extension ContainerEngine {
         do {
             let process = try await exec(session.specification, in: id, size: await session.size(loop: loop))
             session.began(process)
+            if session.isKilled { await process.kill() }
             tell("exec_start: " + arguments.joined(separator: " "), id, ["execID": session.id])
             // Ends with the process.
             Task {
