@@ -9,7 +9,7 @@ struct PlacementRoutes: Sendable {
     let api: ClusterAPI
 
     static func register(in leader: inout LeaderRoutes) {
-        leader.get("/cluster/explain/{name}", .read(.service, .all)) { api, request in
+        leader.get("/cluster/explain/{name}", .read(.service, .byLabels)) { api, request in
             let explanation = try PlacementExplanation(try api.view(for: request), try request.capture("name"))
             return try .json(try explanation.report(scalingNotes: api.operations.usage.notes))
         }

@@ -24,8 +24,11 @@ enum ServiceCheck {
     /// - Returns: the effects on tasks, by the names of the services. Refused services have no plan.
     static func plans(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [String: ServicePlan] {
         let trial = try await trial(request, api, upTo: Limits.plannedChanges)
+        let view = try AccessView(trial.transaction.snapshot, tokenID: trial.tokenID)
         return try await runOnThread(named: "service-plan") {
-            UpdateRehearsal.plans(of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now)
+            UpdateRehearsal.plans(of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now).mapValues {
+                view.redacting($0)
+            }
         }
     }
 

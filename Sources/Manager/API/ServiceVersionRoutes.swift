@@ -106,7 +106,7 @@ struct ServiceVersionRoutes: Sendable {
             ?? rules.create(given.pinning(image), id: Identifier.random(), at: now)
         // A large service takes a while.
         return try await runOnThread(named: "service-plan") {
-            UpdateRehearsal(service, after: former, in: rules.view.snapshot, at: now).plan()
+            rules.view.redacting(UpdateRehearsal(service, after: former, in: rules.view.snapshot, at: now).plan())
         }
     }
 }

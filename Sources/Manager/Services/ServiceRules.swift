@@ -13,6 +13,7 @@ struct ServiceRules: Sendable {
     func create(_ given: ServiceSpec, id: String, at now: Timestamp) throws -> Service {
         try view.check(.write, .service, with: given.labels)
         try ServiceReach(view: view).check(given)
+        try checkPriority(of: given, from: nil)
         var given = given
         if given.name?.isEmpty != false {
             given.name = RandomName.make { view.snapshot.named(Service.self, $0).isEmpty }
@@ -140,6 +141,7 @@ struct ServiceRules: Sendable {
 
     private func replaceSpec(of service: Service, by spec: ServiceSpec) throws -> Service {
         try view.check(.write, .service, with: spec.labels)
+        try checkPriority(of: spec, from: service.spec)
         var result = service
         if hasSettled(service) || service.previousSpec == nil { result.previousSpec = service.spec }
         if spec.group != service.spec.group || !spec.effectiveTaskSpec.means(service.spec.effectiveTaskSpec)
@@ -156,6 +158,15 @@ struct ServiceRules: Sendable {
         result.specBase = service.version
         result.updateStatus = Self.continuedUpdate(of: service, in: result)
         return result
+    }
+
+    /// A high priority displaces the tasks of other teams, so a token with labels needs `admin` to raise it above the default.
+    private func checkPriority(of spec: ServiceSpec, from former: ServiceSpec?) throws {
+        guard view.policy?.allows(.write, .service) == false else { return }
+        let usual = PlacementLabels.defaultPriority
+        let priority = { (spec: ServiceSpec?) in spec?.labels?[PlacementLabels.priority].flatMap { Int($0) } ?? usual }
+        guard priority(spec) > max(usual, priority(former)) else { return }
+        try view.check(.admin, .service, with: spec.labels, for: "a priority above \(usual)")
     }
 
     /// The status of an update that goes on after a change which needs no other tasks; nil if the planners are to begin again.

@@ -316,6 +316,45 @@ import Testing
         }
     }
 
+    @Test func tokenWithLabelsCannotRaiseAPriority() async throws {
+        try await run { (two: Two) async throws in
+            two.api.cluster.members.set(level: CommandLevel.current)
+            func service(_ name: String, _ priority: Int) -> String {
+                TestAPI.service(name, more: #","Labels":{"team":"red","martlet.priority":"\#(priority)"}"#)
+            }
+            #expect(try await two.status(.post, "/services/create", service("a", 51), as: two.red) == 403)
+            #expect(try await two.status(.post, "/services/create", service("a", 50), as: two.red) == 201)
+            #expect(try await two.api.call(.post, "/services/create", service("b", 80)).status == 201)
+            for (priority, status) in [(81, 403), (80, 200), (70, 200), (80, 403)] {
+                let version = two.version(Service.self, "b")
+                #expect(
+                    try await two.status(
+                        .post, "/services/b/update", query: version, service("b", priority), as: two.red) == status)
+            }
+            try await two.make("all", [.init(kind: .service, access: .write)])
+            #expect(try await two.status(.post, "/services/create", service("c", 100), as: "all") == 201)
+        }
+    }
+
+    @Test func plansAndExplanationsNameNoOtherTeam() async throws {
+        try await run { (two: Two) async throws in
+            #expect(try await two.status(.get, "/cluster/explain/redweb", as: two.looker) == 200)
+            #expect(try await two.status(.get, "/cluster/explain/blueweb", as: two.looker) == 404)
+            let plan = ServicePlan(steps: [
+                .init(.stop, "blueweb.1", reason: "displaced by redweb.1, priority 50 over 10"),
+                .init(.stop, "blueweb"),
+                .init(.wait, "new.1", reason: "waiting for blueweb.host.example, redweb.2 to stop"),
+            ])
+            let expected = ServicePlan(steps: [
+                .init(.stop, "(hidden)", reason: "displaced by redweb.1, priority 50 over 10"),
+                .init(.stop, "(hidden)"),
+                .init(.wait, "new.1", reason: "waiting for (hidden), redweb.2 to stop"),
+            ])
+            #expect(try AccessView(two.api.cluster.snapshot, tokenID: two.red).redacting(plan) == expected)
+            #expect(try AccessView(two.api.cluster.snapshot, tokenID: nil).redacting(plan) == plan)
+        }
+    }
+
     @Test func aNodesRoleIsForItsAdmins() async throws {
         try await run { (two: Two) async throws in
             let node = two.api.cluster.snapshot.all(Node.self)[0]

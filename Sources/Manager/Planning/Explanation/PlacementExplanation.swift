@@ -67,7 +67,8 @@ struct PlacementExplanation {
     private func place(_ task: ClusterTask) -> PlacementReport.Place {
         PlacementReport.Place(
             id: task.id, name: task.placeName(in: snapshot), state: task.status.state,
-            node: task.status.state < .assigned ? nil : task.nodeID.map(name), reason: task.status.error)
+            node: task.status.state < .assigned ? nil : task.nodeID.map(name),
+            reason: task.status.error.map { view.redacting(in: $0) })
     }
 
     private func name(_ nodeID: String) -> String {
@@ -164,7 +165,7 @@ struct PlacementExplanation {
         }
         let scaled = (service.scaling?.decisions ?? []).map { "\($0.at): \($0.from) to \($0.to), \($0.reason)" }
         let status = service.updateStatus.map { "\($0.state): \($0.message ?? "")" }
-        return [
+        let sections: [PlacementReport.Section] = [
             // The list of tasks has the reasons too, unless it is cut.
             .init("Waiting", wanted.count > Limits.tasks ? waiting : []),
             .init(
@@ -175,5 +176,6 @@ struct PlacementExplanation {
             .init("Automatic scaling", service.spec.isScaled ? [scalingNote ?? ""].filter { !$0.isEmpty } : []),
             .init("Changes of the number of replicas", scaled),
         ]
+        return sections.map { .init($0.title, $0.lines.map { view.redacting(in: $0) }) }
     }
 }
