@@ -23,6 +23,8 @@ enum Status: Command {
             // The knowledge of this node is all there is, and it matters most now.
             if case .table = session.format { session.console.write(local(info.value)) }
             throw error
+        } catch let error as EngineError where error.status == 403 {
+            nodes = []
         }
         let services = try await session.engine.fetch(
             [Fetched<Service>].self, ["services"], query: [("status", "true")])
@@ -53,6 +55,10 @@ enum Status: Command {
             ["managers", "\(reachable) of \(managers.count) reachable, leader: \(leader?.displayName ?? "none")"],
             ["nodes", "\(ready) of \(nodes.count) ready"],
         ]
+        // The daemon leaves these out for a token that may not read all nodes. Its counts would describe a cluster without a leader.
+        if info.id.isEmpty, info.swarm.nodes == nil {
+            rows = [["nodes", "the token may read \(nodes.isEmpty ? "none" : "\(nodes.count)") of them"]]
+        }
         rows += ServiceOverview(services).rows
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
@@ -64,8 +70,9 @@ enum Status: Command {
                     separator: "; "),
             ]
         }
-        text +=
-            "\n" + table(["ID", "NODE", "STATE", "AVAILABILITY", "ROLE", "ADDRESS", "MESSAGE"], nodeRows)
+        if !nodes.isEmpty {
+            text += "\n" + table(["ID", "NODE", "STATE", "AVAILABILITY", "ROLE", "ADDRESS", "MESSAGE"], nodeRows)
+        }
         if !services.isEmpty {
             let rows = services.sorted { ($0.name ?? "") < ($1.name ?? "") }.map { service in
                 [service.name ?? "", service.modeText, service.replicasText, service.spec.imageText, service.portsText]
