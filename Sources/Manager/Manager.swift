@@ -22,6 +22,8 @@ public final class Manager: Sendable {
         static let leaderPause: Duration = .milliseconds(50)
     }
 
+    /// What workers have said about the policy of `anonymous`.
+    public let anonymous = AnonymousConfirmations()
     let store: Store
     let proposer: any Proposer
     private let members: any MemberGroup
@@ -167,6 +169,11 @@ extension Manager: ClusterOperations {
 
     /// Voters and learners.
     public func members() async -> [GroupMember] { await members.members() }
+
+    /// Waits a moment for the workers, and returns the names of those that have not confirmed the policy.
+    public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] {
+        try await anonymous.wait(for: policy, in: store.snapshot, clock: clock)
+    }
 
     /// The lowest level of the managers.
     public func commandLevel() async -> Int { await members.commandLevel() }

@@ -30,6 +30,8 @@ final class CatalogCopy: LeaderContact {
         var revision: UInt64?
         /// The manager that sent it.
         var origin: String?
+        /// That manager's digest of the policy in `standing`; nil if it has sent none.
+        var policyDigest: String?
         /// When the first attempt failed after which none has succeeded, in monotonic time.
         var lostAt: Duration?
     }
@@ -96,9 +98,10 @@ final class CatalogCopy: LeaderContact {
             ("wait", "\(Limits.waitSeconds)"), ("packed", PackedFrames.coding),
             ("queries", keeper.current.queries.digest),
         ]
-        let (revision, origin) = state.withLock { ($0.revision, $0.origin) }
+        let (revision, origin, digest) = state.withLock { ($0.revision, $0.origin, $0.policyDigest) }
         if let revision { query.append(("after", "\(revision)")) }
         if let origin { query.append(("of", origin)) }
+        if let digest { query.append((CatalogFeed.anonymousOption, digest)) }
         let response = try await ask(HTTPRequest(.get, DiscoveryHost.catalogPath, query: query))
         guard response.status == .ok else { throw try await HTTPError(response) }
         var frames = FrameReader(limit: CatalogNews.Limits.frameBytes)
@@ -153,6 +156,7 @@ final class CatalogCopy: LeaderContact {
         keeper.advance(to: head.revision)
         state.withLock { $0.origin = response.headers[CatalogFeed.originField] }
         note(Standing(anonymous: head.anonymous), at: head.revision)
+        state.withLock { $0.policyDigest = response.headers[CatalogFeed.anonymousField] }
     }
 
     private static func unpack(_ frame: [UInt8]) throws -> [CatalogNews.Batch] {

@@ -1,5 +1,6 @@
 import Discovery
 import HTTP
+import Manager
 import Model
 import Platform
 
@@ -40,6 +41,11 @@ actor CatalogFeed {
     /// The header that names the manager whose catalog the answer has.
     static let originField = "X-Martlet-Catalog-Origin"
 
+    /// The header with a digest of the answer's policy for callers without a token.
+    static let anonymousField = "X-Martlet-Anonymous"
+    /// The query parameter in which a copy returns that digest once it applies the policy.
+    static let anonymousOption = "anonymous"
+
     /// Only this manager's changes continue a copy that it sent: others take several changes together at other places.
     private let origin = Identifier.random()
     private let keeper: CatalogKeeper
@@ -75,7 +81,10 @@ actor CatalogFeed {
         // A manager that has just begun to lead may be behind for a moment. One that stays behind has another past.
         if let revision { try await keeper.reach(revision: revision) }
         if let sender = request.query["of"], sender != origin { revision = nil }
-        if let revision {
+        // Another policy is news too.
+        let hasPolicy =
+            request.query[Self.anonymousOption].map { $0 == AnonymousConfirmations.digest(of: anonymous()) } ?? true
+        if let revision, hasPolicy {
             let wait = Duration.seconds(min(max(0, try request.query.integer("wait") ?? 0), Limits.waitSeconds))
             // An empty catalog's index is 1.
             try await keeper.change(of: .all, after: max(1, revision), within: wait)
@@ -92,8 +101,12 @@ actor CatalogFeed {
         let start = isPacked ? [whole?.packed ?? []] : whole?.frames ?? []
         let first = hasQueries ? [try head.frame, CatalogNews.frame(queries.encoded)] : [try head.frame]
         let frames = first + start + encode(changes)
+        let headers: HTTPHeaders = [
+            "Content-Type": "application/octet-stream", Self.originField: origin,
+            Self.anonymousField: AnonymousConfirmations.digest(of: head.anonymous),
+        ]
         return HTTPResponse(
-            .ok, headers: ["Content-Type": "application/octet-stream", Self.originField: origin],
+            .ok, headers: headers,
             body: .stream(length: frames.reduce(0) { $0 + $1.count }) { writer in
                 for frame in frames { try await writer.write(frame) }
             })

@@ -31,6 +31,9 @@ struct DiscoveryHost: Sendable {
         if DiscoveryAPI.serves(request.path) { return try await handIn(request) }
         switch (request.method, request.path) {
         case (.get, Self.catalogPath):
+            if let digest = request.query[CatalogFeed.anonymousOption], let nodeID = request.peer.nodeID {
+                manager.anonymous.record(digest, of: nodeID)
+            }
             return try await feed.respond(to: request) { [node] in node.tokens?.anonymous?.policy }
         case (.put, Self.catalogPath): return try await write(request)
         case (.get, Self.admissionPath): return try admit(request)

@@ -22,6 +22,9 @@ public protocol ClusterOperations: Sendable {
     /// The images of a name and those with some digests, once the nodes have had time to report to a new leader.
     func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup
 
+    /// Waits a moment for the workers to apply the policy of `anonymous`, and returns the names of those that have not confirmed it.
+    func workersWithout(anonymous policy: AccessPolicy) async throws -> [String]
+
     /// Usage of nodes and tasks, as far as their agents have told this leader.
     var usage: UsageFigures { get }
 
@@ -50,6 +53,8 @@ extension ClusterOperations {
     public func clusterImages(named name: String?) -> [ClusterImage] { [] }
     /// The same.
     public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup { ImageLookup() }
+    /// Without nodes there is no worker to wait for.
+    public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] { [] }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

@@ -14,6 +14,21 @@ struct TokenRoutes: Sendable {
         static let labels = 16
         static let labelBytes = 512
         static let secretBytes = 32
+        static let namedWorkers = 20
+    }
+
+    /// A new token, with the extra member `Warnings`.
+    private struct Created: Encodable {
+        private enum Key: String, CodingKey { case warnings = "Warnings" }
+
+        let token: AccessTokenDetail
+        let warnings: [String]?
+
+        func encode(to encoder: any Encoder) throws {
+            try token.encode(to: encoder)
+            var container = encoder.container(keyedBy: Key.self)
+            try container.encodeIfPresent(warnings, forKey: .warnings)
+        }
     }
 
     static func register(in leader: inout LeaderRoutes) {
@@ -27,7 +42,9 @@ struct TokenRoutes: Sendable {
             let body = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
             try RequestJSON.peek(PolicyMembers.self, into: body).check()
             let token = try RequestJSON.decode(AccessTokenRequest.self, from: body)
-            return try .json(await Self(api: api).create(token), status: .created)
+            let routes = Self(api: api)
+            let made = try await routes.create(token)
+            return try .json(Created(token: made, warnings: try await routes.warnings(about: token)), status: .created)
         }
         leader.delete("/tokens/{id}", .admin(.cluster, .all)) { api, request in
             try await api.update { transaction in
@@ -81,6 +98,18 @@ struct TokenRoutes: Sendable {
             return token
         }
         return AccessTokenDetail(made, word: isAnonymous ? nil : AccessToken.word(id: id, secret: secret))
+    }
+
+    /// The token `anonymous` closes the discovery port of a worker only once that worker has heard of it.
+    private func warnings(about token: AccessTokenRequest) async throws -> [String]? {
+        guard token.name == AccessToken.anonymous else { return nil }
+        let workers = try await api.operations.workersWithout(anonymous: token.policy)
+        guard !workers.isEmpty else { return nil }
+        let more = workers.count > Limits.namedWorkers ? " and \(workers.count - Limits.namedWorkers) more" : ""
+        return [
+            "these workers have not confirmed the policy, so their Consul port may still be open: "
+                + workers.prefix(Limits.namedWorkers).joined(separator: ", ") + more
+        ]
     }
 
     private static func check(_ policy: AccessPolicy) throws {

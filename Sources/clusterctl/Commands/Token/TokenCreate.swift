@@ -59,6 +59,9 @@ enum TokenCreate: Command {
         if let ttl = try arguments.nanoseconds("ttl") { request["TTL"] = .integer(ttl) }
         let made = try await session.engine.fetch(
             Fetched<AccessTokenDetail>.self, ["tokens", "create"], method: .post, json: JSONValue.object(request))
+        for warning in made.raw["Warnings"]?.array ?? [] {
+            session.console.warn("Warning: " + Terminal.harmless(warning.plain))
+        }
         switch session.format {
         case .json, .template: try session.show([made.raw])
         case .table:
