@@ -159,6 +159,7 @@ struct ServiceRoutes: Sendable {
         try await api.update { transaction in
             let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
+            try VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot).checkIsNoRenamedCopy()
             try writer.write(service, after: nil, "created", rules, in: &transaction)
             try transaction.keep(login, of: id)
         }

@@ -31,6 +31,31 @@ struct VolumeCheck {
         }
     }
 
+    /// Docker's client leaves the old service running when one is renamed in the file, and does not say which services the file has.
+    ///
+    /// - Throws: `Refusal` for a new single replica that would run the same program as another one of its stack, on the same volume.
+    func checkIsNoRenamedCopy() throws(Refusal) {
+        guard let stack = spec.stack, !spec.hasStackNotes, let volume = spec.exclusiveVolume,
+            let own = spec.taskTemplate.containerSpec
+        else { return }
+        let target = mounts.first { $0.source == volume }?.target
+        let originals = snapshot.all(Service.self) { other in
+            guard other.id != service.id, other.spec.stack == stack, other.spec.replicas != 0, !other.spec.isJob,
+                let theirs = other.spec.taskTemplate.containerSpec
+            else { return false }
+            return theirs.mounts?.contains { $0.source == volume && $0.target == target && $0.readOnly != true } == true
+                && PinnedImage(theirs.image).familiarName == PinnedImage(own.image).familiarName
+                && theirs.command ?? [] == own.command ?? [] && theirs.args ?? [] == own.args ?? []
+                && Set(theirs.env ?? []) == Set(own.env ?? [])
+        }
+        guard let original = originals.first else { return }
+        throw Refusal(
+            .invalid,
+            "\(spec.name ?? "") and \(original.name ?? "") would run the same program on the volume \(volume), which destroys a "
+                + "database. If the service was renamed, deploy with --prune. Otherwise set the label "
+                + "\(VolumeLabel.allowsOverlap)=true")
+    }
+
     private func checkExistence(of volume: String) throws(Refusal) {
         guard !snapshot.volumes(named: volume).contains(where: { $0.state == .present }), silentNodes.isEmpty else {
             return

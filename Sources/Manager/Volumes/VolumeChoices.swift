@@ -76,6 +76,8 @@ struct VolumeChoices {
             }
             index += 1
         }
+        let services = Set(slots.map(\.1.service.id))
+        if services.count > 1 { unbindUnusedSlots(of: services, from: volumes.bound) }
         var records: [ClusterVolume] = []
         for (next, before) in slots {
             (task, volumes) = (next, SlotVolumes(next, draft.groups, draft.snapshot) ?? before)
@@ -84,6 +86,18 @@ struct VolumeChoices {
             }
         }
         return records
+    }
+
+    /// A slot that was scaled away would return to the copy that the others leave.
+    private mutating func unbindUnusedSlots(of services: Set<String>, from records: [ClusterVolume]) {
+        let snapshot = draft.snapshot
+        for var record in records {
+            record.slots.removeAll { slot in
+                snapshot.service(usingSlot: slot) == nil
+                    && snapshot.service(ofSlot: slot).map { services.contains($0.id) } == true
+            }
+            draft.put(volume: record)
+        }
     }
 
     private mutating func bindSlot(to node: Node, allowsEmpty: Bool) throws -> [ClusterVolume] {

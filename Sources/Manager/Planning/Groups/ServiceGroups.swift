@@ -106,7 +106,10 @@ struct ServiceGroups: Sendable {
     func hasLocalVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
         task.boundVolumes != nil || task.spec.hasLocalVolume || membersHaveLocalVolumes(task.serviceID, snapshot)
             // Only nodes know of anonymous volumes, which an image may declare.
-            || task.passesAnonymousVolumes && task.slot != nil && !snapshot.volumes(boundTo: task.slotName).isEmpty
+            || task.passesAnonymousVolumes && task.slot != nil
+                && (!snapshot.volumes(boundTo: task.slotName).isEmpty
+                    || !snapshot.volumes(ownedBy: task.slotName).isEmpty
+                        && snapshot.read(Service.self, task.serviceID, \.spec.isBoundByAnonymousVolumes) == true)
     }
 
     /// Whether a service that runs beside this one mounts a local volume.

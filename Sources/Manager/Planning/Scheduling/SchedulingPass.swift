@@ -117,7 +117,9 @@ struct SchedulingPass {
             if let version { known[version] = groups.count }
             var group = Group(tasks: [task], pending: context.pending(task))
             group.priority = context.priority(of: task.serviceID)
-            if version == nil { volumes.direct(&group) { id in indices[id].map { loads[$0] } } }
+            let load = { (id: String) in indices[id].map { loads[$0] } }
+            if version == nil { volumes.direct(&group, load: load) }
+            volumes.prefer(&group, load: load)
             groups.append(group)
         }
         for index in groups.indices where !groups[index].isSorted {

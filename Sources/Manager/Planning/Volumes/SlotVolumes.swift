@@ -41,11 +41,13 @@ struct SlotVolumes {
     /// The names of all named volumes that are the same on every node.
     var fixedNames: [String] { names(nodeID: "", nil) { !$0.uses(".Node.") } }
 
-    /// The anonymous volumes on a node that keep the task there.
-    func anonymous(on nodeID: String) -> [ClusterVolume] {
-        guard service.spec.isBoundByAnonymousVolumes else { return [] }
-        return tasks.flatMap { snapshot.volumes(ownedBy: $0.slotName) }.filter { $0.nodeID == nodeID }
+    /// The anonymous volumes that keep the task on their node, on all nodes.
+    var anonymous: [ClusterVolume] {
+        service.spec.isBoundByAnonymousVolumes ? tasks.flatMap { snapshot.volumes(ownedBy: $0.slotName) } : []
     }
+
+    /// The same on one node.
+    func anonymous(on nodeID: String) -> [ClusterVolume] { anonymous.filter { $0.nodeID == nodeID } }
 
     /// The records that the slot is bound to and that the task would mount. Those of former versions stay for a rollback.
     var bound: [ClusterVolume] {

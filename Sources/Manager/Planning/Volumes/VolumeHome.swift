@@ -21,6 +21,9 @@ enum VolumeHome: Equatable {
                 let copies = Self.copies(of: name, for: volumes, snapshot)
                 if !copies.isEmpty { needs.append(copies) }
             }
+            // Managers that were restored from an older backup know the volumes from reports, but not the binding.
+            let owned = bound.isEmpty ? volumes.anonymous.filter { $0.isReleased != true } : []
+            if !owned.isEmpty { needs.append(owned) }
         }
         let records = needs.flatMap(\.self)
         let nodes = Set(records.map(\.nodeID)).filter { id in needs.allSatisfy { $0.contains { $0.nodeID == id } } }
@@ -57,6 +60,12 @@ enum VolumeHome: Equatable {
         }
         let shared = all.filter { others($0).contains { isOfStack($0) && $0.spec.hasOneSlot } }
         if shared.count == 1 { return shared }
+        let ofGroup = all.filter { record in
+            record.slots.compactMap(snapshot.service(usingSlot:)).contains {
+                isOfStack($0) && $0.spec.volumeGroup.contains(name)
+            }
+        }
+        if ofGroup.count == 1 { return ofGroup }
         let isOwn = volumes.ownNames.contains(name)
         guard isOwn || service.spec.volumeGroup.contains(name) else { return [] }
         // Unrelated services may use one name on different nodes, each kept there by its constraints.

@@ -68,6 +68,21 @@ struct VolumePlacement {
         group = bound
     }
 
+    /// Keeps a single replica with anonymous volumes that do not bind it, as long as their node can run it.
+    func prefer(_ group: inout SchedulingPass.Group, load: (String) -> NodeLoad?) {
+        let task = group.tasks[0]
+        guard group.pending.nodeID == nil, group.isPlaceable, task.passesAnonymousVolumes,
+            snapshot.read(Service.self, task.serviceID, { $0.spec.replicas == 1 }) == true
+        else { return }
+        let nodes = snapshot.volumes(ownedBy: task.slotName).filter { $0.isReleased != true }.map(\.nodeID)
+        let earlier = snapshot.taskSet(ofService: task.serviceID).filter { $0.mayUseVolumes && $0.slot == task.slot }
+        let last = earlier.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }?.nodeID ?? nodes.first
+        guard let last, nodes.contains(last), let load = load(last),
+            Scheduler.objection(to: group.pending, on: load) == nil
+        else { return }
+        group.pending.nodeID = last
+    }
+
     /// Whether another version or run uses the slot's data on the node. Nothing is lost while the task waits for room there.
     private func isInUse(beside task: ClusterTask, on node: Node) -> Bool {
         guard let service = snapshot.get(Service.self, task.serviceID), ConstraintEnforcer.fits(service, on: node)

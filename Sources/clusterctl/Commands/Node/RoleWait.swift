@@ -3,7 +3,7 @@ import HTTP
 import Model
 import Platform
 
-/// Changes what nodes are, and waits until they are it.
+/// Changes the roles of nodes, and waits until the changes are complete.
 enum RoleWait {
     static let options: [Syntax.Option] = [
         .flag("detach", short: "d", "Do not wait for the change to complete"),
@@ -21,9 +21,11 @@ enum RoleWait {
             }
             try await NodeUpdate.change(node.id, session) { $0.role = role }
             if !arguments.flag("detach") {
-                if node.status.state == .ready {
-                    try await wait(for: node, role, timeout, in: session)
-                } else {
+                // A manager that is down leaves the Raft group all the same, and can be removed only afterwards.
+                let isDone =
+                    node.status.state == .ready || role == .worker
+                    ? try await wait(for: node, role, timeout, in: session) : false
+                if !isDone {
                     session.console.warn(
                         "\(node.displayName) is down. It becomes a \(role.rawValue) when it comes back.")
                 }
@@ -35,24 +37,29 @@ enum RoleWait {
         }
     }
 
-    private static func wait(for node: Node, _ role: NodeRole, _ timeout: Duration, in session: Session) async throws {
+    /// - Returns: false if the rest of the change waits for the node, which is down.
+    private static func wait(for node: Node, _ role: NodeRole, _ timeout: Duration, in session: Session) async throws
+        -> Bool
+    {
         let start = ContinuousClock.now
         let own = try await session.engine.fetch(SystemInfo.self, ["info"]).swarm.nodeID
         while true {
             var word = "no manager responds"
             do {
                 let now = try await session.engine.fetch(Node.self, ["nodes", node.id])
-                // Somebody else has another wish.
-                guard now.spec.role == role else { return }
-                if now.is(role) { return }
+                // Somebody else has changed the role again.
+                guard now.spec.role == role else { return true }
+                if role == .worker, now.managerStatus == nil, now.status.state == .down { return false }
+                if now.is(role) { return true }
                 word = now.status.message ?? now.status.state.rawValue
             } catch let error as EngineError where error.isTransient {
                 // The leader changes, or the node that is asked is no manager any more: then it does not know.
                 if error.reason == .notAManager, role == .worker || node.id != own {
-                    guard node.id != own else { return }
-                    return session.console.warn(
+                    guard node.id != own else { return true }
+                    session.console.warn(
                         "The change was accepted. The node you are connected to is no longer a manager and cannot show "
                             + "when it is complete. Run 'clusterctl node ls' on another manager.")
+                    return true
                 }
             }
             guard ContinuousClock.now - start < timeout else {

@@ -44,6 +44,36 @@ enum StackBuilds {
         return outdated
     }
 
+    /// The services that a failed deployment has left on an older build than others of the stack, by their names in the files. Those
+    /// that were rolled back from the newer one keep theirs, with a warning.
+    static func leftBehind(_ stack: Stack, _ state: StackState, _ session: Session) async -> Set<String> {
+        var behind: Set<String> = []
+        let present = state.services(of: stack.name)
+        for name in Set(stack.services.compactMap(\.build).flatMap(\.names)).sorted() {
+            let users = present.filter { $0.spec.pinnedImage.familiarName == name }
+            let digests = Set(users.compactMap(\.spec.pinnedImage.digest))
+            // A token may lack the right to list images.
+            guard digests.count > 1,
+                let newest = (try? await clusterImages(named: name, session))?.first(where: { $0.isMade(as: name) }),
+                digests.contains(where: newest.has)
+            else { continue }
+            let isNewest = { (spec: ServiceSpec?) in spec?.pinnedImage.digest.map(newest.has) ?? false }
+            for service in stack.services where service.spec.namesImage(among: [name]) {
+                guard let user = users.first(where: { $0.name == service.spec.name }), !isNewest(user.spec) else {
+                    continue
+                }
+                if user.updateStatus?.state.hasPrefix("rollback") == true || isNewest(user.previousSpec) {
+                    session.console.warn(
+                        "Warning: \(user.name ?? "") was rolled back and keeps an older \(name) than other services of the stack. "
+                            + "Correct the sources and deploy with --build")
+                } else {
+                    behind.insert(service.key)
+                }
+            }
+        }
+        return behind
+    }
+
     /// Fails if other nodes could not get the new images, and would run their own images of those names.
     private static func checkSharing(of stack: Stack, _ session: Session) async throws {
         guard let name = stack.services.compactMap(\.build).first?.names.first,

@@ -49,7 +49,8 @@ enum StackDeploy: Command {
             built = try await StackBuilds.run(stack, state, arguments, session)
             // Builds take a while, in which the cluster may have changed.
             state = try await StackState.load(session, withFailuresOf: stack)
-            let outdated = try await StackBuilds.outdated(stack, state, built: built, session)
+            var outdated = try await StackBuilds.outdated(stack, state, built: built, session)
+            if !arguments.flag("build") { outdated.formUnion(await StackBuilds.leftBehind(stack, state, session)) }
             changes = try StackChanges(stack, from: state, built: built) { isAlways || outdated.contains($0.key) }
             try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session).run()
         }

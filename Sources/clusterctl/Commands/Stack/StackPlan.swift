@@ -15,7 +15,8 @@ enum StackPlan: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let stack = try await StackFileArguments.stack(arguments, session)
         let state = try await StackState.load(session, withFailuresOf: stack)
-        let changes = try StackChanges(stack, from: state)
+        let behind = await StackBuilds.leftBehind(stack, state, session)
+        let changes = try StackChanges(stack, from: state) { behind.contains($0.key) }
         StackChangesView.warn(stack, changes, session)
         await HealthConditions.warn(stack, session)
         let prunes = arguments.flag("prune")
@@ -35,6 +36,7 @@ enum StackPlan: Command {
                 Terminal.harmless("  image \(build.image) exists. 'stack deploy --build' builds it again"))
         }
         let paused = changes.unchanged.filter(\.isPaused).compactMap(\.updateText)
+        session.console.warn(of: changes.unchanged.flatMap { $0.serviceStatus?.volumeWaits ?? [] })
         for text in paused { session.console.line("! service \(text)") }
         if changes.isEmpty, builds.missing.isEmpty, paused.isEmpty, !prunes || changes.leftOver.isEmpty {
             session.console.line("\(stack.name) is up to date")

@@ -93,6 +93,73 @@ import Testing
         #expect(nodes.count == 3 && Set(nodes).count == 1 && !nodes.contains(home))
     }
 
+    @Test func aReplicaThatWasScaledAwayJoinsTheSharersAfterTheyHaveMoved() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        try world.deploy("app", volumes: ["static"], labels: labels)
+        try world.deploy("web", volumes: ["static"], replicas: 3, labels: labels)
+        let other = world.nodes("app")[0] == "node1" ? "node2" : "node1"
+        try world.updateService("web") { $0.mode = .replicated(2) }
+        try world.settle()
+        try world.bind("app", to: other, allowsEmpty: true)
+        try world.updateService("web") { $0.mode = .replicated(3) }
+        try world.settle()
+        #expect(world.nodes("app") + world.nodes("web") == Array(repeating: other, count: 4))
+    }
+
+    @Test func aRenamedSingleReplicaJoinsItsSharersAlthoughAnUnusedCopyExists() throws {
+        var world = try World(seed: 3, nodes: 3)
+        let labels = stack.merging([VolumeLabel.group: "static"]) { $1 }
+        try world.deploy("app", volumes: ["static"], labels: labels)
+        try world.deploy("web", volumes: ["static"], replicas: 2, labels: labels)
+        let home = world.nodes("app")[0]
+        try world.report([NodeVolume(name: "static")], from: home == "node1" ? "node2" : "node1")
+        try world.remove("app")
+        try world.deploy("renamed", volumes: ["static"], labels: labels)
+        #expect(world.nodes("renamed") == [home])
+    }
+
+    @Test func aCopyOfADatabaseOnItsVolumeIsRefusedAndAnotherProgramIsNot() throws {
+        var world = try World(seed: 3, nodes: 2)
+        let mounts = [mount("data")]
+        try world.add("db", labels: stack) { $0.taskTemplate.containerSpec?.mounts = mounts }
+        var spec = try #require(world.snapshot.get(Service.self, "db")).spec
+        spec.name = "renamed"
+        let check = { (spec: ServiceSpec) in
+            try VolumeCheck(
+                service: Service(id: "new", createdAt: world.now, spec: spec), former: nil, snapshot: world.snapshot
+            )
+            .checkIsNoRenamedCopy()
+        }
+        let refusal = #expect(throws: Refusal.self) { try check(spec) }
+        #expect(refusal?.description.hasPrefix("renamed and db would run the same program on the volume data") == true)
+        var allowed = spec
+        allowed.labels?[VolumeLabel.allowsOverlap] = "true"
+        try check(allowed)
+        spec.taskTemplate.containerSpec?.args = ["backup"]
+        try check(spec)
+    }
+
+    @Test(arguments: ["node1", "node2", "node3"]) func aNewSingleReplicaGoesToItsReportedAnonymousVolume(home: String)
+        throws
+    {
+        var world = try World(seed: 3, nodes: 3)
+        try world.report([NodeVolume(name: "anonymous", owner: "db.1")], from: home)
+        try world.set(home, .pause)
+        try world.deploy("db", volumes: [], labels: stack)
+        #expect(world.nodes("db") == [home])
+    }
+
+    @Test func aStartFirstUpdateStaysWithAnonymousVolumesWhileTheirNodeIsWell() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: [], labels: stack) { $0.updateConfig = UpdateConfig(order: "start-first") }
+        let home = world.nodes("db")[0]
+        try world.report([NodeVolume(name: "anonymous", owner: "db.1")], from: home)
+        try world.updateService("db") { $0.taskTemplate.containerSpec?.image = "other" }
+        try world.settle()
+        #expect(world.running("db").map(\.spec.containerSpec?.image) == ["other"] && world.nodes("db") == [home])
+    }
+
     @Test func copiesOfSlotsThatWereScaledAwayDoNotHoldUpARelease() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.deploy("db", volumes: ["data"], replicas: 3, labels: stack)
