@@ -113,6 +113,15 @@ struct ManagerRoleTests {
         }
     }
 
+    @Test func aHostOfAnEarlierVersionJoinsOnlyAsAWorker() async throws {
+        try await TestManager.run { manager in
+            await #expect(throws: (any Error).self) { _ = try await manager.admit(.manager, level: 12) }
+            let joined = try await manager.admit(.worker, level: 12)
+            #expect(manager.node(joined.id) != nil)
+            joined.channel.close()
+        }
+    }
+
     /// It may have written down who it is, and come back.
     @Test func nodeThatDisconnectsWhileJoiningIsKept() async throws {
         try await TestManager.run { manager in

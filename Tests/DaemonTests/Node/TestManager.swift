@@ -119,7 +119,8 @@ struct TestManager: Sendable {
 
     /// A node that was admitted, and is to say whether it is ready.
     func admit(
-        _ nodeRole: NodeRole, at address: String = "127.0.0.1:1", key: PrivateKey = .generate()
+        _ nodeRole: NodeRole, at address: String = "127.0.0.1:1", key: PrivateKey = .generate(),
+        level: Int = CommandLevel.current
     ) async throws -> Joined {
         let tokens = secrets?.joinTokens
         let token = (nodeRole == .manager ? tokens?.manager : tokens?.worker) ?? ""
@@ -133,7 +134,7 @@ struct TestManager: Sendable {
                     token: token, certificateRequest: Data(CertificateRequest(signedBy: key).der),
                     description: NodeDescription(
                         hostname: "new", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
-                        engine: EngineDescription(engineVersion: "1")), advertiseAddress: address,
+                        engine: EngineDescription(engineVersion: "1"), commandLevel: level), advertiseAddress: address,
                     dataPathAddress: "127.0.0.1", availability: .active)))
         guard case .admitted(let answer)? = try await channel.receive(json: JoinHostMessage.self) else {
             throw ChannelError.truncated
