@@ -152,16 +152,19 @@ struct InvariantWatch {
             // What runs once for each version has its node as its slot, where two versions may meet.
             let hasTwoMains = twoMains.contains(service.id) || service.spec.group?.isOnce == true
             for part in hasTwoMains ? Array(Dictionary(grouping: tasks, by: \.mainTask?.id).values) : [tasks] {
-                checkSlots(of: service, part, most: startsFirst ? 2 : 1)
+                checkSlots(of: service, part, most: startsFirst ? 2 : 1, after)
             }
         }
     }
 
-    private func checkSlots(of service: Service, _ tasks: [ClusterTask], most: Int) {
+    private func checkSlots(of service: Service, _ tasks: [ClusterTask], most: Int, _ snapshot: Snapshot) {
         for slot in Slot.group(tasks) {
-            // A held task is only prepared beside the one that it replaces.
+            // A held task is only prepared beside the one that it replaces, and so are its sidecars.
             let isHeld = { (task: ClusterTask) in
-                task.desiredState == .ready && slot.active.contains { $0.id == task.replaces }
+                let main = task.mainTask.flatMap { snapshot.get(ClusterTask.self, $0.id) }
+                return task.desiredState == .ready
+                    && (slot.active.contains { $0.id == task.replaces }
+                        || main.flatMap { Succession.predecessor(of: $0, in: snapshot) } != nil)
             }
             let live = slot.active.filter { !$0.status.state.isTerminal && !isHeld($0) }
             if live.count > most { fail("\(live.count) live tasks in slot \(slot.key)") }
