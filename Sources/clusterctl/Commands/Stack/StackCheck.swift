@@ -18,7 +18,7 @@ struct StackCheck {
     /// - Throws: `Failure` that names each refused object with its file and line.
     func run() async throws {
         try checkLeftOverWriters()
-        await warnOfLeftOverData()
+        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
         guard try await !checkTogether() else { return }
         _ = try await planOneByOne(reportsRefusals: true)
     }
@@ -26,7 +26,7 @@ struct StackCheck {
     /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
     func plans() async throws -> [String: ServicePlan] {
         try checkLeftOverWriters()
-        await warnOfLeftOverData()
+        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
         let isChecked = try await checkTogether()
         let single = try await planOneByOne(reportsRefusals: !isChecked)
         var plans = single
@@ -55,27 +55,6 @@ struct StackCheck {
                         + "the volume \(volume)",
                     hint: "If the service was renamed, use --prune. Nothing was changed in the cluster.")
             }
-        }
-    }
-
-    /// Anonymous volumes belong to the name of their service, so a renamed database would start empty.
-    private func warnOfLeftOverData() async {
-        guard !changes.leftOver.isEmpty,
-            let volumes = try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
-        else { return }
-        for old in changes.leftOver {
-            let image = old.spec.pinnedImage.familiarName
-            let named = (old.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap(\.volumeName)
-            let slot = "\((old.name ?? "").lowercased()).1"
-            guard
-                let new = changes.services.first(where: {
-                    $0.existing == nil && $0.spec.pinnedImage.familiarName == image
-                }),
-                let volume = volumes.first(where: { $0.slots.contains(slot) && !named.contains($0.name) })
-            else { continue }
-            session.console.warn(
-                "Warning: \(old.name ?? "") has data in \(volume.text), which the new service \(new.spec.name ?? "") does not get. "
-                    + "To keep using it, mount it by that name as an external volume")
         }
     }
 

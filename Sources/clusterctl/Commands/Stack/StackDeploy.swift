@@ -74,6 +74,7 @@ enum StackDeploy: Command {
         let ids = try await rollout.run(changes)
         let unfinished = changes.unfinished.map(\.id).filter { !ids.contains($0) }
         try await ConvergenceWait.run(ids + unfinished, arguments, in: session)
+        await AnonymousVolumeWarnings.warnOfBindings(changes, session)
         try await rollout.removeOutdatedFiles(from: state)
         let paused = try await stillPaused(state.services(of: stack.name), in: stack, session)
         // Otherwise the wait has reported them.
