@@ -18,7 +18,7 @@ help:
 	@echo 'make package    a Debian package of what `make release` built, in .build/package; make dist: a tar archive of the same'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
 	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
-	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, both runtimes'
+	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, both runtimes, fuzzing'
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'

@@ -21,7 +21,7 @@ struct YAMLComposer {
     /// An amount of content, with aliases expanded.
     private struct Size {
         var nodes = 0
-        /// Of scalars.
+        /// The bytes of scalars.
         var bytes = 0
     }
 
@@ -36,7 +36,7 @@ struct YAMLComposer {
     private var stack: [Open] = []
     private var anchors: [String: Anchored] = [:]
     private var root: YAMLNode?
-    /// Of all documents so far.
+    /// The size of all documents so far.
     private var total = Size()
 
     init(limits: YAMLDocument.Limits) {

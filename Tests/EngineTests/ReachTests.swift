@@ -30,7 +30,7 @@ import Testing
         }
     }
 
-    /// With the container `agent` and the volume `bound`, which both show a folder of the node, and the container `plain`.
+    /// Creates the container `plain`, and the container `agent` and the volume `bound`, which both show a folder of the node.
     private func run(_ body: (Site) async throws -> Void) async throws {
         let folder = try TestFolder()
         defer { folder.remove() }

@@ -10,7 +10,7 @@ struct ProjectLoader {
         static let files = 1000
         /// How far files include, or services extend, one another.
         static let depth = 32
-        /// Of all settings, counted as often as aliases, `extends` and `env_file` repeat them. See `Setting.size`.
+        /// The size of all settings, counted as often as aliases, `extends` and `env_file` repeat them. See `Setting.size`.
         static let size = 64 << 20
     }
 

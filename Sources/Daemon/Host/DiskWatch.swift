@@ -11,11 +11,15 @@ actor DiskWatch {
     }
 
     private let directory: String
+    private let time: any TimeSource
     private var listener: Signal?
     /// Nil while there is enough space.
     private(set) var problem: String?
 
-    init(directory: String) { self.directory = directory }
+    init(directory: String, time: any TimeSource) {
+        self.directory = directory
+        self.time = time
+    }
 
     /// Wakes the listener from now on when `problem` has changed.
     func report(to listener: Signal) { self.listener = listener }
@@ -27,7 +31,7 @@ actor DiskWatch {
             guard present != problem else { continue }
             problem = present
             listener?.wake()
-        } while (try? await Task.sleep(for: Limits.interval)) != nil
+        } while (try? await time.pause(for: Limits.interval)) != nil
     }
 
     /// The warning about the directory's disk; nil if it has enough space, or its size is unknown.

@@ -23,7 +23,7 @@ struct ImageRetention {
     private var listedAt = Timestamp.zero
     /// When a task last asked for an image, by the digest of its manifest.
     private var askedAt: [String: Timestamp] = [:]
-    /// By the image's ID. Not stored: a restart only makes an image stay longer.
+    /// Since when each image is unused. Not stored: a restart only makes an image stay longer.
     private var unusedSince: [ContentDigest: Timestamp] = [:]
 
     /// Notes the leader's list of the images to keep.

@@ -69,7 +69,7 @@ actor AgentRole {
         let search = ManagerSearch(links: links, whereabouts: whereabouts) {
             await network.peers().map { "\(SocketAddress.ipv4($0, port))" }
         }
-        let disk = DiskWatch(directory: engine.configuration.dataDirectory)
+        let disk = DiskWatch(directory: engine.configuration.dataDirectory, time: links.loop.time)
         let session = DispatcherSession(
             worker: worker,
             connector: ManagerConnector(

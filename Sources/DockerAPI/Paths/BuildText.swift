@@ -4,7 +4,7 @@ import Platform
 public enum BuildText {
     /// Why a file cannot be read as lines of UTF-8.
     public struct Problem: Error, Equatable {
-        /// From 1 on.
+        /// The line number, starting at 1.
         public let line: Int
         public let message: String
     }

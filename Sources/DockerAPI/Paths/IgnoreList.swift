@@ -9,7 +9,7 @@ public struct IgnoreList: Sendable {
 
     /// A line that is neither empty nor a comment.
     public struct Line: Sendable {
-        /// From 1 on.
+        /// The line number, starting at 1.
         let number: Int
         /// Without `!` and the spaces around it.
         public let pattern: ArraySlice<UInt8>

@@ -6,9 +6,9 @@ public struct ImageProvenance: Codable, Sendable, Equatable {
     /// How the cluster brought an image here.
     public enum Source: String, Codable, Sendable {
         case built
-        /// From another node, or from the cluster's registry.
+        /// The image came from another node, or from the cluster's registry.
         case copied
-        /// From its registry, for a service.
+        /// The image came from its registry, for a service.
         case pulled
     }
 

@@ -13,7 +13,7 @@ struct ImageDirectory {
     private var images: [String: [String: HeldImage]] = [:]
     /// Nodes by each digest of an image that they have.
     private var nodes: [String: Set<String>] = [:]
-    /// By node, then by a name that a user gave there: the digests that have it. Two only within one report.
+    /// The digests of each name that a user gave, by node and name. Two only within one report.
     private var named: [String: [String: Set<String>]] = [:]
     /// Digests of images that are on their way from a registry, by node.
     private var coming: [String: [String]] = [:]

@@ -1,6 +1,6 @@
 /// The images that the choice of a service's image depends on. Managers ask the leader for it.
 public struct ImageLookup: Codable, Sendable, Equatable {
-    /// With the query parameters `name` and, any number of times, `digest`.
+    /// The route takes the query parameters `name` and, any number of times, `digest`.
     public static let path = "/cluster/images/lookup"
 
     /// The images of the name, the newest first.

@@ -17,7 +17,7 @@ import Testing
         }
     }
 
-    /// With a node that is in no cluster, and that listens nowhere.
+    /// Runs the body with a node that is in no cluster, and that listens nowhere.
     private func withNode(sharesImages: Bool = true, _ body: (LocalNode) async throws -> Void) async throws {
         let folder = try TestFolder()
         defer { folder.remove() }

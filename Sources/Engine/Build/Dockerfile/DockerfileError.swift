@@ -1,7 +1,7 @@
 /// A mistake in a Dockerfile, and its place.
 struct DockerfileError: Error, Equatable, CustomStringConvertible {
     var file: String
-    /// From 1 on.
+    /// The line number, starting at 1.
     var line: Int
     var message: String
 

@@ -11,9 +11,9 @@ struct VolumePlacement {
     private let snapshot: Snapshot
     private let now: Timestamp
     private let context: PlacementContext
-    /// By stack and name of a new shared volume: the slot that is placed first. The others follow it in the next round.
+    /// The slot that is placed first, by stack and new shared volume. The others follow it in the next round.
     private var creators: [String: String] = [:]
-    /// By stack: when its youngest service was created.
+    /// The time at which the youngest service of each stack was created.
     private var creations: [String: Timestamp] = [:]
 
     init(_ snapshot: Snapshot, _ context: PlacementContext, at now: Timestamp) {

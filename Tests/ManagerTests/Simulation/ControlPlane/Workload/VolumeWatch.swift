@@ -1,9 +1,9 @@
 /// Follows where the data of each volume really is, whatever the managers believe. In the simulation each volume belongs to one slot.
 struct VolumeWatch {
     private unowned let simulation: ControlPlaneSimulation
-    /// By the names of volumes: the node on which a container has written to it.
+    /// The node on which a container has written to each volume.
     private var places: [String: String] = [:]
-    /// By the names of volumes: the task that writes to it now.
+    /// The task that writes to each volume now.
     private var writers: [String: String] = [:]
 
     init(_ simulation: ControlPlaneSimulation) { self.simulation = simulation }
