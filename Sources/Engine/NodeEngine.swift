@@ -62,6 +62,9 @@ public struct NodeEngine: Sendable {
     let networks: LocalNetworks
     let workplace: BuildWorkplace
 
+    /// The clock of the engine's event loop.
+    public var time: any TimeSource { containers.loop.time }
+
     /// Opens images and containers, and adopts the containers that an earlier daemon left running.
     ///
     /// - Throws: `EngineError.unsupported` that says what is missing on this machine.
