@@ -12,7 +12,7 @@ let strict: [SwiftSetting] = [
 ]
 
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
-let waiting: Set = ["clusterctl", "Compose", "YAML", "Agent", "Engine", "Images", "Overlay"]
+let waiting: Set = ["clusterctl", "Compose", "YAML", "Agent", "Builder", "Engine", "Images", "Overlay"]
 
 func settings(of name: String) -> [SwiftSetting] {
     strict + (waiting.contains(name) ? [.unsafeFlags(["-Osize"], .when(configuration: .release))] : [])
@@ -49,9 +49,8 @@ let package = Package(
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Raft", "Discovery", "Engine", "Access", "Images", "Names", "Overlay", "Store",
-                "HTTP",
-                "Model", "DockerAPI", "Channels", "Platform", "CArchive",
+                "Manager", "Agent", "Builder", "Raft", "Discovery", "Engine", "Access", "Images", "Names", "Overlay",
+                "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
 
         // The two sides of the dispatcher protocol; neither imports the other.
@@ -60,6 +59,13 @@ let package = Package(
             on: ["Scheduler", "Access", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
         floor("Agent", on: ["Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
+        // Images from Dockerfiles.
+        floor(
+            "Builder",
+            on: [
+                "Engine", "Access", "Images", "HTTP", "GRPC", "Model", "Transfers", "DockerAPI", "Platform", "CLinux",
+            ]),
+
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
         floor("Scheduler", on: ["Model", "Platform"]),
@@ -67,9 +73,8 @@ let package = Package(
         floor(
             "Engine",
             on: [
-                "Access", "Images", "Overlay", "Names", "HTTP", "GRPC", "Model", "Channels", "Transfers", "DockerAPI",
-                "YAML", "Platform",
-                "CLinux",
+                "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Channels", "DockerAPI",
+                "YAML", "Platform", "CLinux",
             ]),
         floor("Compose", on: ["Model", "DockerAPI", "YAML", "Platform"]),
 
@@ -143,9 +148,14 @@ let package = Package(
         tests(
             "EngineTests",
             of: [
-                "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "GRPC", "Channels", "DockerAPI",
-                "Platform",
+                "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "Channels", "DockerAPI", "Platform",
                 "CArchive", "CLinux",
+            ]),
+        tests(
+            "BuilderTests",
+            of: [
+                "Builder", "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "GRPC", "DockerAPI",
+                "Platform",
             ]),
         tests(
             "AgentTests",

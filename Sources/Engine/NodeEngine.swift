@@ -60,8 +60,9 @@ public struct NodeEngine: Sendable {
     /// Answers tasks and other containers of this node by name.
     public let resolver: ResolverClient
     let networks: LocalNetworks
-    let workplace: BuildWorkplace
 
+    /// The event loop that the engine runs on.
+    package var loop: EventLoop { containers.loop }
     /// The clock of the engine's event loop.
     public var time: any TimeSource { containers.loop.time }
 
@@ -88,12 +89,11 @@ public struct NodeEngine: Sendable {
         let networks = try networks(configuration, resolver, loop)
         let containers = try await ContainerEngine.open(engine, images: images, networking: networks, loop: loop)
         await networks.report(to: containers.events)
-        await containers.removeBuildSteps()
+        await containers.removeTemporaryContainers()
         return NodeEngine(
             configuration: configuration, images: images, registries: Registries(configuration.registries),
             keptImages: KeptImages(path: configuration.dataDirectory + "/service-images.json"),
-            containers: containers, resolver: resolver, networks: networks,
-            workplace: BuildWorkplace(directory: configuration.dataDirectory + "/build"))
+            containers: containers, resolver: resolver, networks: networks)
     }
 
     private static func networks(

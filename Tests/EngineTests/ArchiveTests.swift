@@ -63,7 +63,7 @@ struct ArchiveTests {
         let other = try await NodeEngine.open(configuration, loop: node.loop)
         let engine = NodeEngine(
             configuration: configuration, images: node.images, containers: node.engine, resolver: other.resolver,
-            networks: other.networks, workplace: other.workplace)
+            networks: other.networks)
         let routes = APIRoutes { routes in
             ContainerRoutes(node: engine).register(in: &routes)
         }

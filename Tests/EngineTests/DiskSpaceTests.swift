@@ -1,5 +1,3 @@
-import Platform
-import TestSupport
 import Testing
 
 @testable import Engine
@@ -9,19 +7,5 @@ import Testing
         #expect(NodeEngine.missingSpace(free: 100, of: 1000) == 50)
         #expect(NodeEngine.missingSpace(free: 150, of: 1000) == 0)
         #expect(NodeEngine.missingSpace(free: 9 << 30, of: 1 << 40) == 1 << 30)
-    }
-
-    @Test func onlyAsMuchOldBuildCacheIsRemovedAsIsNeeded() throws {
-        let folder = try TemporaryDirectory("cache")
-        let cache = BuildCache(directory: folder.path)
-        for name in ["a", "b", "c"] {
-            let path = folder.file("folders/" + name)
-            try Files.createDirectories(path)
-            try Files.write(path + "/file", [UInt8](repeating: 1, count: 100_000))
-        }
-        let order = cache.items().map(\.id)
-        #expect(cache.shrink(by: 150_000, unusedSince: WallClock.now() + .seconds(-3600)) == 0)
-        #expect(cache.shrink(by: 150_000, unusedSince: WallClock.now() + .seconds(3600)) >= 200_000)
-        #expect(cache.items().map(\.id) == Array(order.prefix(1)))
     }
 }

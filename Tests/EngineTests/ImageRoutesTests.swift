@@ -22,8 +22,8 @@ struct ImageRoutesTests {
         configuration.cgroupParent = "/martlet-test/\(Identifier.random().prefix(8))"
         let node = try await NodeEngine.open(configuration, loop: loop)
         let routes = APIRoutes { routes in
-            ImageRoutes(node: node).register(in: &routes)
-            UsageRoutes(node: node).register(in: &routes)
+            ImageRoutes(node: node) { _ in nil }.register(in: &routes)
+            UsageRoutes(node: node) { [] }.register(in: &routes)
         }
         let router = Router(unchecked: routes.all)
         try await body(node, router)

@@ -43,7 +43,7 @@ import Testing
         _ = try await node.images.load(archive: TestImage.archive.get())
         let routes = APIRoutes { routes in
             ContainerRoutes(node: node).register(in: &routes)
-            ImageRoutes(node: node).register(in: &routes)
+            ImageRoutes(node: node) { _ in nil }.register(in: &routes)
             VolumeRoutes(node: node).register(in: &routes)
         }
         let site = Site(node: node, routes: routes.all)
@@ -109,14 +109,10 @@ import Testing
                     "/volumes/create", "POST /volumes/create",
                     #"{"Name":"vv","DriverOpts":{"type":"tmpfs","device":"x"}}"#
                 ),
-                ("/build", "POST /build?networkmode=host", ""),
-                ("/build", "POST /build?networkmode=container:plain", ""),
-                ("/build", "POST /build?version=2&networkmode=host", ""),
             ]
             for (_, call, body) in refused { #expect(await site.status(call, body) == .forbidden, "\(call)") }
             let reaching = site.routes.filter { $0.rights(HTTPRequest($0.method, "/")).reach == .possible }
-            // BuildKitTests has the case of /grpc.
-            #expect(Set(reaching.map(\.pattern)) == Set(refused.map(\.pattern) + ["/grpc"]))
+            #expect(Set(reaching.map(\.pattern)) == Set(refused.map(\.pattern)))
             #expect(await site.status("POST /containers/plain/exec", #"{"Cmd":["true"]}"#) == .created)
             #expect(await site.status("HEAD /containers/plain/archive?path=/data") == .ok)
             #expect(await site.status("POST /containers/plain/update", #"{"CpuShares":512}"#) == .ok)

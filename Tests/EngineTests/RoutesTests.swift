@@ -23,7 +23,7 @@ struct RoutesTests {
         let node = try await NodeEngine.open(configuration, loop: loop)
         let routes = APIRoutes { routes in
             ContainerRoutes(node: node).register(in: &routes)
-            ImageRoutes(node: node).register(in: &routes)
+            ImageRoutes(node: node) { _ in nil }.register(in: &routes)
         }
         let router = Router(unchecked: routes.all)
         try await body(node, router)
@@ -70,7 +70,7 @@ struct RoutesTests {
                 router,
                 HTTPRequest(
                     .post, "/images/create",
-                    query: [("fromSrc", "-"), ("repo", "mine"), ("changes", "CMD [\"sh\"]")],
+                    query: [("fromSrc", "-"), ("repo", "mine")],
                     body: HTTPBody(tar.finished)))
             #expect((imported as? [String: String])?["status"]?.hasPrefix("sha256:") == true)
             let error = await #expect(throws: ImageError.self) {
@@ -144,13 +144,6 @@ struct RoutesTests {
             }
             #expect(refusal?.message == "cannot start a paused container, try unpause instead")
             try await node.containers.unpause(id)
-
-            // A commit pauses the container, and has it go on whatever happens.
-            let events = node.containers.events.listen().following
-            let commit = Task { try await router.respond(to: HTTPRequest(.post, "/commit?container=sleeper")).status }
-            _ = await events.first { $0.action == "pause" }
-            commit.cancel()
-            _ = await commit.result
             #expect(try await node.containers.record(id).state == .running)
         }
     }

@@ -7,6 +7,7 @@ enum Floors {
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose"],
+        ["Builder"],
         ["Manager", "Agent"],
         ["Daemon"],
         ["clusterd", "clusterctl"],

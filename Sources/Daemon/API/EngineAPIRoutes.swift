@@ -1,5 +1,6 @@
 import Access
 import Agent
+import Builder
 import Discovery
 import Engine
 import HTTP
@@ -24,10 +25,11 @@ enum EngineAPIRoutes {
             BackupRoutes(node: node).register(in: &routes)
             DataKeyRoutes(node: node).register(in: &routes)
             ContainerRoutes(node: engine).register(in: &routes)
-            ImageRoutes(node: engine).register(in: &routes)
+            BuildRoutes(builder: node.builder).register(in: &routes)
+            ImageRoutes(node: engine, parseChanges: ConfigurationChanges.parse).register(in: &routes)
             EventRoutes(events: engine.containers.events).register(in: &routes)
             VolumeRoutes(node: engine).register(in: &routes)
-            UsageRoutes(node: engine).register(in: &routes)
+            UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
             networks.register(in: &routes)
             MissingCalls.register(in: &routes)

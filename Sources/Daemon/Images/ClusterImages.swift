@@ -34,13 +34,15 @@ final class ClusterImages: NodeImages {
     let upkeep: ImageUpkeep
     let log = Logger("images.cluster")
 
-    init(engine: NodeEngine, loop: EventLoop) {
+    init(engine: NodeEngine, loop: EventLoop, shrinkCache: @escaping @Sendable (Int64) async -> Int64) {
         self.engine = engine
         let nodes = ImageLinks(loop: loop)
         self.nodes = nodes
         answer = OwnImages(DistributionRoutes(images: engine.images), nodes: nodes).respond
         let (events, listener) = (engine.containers.events, listener)
-        let upkeep = ImageUpkeep(engine: engine, changed: listener.wake) { await nodes.leaderHas(.imageVersions) }
+        let upkeep = ImageUpkeep(engine: engine, shrinkCache: shrinkCache, changed: listener.wake) {
+            await nodes.leaderHas(.imageVersions)
+        }
         self.upkeep = upkeep
         // Lives as long as the process.
         Task { [weak self] in await upkeep.run { [weak self] in self?.copy($0) } }

@@ -22,6 +22,7 @@ final class ImageUpkeep: Sendable {
 
     private let engine: NodeEngine
     private let clock: any TimeSource
+    private let shrinkCache: @Sendable (Int64) async -> Int64
     private let changed: @Sendable () -> Void
     private let listsAllVersions: @Sendable () async -> Bool?
     private let state = Mutex(State())
@@ -29,14 +30,17 @@ final class ImageUpkeep: Sendable {
     private let log = Logger("images.upkeep")
 
     /// - Parameters:
+    ///   - shrinkCache: removes about so many bytes of build cache, and returns the bytes that it has freed.
     ///   - changed: called when the managers need a new report.
     ///   - listsAllVersions: whether the leader lists the images of all kept versions; nil while there is no leader.
     init(
-        engine: NodeEngine, clock: any TimeSource = SystemTime(), changed: @escaping @Sendable () -> Void,
+        engine: NodeEngine, clock: any TimeSource = SystemTime(),
+        shrinkCache: @escaping @Sendable (Int64) async -> Int64, changed: @escaping @Sendable () -> Void,
         listsAllVersions: @escaping @Sendable () async -> Bool?
     ) {
         self.engine = engine
         self.clock = clock
+        self.shrinkCache = shrinkCache
         self.changed = changed
         self.listsAllVersions = listsAllVersions
     }
@@ -89,7 +93,7 @@ final class ImageUpkeep: Sendable {
             await remove(image)
         }
         guard case let missing = await engine.missingSpace(), missing > 0 else { return }
-        let freed = await engine.shrinkBuildCache(by: missing, at: clock.wall)
+        let freed = await shrinkCache(missing)
         if freed > 0 { log.info("old build cache removed, because the disk is nearly full", ["bytes": freed]) }
     }
 

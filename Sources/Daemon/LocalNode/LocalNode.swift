@@ -1,4 +1,5 @@
 import Agent
+import Builder
 import DockerAPI
 import Engine
 import HTTP
@@ -18,6 +19,7 @@ actor LocalNode {
     nonisolated let names = NodeNames()
     /// Answers managers that ask about containers of this node.
     private let containers: HTTPServer
+    nonisolated let builder: ImageBuilder
     nonisolated let images: ClusterImages
     private let loops: Loops
     private let identityFile: IdentityFile
@@ -58,7 +60,8 @@ actor LocalNode {
             loop: loops.cluster,
             handler: EngineAPIRoutes.containerHandler(
                 for: agent.engine, sharesImages: configuration.sharesImages))
-        images = ClusterImages(engine: agent.engine, loop: loops.cluster)
+        builder = ImageBuilder(engine: agent.engine)
+        images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
         discovery = DiscoveryNode(
             loop: loops.discovery, name: configuration.name ?? HostFacts.current.hostname,

@@ -1,5 +1,6 @@
 import DockerAPI
-import Images
+import HTTP
+package import Images
 import Platform
 
 /// The configuration of a container: its creator's settings over those of its image (Engine API `ContainerConfig`).
@@ -89,5 +90,16 @@ struct EngineContainerConfiguration: Encodable {
         let own = Set(specification.environment.map(ProcessEnvironment.name))
         return (image.environment ?? []).filter { !own.contains(ProcessEnvironment.name($0)) }
             + specification.environment.filter { $0.contains(byte: "=") }
+    }
+}
+
+extension ContainerSpecification {
+    /// The container's settings as the configuration of an image, on top of those of its own image.
+    package func execution(over image: ImageConfiguration.Execution?) throws -> ImageConfiguration.Execution {
+        // Both types are Docker's `ContainerConfig` in JSON.
+        let json = try HTTPJSON.encode(EngineContainerConfiguration(self, image))
+        var result = try HTTPJSON.decode(ImageConfiguration.Execution.self, from: json)
+        result.shell = image?.shell
+        return result
     }
 }

@@ -1,5 +1,6 @@
-import DockerAPI
-import HTTP
+package import DockerAPI
+package import HTTP
+package import Platform
 
 /// Filters as the routes ask for them.
 extension QueryFilters {
@@ -16,7 +17,7 @@ extension QueryFilters {
 
 extension PruneFilters {
     /// - Throws: `EngineError.invalid` for a filter that is not known, or makes no sense.
-    init(_ request: HTTPRequest, besides known: Set<String> = []) throws(EngineError) {
-        do { try self.init(request.query["filters"], besides: known) } catch { throw EngineError(error) }
+    package init(_ request: HTTPRequest, besides known: Set<String> = [], now: Timestamp) throws(EngineError) {
+        do { try self.init(request.query["filters"], besides: known, now: now) } catch { throw EngineError(error) }
     }
 }

@@ -1,7 +1,8 @@
 /// Half of a container's `HostConfig` (Engine API) as clients send and read it; the other is `HostOptions`, and `HostSettings` is both.
 /// What is absent has Docker's default. Each topic has a file of its own that translates between these and `ContainerSpecification`.
-struct HostConfiguration: Codable, Sendable, Equatable {
-    struct Ulimit: Codable, Sendable, Equatable {
+package struct HostConfiguration: Codable, Sendable, Equatable {
+    /// A limit of setrlimit(2).
+    package struct Ulimit: Codable, Sendable, Equatable {
         var name: String
         var soft: Int64
         var hard: Int64
@@ -9,6 +10,12 @@ struct HostConfiguration: Codable, Sendable, Equatable {
             case name = "Name"
             case soft = "Soft"
             case hard = "Hard"
+        }
+
+        package init(name: String, soft: Int64, hard: Int64) {
+            self.name = name
+            self.soft = soft
+            self.hard = hard
         }
     }
 
@@ -40,10 +47,10 @@ struct HostConfiguration: Codable, Sendable, Equatable {
     }
 
     // Resources
-    var memory: Int64?
+    package var memory: Int64?
     var nanoCPUs: Int64?
     var pidsLimit: Int64?
-    var ulimits: [Ulimit]?
+    package var ulimits: [Ulimit]?
 
     // Isolation
     var addedCapabilities: [String]?
@@ -60,10 +67,10 @@ struct HostConfiguration: Codable, Sendable, Equatable {
     var volumesFrom: [String]?
 
     // Network
-    var networkMode: String?
+    package var networkMode: String?
     var portBindings: [String: [PortBinding]?]?
     var publishesAllPorts: Bool?
-    var extraHosts: [String]?
+    package var extraHosts: [String]?
     var nameServers: [String]?
     var nameServerOptions: [String]?
     var searchDomains: [String]?

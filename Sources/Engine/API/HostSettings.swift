@@ -1,20 +1,20 @@
-import DockerAPI
+package import DockerAPI
 import Platform
 
 /// A container's `HostConfig` (Engine API): one object on the wire, two parts here, because services have the second as well.
-struct HostSettings: Codable, Sendable, Equatable {
-    var configuration = HostConfiguration()
-    var options = HostOptions()
+package struct HostSettings: Codable, Sendable, Equatable {
+    package var configuration = HostConfiguration()
+    package var options = HostOptions()
 
-    init() {}
+    package init() {}
 
-    init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         configuration = try HostConfiguration(from: decoder)
         options = try HostOptions(from: decoder)
     }
 
     /// Every field is there, as clients in dynamic languages expect: null where it has no value.
-    func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var fields = encoder.container(keyedBy: HostConfiguration.CodingKeys.self)
         for field in HostConfiguration.CodingKeys.allCases { try fields.encodeNil(forKey: field) }
         var more = encoder.container(keyedBy: HostOptions.CodingKeys.self)
@@ -26,7 +26,7 @@ struct HostSettings: Codable, Sendable, Equatable {
     /// Gives a container these settings.
     ///
     /// - Throws: `EngineError.invalid` or `.unsupported` that names the setting.
-    func apply(to specification: inout ContainerSpecification) throws(EngineError) {
+    package func apply(to specification: inout ContainerSpecification) throws(EngineError) {
         if options != HostOptions() { specification.options = options }
         try configuration.apply(to: &specification)
         if let memory = configuration.memory, memory != 0, memory < HostOptions.minimumMemory {

@@ -2,22 +2,28 @@ public import Access
 import DockerAPI
 import Glibc
 import HTTP
-import Images
+package import Images
 import Model
 import Platform
 
 /// The Engine API's routes for images of this node.
 public struct ImageRoutes: Sendable {
+    /// Turns the Dockerfile instructions of `docker import --change` into the settings of an image; nil if there are none.
+    package typealias ChangeParser = @Sendable ([String]) throws -> ImageConfiguration.Execution?
+
     private static let filters: Set<String> = ["reference", "label", "dangling"]
 
     private let node: NodeEngine
+    private let parseChanges: ChangeParser
     private var images: ImageStore { node.images }
 
-    public init(node: NodeEngine) { self.node = node }
+    package init(node: NodeEngine, parseChanges: @escaping ChangeParser) {
+        self.node = node
+        self.parseChanges = parseChanges
+    }
 
-    /// Adds `/images` to the API, and what makes images: `/build` and `/commit`.
+    /// Adds `/images` to the API.
     public func register(in routes: inout APIRoutes) {
-        BuildRoutes(node: node).register(in: &routes)
         routes.node.get("/images/json", .read(.image, .all)) { try await list($0) }
         routes.node.post("/images/load", .write(.image, .all, reach: .never)) { try await load($0) }
         routes.node.post("/images/create", .write(.image, .all, reach: .never)) { try await create($0) }
@@ -145,7 +151,7 @@ public struct ImageRoutes: Sendable {
             let tag = query["tag"] ?? ""
             reference = try ImageReference(tag.isEmpty ? repository : "\(repository):\(tag)")
         }
-        let execution = try ConfigurationChanges.apply(query.values(of: "changes"))
+        let execution = try parseChanges(query.values(of: "changes"))
         let upload = try await Upload.receive(request.body, in: images.uploadDirectory, limit: images.uploadLimit)
         let image = try await images.importRootFileSystem(
             upload.path, reference: reference, execution: execution ?? .init(), message: query["message"])

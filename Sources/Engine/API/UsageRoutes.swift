@@ -9,9 +9,14 @@ import Platform
 public struct UsageRoutes: Sendable {
     private static let types: Set<String> = ["container", "image", "volume", "build-cache"]
 
-    let node: NodeEngine
+    private let node: NodeEngine
+    private let buildCache: @Sendable () async -> [EngineBuildCacheItem]
 
-    public init(node: NodeEngine) { self.node = node }
+    /// - Parameter buildCache: lists the cache of the node's image builder.
+    package init(node: NodeEngine, buildCache: @escaping @Sendable () async -> [EngineBuildCacheItem]) {
+        self.node = node
+        self.buildCache = buildCache
+    }
 
     /// Adds `/system/df` and the prune calls of containers and images to the API.
     public func register(in routes: inout APIRoutes) {
@@ -35,11 +40,7 @@ public struct UsageRoutes: Sendable {
         if has("image") { try await addImages(to: &result, records) }
         if has("container") { result.containers = await containers(records) }
         if has("volume") { result.volumes = await volumes(records) }
-        if has("build-cache") {
-            let cache = node.workplace.cache
-            let items = (try? await runOnThread(named: "usage") { cache.items() }) ?? []
-            result.buildCache = items.map(EngineBuildCacheItem.init)
-        }
+        if has("build-cache") { result.buildCache = await buildCache() }
         return try .json(result)
     }
 
@@ -97,7 +98,7 @@ public struct UsageRoutes: Sendable {
     // MARK: Removal
 
     private func pruneContainers(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let filters = try PruneFilters(request)
+        let filters = try PruneFilters(request, now: node.time.wall)
         var (deleted, reclaimed) = ([String](), Int64(0))
         // A task's container is its managers' business.
         for record in await node.containers.list()
@@ -117,7 +118,7 @@ public struct UsageRoutes: Sendable {
     }
 
     private func pruneImages(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let filters = try PruneFilters(request, besides: ["dangling"])
+        let filters = try PruneFilters(request, besides: ["dangling"], now: node.time.wall)
         let onlyUntagged = try filters.filters.truth("dangling") ?? true
         let used = Set(await node.containers.list().map(\.image))
         let before = await node.images.layerSizes()

@@ -1,12 +1,12 @@
 import Platform
 
 /// The variables of a process, each as `NAME=value`.
-enum ProcessEnvironment {
+package enum ProcessEnvironment {
     /// For images that set no `PATH`.
-    static let defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    package static let defaultPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
     /// Later settings of a name replace earlier ones in their place; a bare name takes the variable away.
-    static func merged(_ given: [String]) -> [String] {
+    package static func merged(_ given: [String]) -> [String] {
         // There may be thousands: each is looked up, not searched for.
         var places: [[UInt8]: Int] = [:]
         var settings: [String?] = []
@@ -23,5 +23,5 @@ enum ProcessEnvironment {
     }
 
     /// As bytes: composed and decomposed letters are two names.
-    static func name(_ setting: String) -> [UInt8] { Array(setting.cut(byte: "=").before.utf8) }
+    package static func name(_ setting: String) -> [UInt8] { Array(setting.cut(byte: "=").before.utf8) }
 }

@@ -1,5 +1,5 @@
 /// Signals by the names and numbers that users give (signal(7)).
-enum SignalName {
+package enum SignalName {
     private static let numbers: [String: Int32] = [
         "HUP": 1, "INT": 2, "QUIT": 3, "ILL": 4, "TRAP": 5, "ABRT": 6, "BUS": 7, "FPE": 8, "KILL": 9, "USR1": 10,
         "SEGV": 11, "USR2": 12, "PIPE": 13, "ALRM": 14, "TERM": 15, "STKFLT": 16, "CHLD": 17, "CONT": 18, "STOP": 19,
@@ -10,7 +10,7 @@ enum SignalName {
     ]
 
     /// `SIGTERM`, `term` or `15`; also `SIGRTMIN+3` and `SIGRTMAX-3`.
-    static func number(_ name: String) throws(EngineError) -> Int32 {
+    package static func number(_ name: String) throws(EngineError) -> Int32 {
         let upper = name.uppercased()
         if let number = Int32(upper), (1...64).contains(number) { return number }
         let short = upper.hasPrefix("SIG") ? String(upper.dropFirst(3)) : upper

@@ -12,8 +12,14 @@ public struct StandaloneOptions: Codable, Sendable, Equatable {
     /// The requested networks and ports.
     var network: ContainerNetworkOptions?
 
-    /// Whether it runs a step of a build, which no later daemon continues.
-    var isBuildStep: Bool?
+    /// True if only the daemon that created the container has a use for it. The next daemon removes it.
+    package var isTemporary: Bool?
+
+    private enum CodingKeys: String, CodingKey {
+        case networkMode, restart, removesItself, network
+        // The name in stored records.
+        case isTemporary = "isBuildStep"
+    }
 
     public init(networkMode: String = "bridge") { self.networkMode = networkMode }
 }

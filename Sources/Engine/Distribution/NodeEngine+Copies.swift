@@ -34,7 +34,7 @@ extension NodeEngine {
     }
 
     /// Moves a name that was copied from another node to the image that has it now. Does nothing for other names.
-    func refreshCopy(named name: String?) async throws {
+    package func refreshCopy(named name: String?) async throws {
         guard let name, let reference = try? ImageReference(name).withDefaultTag, await images.hasCopiedTag(reference),
             let (answer, source) = await clusterNames.find(reference), !answer.isAlsoPulled,
             try await !images.image(named: name).manifests.contains(answer.digest)

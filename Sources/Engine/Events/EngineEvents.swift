@@ -67,7 +67,7 @@ extension NodeEngine {
 
 extension ContainerEngine {
     /// Posts what happened to a container, with its name, image and labels.
-    func tell(_ action: String, _ id: String, _ more: [String: String] = [:]) {
+    package func tell(_ action: String, _ id: String, _ more: [String: String] = [:]) {
         guard let record = entries[id]?.record else { return }
         var attributes = record.specification.labels
         attributes["image"] = record.specification.image

@@ -1,7 +1,7 @@
 import Synchronization
 
 /// A value that comes once, later, and is the same for all who wait for it.
-final class Promise<Value: Sendable>: Sendable {
+package final class Promise<Value: Sendable>: Sendable {
     private struct State {
         var value: Value?
         var waiters: [UnsafeContinuation<Value, Never>] = []
@@ -9,8 +9,10 @@ final class Promise<Value: Sendable>: Sendable {
 
     private let state = Mutex(State())
 
-    /// The first value counts.
-    func resolve(_ value: Value) {
+    package init() {}
+
+    /// Sets the value and wakes all waiters. Later calls have no effect.
+    package func resolve(_ value: Value) {
         let waiters = state.withLock { state in
             if state.value == nil { state.value = value }
             defer { state.waiters = [] }
@@ -19,7 +21,8 @@ final class Promise<Value: Sendable>: Sendable {
         for waiter in waiters { waiter.resume(returning: value) }
     }
 
-    var value: Value {
+    /// Waits for the value. Cancellation does not end the wait.
+    package var value: Value {
         get async {
             await withUnsafeContinuation { continuation in
                 let value = state.withLock { state in

@@ -97,7 +97,7 @@ public struct LocalNetworkRoutes: Sendable {
     }
 
     private func prune(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let filters = try PruneFilters(request)
+        let filters = try PruneFilters(request, now: node.time.wall)
         var removed: [String] = []
         for network in await networks.list() where !network.isPredefined {
             guard filters.match(createdAt: network.createdAt, labels: network.labels) else { continue }

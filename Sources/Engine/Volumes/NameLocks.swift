@@ -1,12 +1,14 @@
 import Synchronization
 
-/// Lets one at a time do something with the object of a name; the others wait in order.
-final class NameLocks: Sendable {
+/// One asynchronous lock for each name. Callers get a lock in the order of their arrival.
+package final class NameLocks: Sendable {
     /// Waiting callers, by the names that are held.
     private let waiting = Mutex<[String: [CheckedContinuation<Void, Never>]]>([:])
 
+    package init() {}
+
     /// Waits until nobody holds the name; `leave` gives it back.
-    func enter(_ name: String) async {
+    package func enter(_ name: String) async {
         await withCheckedContinuation { continuation in
             let isFree = waiting.withLock { waiting in
                 if waiting[name] == nil {
@@ -21,7 +23,7 @@ final class NameLocks: Sendable {
     }
 
     /// Gives the name to the one who has waited longest.
-    func leave(_ name: String) {
+    package func leave(_ name: String) {
         let next = waiting.withLock { waiting -> CheckedContinuation<Void, Never>? in
             guard waiting[name]?.isEmpty == false else {
                 waiting[name] = nil

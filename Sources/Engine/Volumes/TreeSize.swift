@@ -3,7 +3,7 @@ import Glibc
 import Platform
 
 /// How much a folder holds. Blocks.
-struct TreeSize {
+package struct TreeSize {
     /// Identifies a file that has several names.
     private struct File: Hashable {
         var device: dev_t
@@ -14,7 +14,7 @@ struct TreeSize {
     private var total: Int64 = 0
 
     /// Bytes of all files below it, each counted once, without what is mounted there.
-    static func bytes(of path: String) throws -> Int64 {
+    package static func bytes(of path: String) throws -> Int64 {
         let root = try Files.open(path, O_RDONLY | O_DIRECTORY)
         var status = stat()
         try checked(fstat(root.rawValue, &status), "fstat", path)

@@ -53,7 +53,8 @@ import Testing
         try Files.write(folder.file("root.tar"), [UInt8](repeating: 0, count: 1024))
         // Images are stored with the machine's time, which must lie in this clock's past.
         let clock = HandClock(WallClock.now() + .seconds(3600))
-        let upkeep = ImageUpkeep(engine: engine, clock: clock, changed: {}, listsAllVersions: { listsAllVersions })
+        let upkeep = ImageUpkeep(
+            engine: engine, clock: clock, shrinkCache: { _ in 0 }, changed: {}, listsAllVersions: { listsAllVersions })
         try await body(Bench(engine: engine, upkeep: upkeep, clock: clock, archive: folder.file("root.tar")))
         withExtendedLifetime(folder) {}
     }

@@ -76,7 +76,8 @@ struct TestManager: Sendable {
             identityFile: IdentityFile(dataDirectory: configuration.dataDirectory),
             api: HTTPServer(loop: loops.api) { _ in HTTPResponse(.ok) },
             containers: HTTPServer(loop: loops.cluster) { _ in HTTPResponse(.ok) },
-            images: ClusterImages(engine: engine, loop: loops.cluster), discovery: DiscoveryNode(loop: loops.discovery),
+            images: ClusterImages(engine: engine, loop: loops.cluster) { _ in 0 },
+            discovery: DiscoveryNode(loop: loops.discovery),
             onFailure: { _ in })
         return (identity, authority, environment)
     }

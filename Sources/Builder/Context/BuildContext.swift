@@ -1,0 +1,60 @@
+import DockerAPI
+import Engine
+import Glibc
+import HTTP
+import Images
+import Platform
+
+/// The files of a build in a temporary folder, which is removed when the last copy of this value ends.
+struct BuildContext: Sendable {
+    /// The largest Dockerfile or `.dockerignore`, in bytes.
+    static let fileLimit = 2 << 20
+
+    private let folder: StepFolder
+
+    var path: String { folder.path + "/context" }
+
+    init(in scratchDirectory: String) throws {
+        folder = try StepFolder(in: scratchDirectory)
+        try Files.createDirectories(path)
+    }
+
+    /// Unpacks a tar archive while its pieces arrive.
+    func unpack<Pieces: AsyncSequence & Sendable>(_ pieces: Pieces) async throws where Pieces.Element == [UInt8] {
+        try await ThreadFeed.run(named: "build-context", over: pieces) { next in try unpack(next) }
+    }
+
+    /// Unpacks the tar archive that `next` reads. Blocks.
+    func unpack(_ next: @escaping () throws -> [UInt8]) throws {
+        try RootDirectory(path: path).unpack(into: try ContainerPath("/"), .init(), next)
+        // Clients read the answer when all is sent.
+        while try !next().isEmpty {}
+    }
+
+    /// Reads the Dockerfile, and removes it from the context if it must not be copied. Nil if it does not exist.
+    func takeDockerfile(_ name: String) async throws -> [UInt8]? {
+        try await runOnThread(named: "build") {
+            let bytes = try RootDirectory(path: path).contents(of: name, limit: Self.fileLimit)
+            try removeUnwanted(name)
+            return bytes
+        }
+    }
+
+    /// Clients always send the Dockerfile and `.dockerignore`. Where that list leaves them out, they are not copied: nor is a Dockerfile
+    /// from outside the context, which has a name of its own.
+    private func removeUnwanted(_ dockerfile: String) throws {
+        let root = try RootDirectory(path: path)
+        let bytes = try root.contents(of: ".dockerignore", limit: Self.fileLimit) ?? []
+        // Docker's client misreads a list in UTF-16, and has then sent the files that it names.
+        _ = try SessionFiles.patterns(bytes)
+        // A pattern may be valid for the client only, such as `bin\` on Windows.
+        let list = (try? IgnoreList(bytes)) ?? IgnoreList()
+        for name in Set([dockerfile, ".dockerignore"]) where list.ignores(name.utf8) || name.hasPrefix(".dockerfile.") {
+            let names = FileTree.names(name.utf8)
+            guard let last = names.last,
+                let parent = try FileTree(path).find(names.dropLast(), O_RDONLY | O_DIRECTORY)
+            else { continue }
+            _ = unlinkat(parent.rawValue, last, 0)
+        }
+    }
+}

@@ -1,0 +1,120 @@
+import DockerAPI
+import Engine
+import FoundationEssentials
+import Images
+import Platform
+
+/// One build: plans the steps of a Dockerfile, runs them and stores the image. `ImageBuilder.build` and BuildKit both use it.
+struct ImageBuild: Sendable {
+    let builder: ImageBuilder
+    var request: BuildRequest
+    let context: BuildContext
+    let file: Dockerfile
+
+    private var node: NodeEngine { builder.node }
+
+    /// The steps, and the base images that they need.
+    struct Plan: Sendable {
+        var graph: BuildGraph
+        var images: [String: BuildBase]
+    }
+
+    /// Plans the steps. `base` resolves each image name of the Dockerfile.
+    nonisolated(nonsending) func plan(_ base: (String) async throws -> BuildBase) async throws -> Plan {
+        var images: [String: BuildBase] = [:]
+        while true {
+            switch try BuildPlanner.plan(file, request.options, images: images.mapValues(\.configuration)) {
+            case .ready(let graph): return Plan(graph: graph, images: images)
+            case .needs(let names): for name in names.sorted() { images[name] = try await base(name) }
+            }
+        }
+    }
+
+    /// Finds an image, or pulls it.
+    ///
+    /// - Parameters:
+    ///   - progress: is told how far a pull is.
+    ///   - say: is told what takes time.
+    nonisolated(nonsending) func image(
+        _ name: String, progress: @escaping @Sendable (PullEvent) -> Void = { _ in },
+        _ say: (String) async throws -> Void
+    ) async throws -> Image {
+        let reference = try ImageReference(name).withDefaultTag
+        if !request.pulls {
+            try await node.refreshCopy(named: name)
+            do { return try await node.images.image(named: name) } catch let error as ImageError
+                where error.code == .notFound
+            {}
+        }
+        try await say("Pulling \(reference)\n")
+        return try await node.pull(reference, await request.credentials(for: reference), progress: progress)
+    }
+
+    /// Carries out all steps, and makes an image of them.
+    ///
+    /// - Parameter names: is asked for the image's names once all steps are done, with what they have made. If it answers nil, no image
+    ///   is made.
+    func run(
+        _ plan: Plan, _ listener: any BuildListener,
+        names: @Sendable (BuildBase) async throws -> [ImageReference]?
+    ) async throws -> Image? {
+        // Builds that fail or make no image fill the cache too.
+        let cache = builder.cache
+        defer { startThread(named: "build-cache") { cache.trim() } }
+        return try await node.images.receiving {
+            var images: [String: GraphRun.Layers] = [:]
+            for (name, base) in plan.images {
+                images[name] = try await base.layers(in: node.images, builder.cache)
+            }
+            let surroundings = GraphRun.Surroundings(
+                node: node, cache: builder.cache, context: context.path, scratchDirectory: builder.scratchDirectory,
+                images: images, settings: request.settings, secrets: request.secrets, agents: request.agents,
+                usesCache: request.usesCache)
+            let run = GraphRun(plan.graph, file: file.file, surroundings, listener)
+            let (layers, steps) = try await run.run()
+            let configuration = try await configuration(plan.graph, layers, steps)
+            guard let names = try await names(BuildBase(configuration, .layers(layers))) else { return nil }
+            let image = try await node.images.recording(.built) {
+                try await node.images.make(configuration, layers: layers.map(\.blob), as: names)
+            }
+            node.tell("build", image)
+            for name in names { node.tell("tag", image, name: name.description) }
+            return image
+        }
+    }
+
+    /// The image's configuration. Cached steps give the same one, times included, so that the image keeps its ID.
+    private func configuration(
+        _ graph: BuildGraph, _ layers: GraphRun.Layers, _ steps: [GraphRun.Outcome]
+    ) async throws -> ImageConfiguration {
+        var image = graph.image
+        image.rootFileSystem.diffIDs = layers.map(\.diffID)
+        image.created = nil
+        var history = image.history ?? []
+        let first = history.count - graph.historySteps.count
+        for (place, step) in graph.historySteps.enumerated() {
+            guard let step else { continue }
+            history[first + place].created = steps[step].created
+            history[first + place].emptyLayer = steps[step].hasLayer ? nil : true
+        }
+        image.history = history
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys]
+        let text = String(decoding: try encoder.encode(image), as: UTF8.self)
+        let (key, cache, content, usesCache) = (
+            BuildKey(["image", text]), builder.cache, node.images.content, request.usesCache
+        )
+        let created = try await runOnThread(named: "build") {
+            if usesCache, let entry = cache.find(key, in: content) { return entry.created }
+            let now = node.time.wall.description
+            cache.store(.init(layer: nil, created: now, text: "image"), as: [key], from: content)
+            return now
+        }
+        image.created = created
+        for place in history.indices.dropFirst(first) where history[place].created == nil {
+            history[place].created = created
+        }
+        image.history = history
+        return image
+    }
+}
