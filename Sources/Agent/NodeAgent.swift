@@ -4,6 +4,9 @@ public import Platform
 
 /// The tasks of a node while it is a member of a cluster, run by the node's engine.
 public actor NodeAgent {
+    /// Between two checks whether all tasks have ended.
+    private static let taskPoll = Duration.milliseconds(50)
+
     public nonisolated let engine: NodeEngine
     private let loop: EventLoop
     /// Nil while the node is in no cluster.
@@ -47,10 +50,7 @@ public actor NodeAgent {
     public func endTasks(within limit: Duration) async {
         guard let worker else { return }
         await worker.stopAll()
-        let deadline = ContinuousClock.now + limit
-        while await !worker.tasks().isEmpty, ContinuousClock.now < deadline {
-            try? await Task.sleep(for: .milliseconds(50))
-        }
+        _ = try? await loop.time.poll(every: Self.taskPoll, within: limit) { await worker.tasks().isEmpty }
         self.worker = nil
         do {
             try Self.forgetTasks(in: engine.configuration.dataDirectory) { $0 == worker.nodeID }

@@ -45,7 +45,7 @@ public enum DaemonCommand {
 
     private static func run(_ configuration: DaemonConfiguration, _ manager: ServiceManager) async throws {
         let log = Logger("clusterd")
-        let loops = try Loops()
+        let loops = try Loops(time: SystemTime())
         // One that comes before the daemon has started stops it in order as soon as it has.
         let signal = Task {
             let number = try await Signals.wait(for: [SIGTERM, SIGINT], loop: loops.api)
@@ -102,10 +102,10 @@ public enum DaemonCommand {
             return discovery
         }
         // Ends by itself once all are there, or with the process.
-        let addresses = Task { await LateAddresses.report(configuration) }
+        let addresses = Task { await LateAddresses.report(configuration, time: loops.time) }
         defer { addresses.cancel() }
         // Likewise.
-        let memory = Task { await FreedMemory.run() }
+        let memory = Task { await FreedMemory.run(loops.time) }
         defer { memory.cancel() }
         await node.startServices()
         try await node.start(api: server)

@@ -51,7 +51,7 @@ public struct NodeEngine: Sendable {
     public let configuration: Configuration
     public let images: ImageStore
     /// Where images come from and go to.
-    public var registries = Registries()
+    public var registries: Registries
     /// Images of services, which a prune leaves.
     public private(set) var keptImages = KeptImages()
     /// Finds images that other nodes have built or loaded.
@@ -76,7 +76,7 @@ public struct NodeEngine: Sendable {
         let directory = configuration.dataDirectory + "/images"
         let images = try await runOnThread(named: "images") {
             try Files.createDirectories(directory, mode: 0o711)
-            return try ImageStore(directory: directory, limits: settled)
+            return try ImageStore(directory: directory, limits: settled, time: loop.time)
         }
         var engine = ContainerEngine.Configuration(
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
@@ -91,7 +91,8 @@ public struct NodeEngine: Sendable {
         await networks.report(to: containers.events)
         await containers.removeTemporaryContainers()
         return NodeEngine(
-            configuration: configuration, images: images, registries: Registries(configuration.registries),
+            configuration: configuration, images: images,
+            registries: Registries(configuration.registries, time: loop.time),
             keptImages: KeptImages(path: configuration.dataDirectory + "/service-images.json"),
             containers: containers, resolver: resolver, networks: networks)
     }

@@ -13,15 +13,15 @@ import Testing
 
 @Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15)))
 struct DispatcherSessionTests {
-    /// A manager answers at once here, and a busy machine may let a session see that late.
-    private static let patience = Duration.seconds(3_600)
+    /// The workers' loop. Its clock stands still, so a session never times out, however busy the machine is.
+    private static let loop = Result { try EventLoop(name: "sessions", time: HandClock()) }
 
     @Test("a session registers, reports, and starts afresh after a gap and a lost manager")
     func session() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let task = makeTask("echo one; echo two >&2; sleep 600")
-        let period: Int64 = 2_000_000_000
+        let period: Int64 = 100_000_000
         let manager = FakeManager { message in
             switch message {
             case .register:
@@ -29,7 +29,6 @@ struct DispatcherSessionTests {
                     .registered(Session(id: "x", heartbeatPeriodNanoseconds: period, managers: [])),
                     .assignments(AssignmentSet(sequence: 1, tasks: [task], networkState: NetworkState(revision: 1))),
                 ]
-            // A manager that leaves heartbeats without an answer is given up, and registers the node once more.
             case .heartbeat: [.heartbeat(periodNanoseconds: period)]
             default: []
             }
@@ -38,7 +37,7 @@ struct DispatcherSessionTests {
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
             engine: EngineDescription(engineVersion: "1"))
         let session = DispatcherSession(
-            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            worker: worker, connector: manager,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await session.run() }
         try await eventually { manager.statuses[task.id]?.state == .running }
@@ -48,14 +47,8 @@ struct DispatcherSessionTests {
             manager.received.contains { if case .heartbeat("x", .some) = $0 { true } else { false } }
         }
 
-        // A session that was given up for its silence begins anew, and has to be told again.
-        var toldSessions = 0
+        manager.say(.logSubscribe(LogSubscription(id: "l1", taskIDs: [task.id], options: LogOptions(follow: true))))
         try await eventually {
-            if manager.registrations.count != toldSessions {
-                toldSessions = manager.registrations.count
-                manager.say(
-                    .logSubscribe(LogSubscription(id: "l1", taskIDs: [task.id], options: LogOptions(follow: true))))
-            }
             let entries = manager.received.flatMap { message -> [LogEntry] in
                 if case .logEntries("l1", let entries) = message { return entries }
                 return []
@@ -63,25 +56,17 @@ struct DispatcherSessionTests {
             return Set(entries.map { String(decoding: $0.bytes, as: UTF8.self) }) == ["one\n", "two\n"]
         }
 
-        // On a busy machine, it may have been given up for its silence meanwhile.
-        let registrations = manager.registrations.count
+        #expect(manager.registrations.count == 1)
         manager.say(.assignmentChanges(AssignmentChanges(sequence: 9)))
-        try await eventually { manager.registrations.count > registrations }
+        try await eventually { manager.registrations.count == 2 }
         // It beats once more when it is registered again: that it was connected before says nothing.
         func beats() -> Int { manager.received.filter { if case .heartbeat = $0 { true } else { false } }.count }
         let before = beats()
         try await eventually { beats() > before }
         #expect(manager.registrations.last?.statuses.first?.status.state == .running)
 
-        // With all tasks.
-        toldSessions = 0
-        try await eventually {
-            if manager.registrations.count != toldSessions {
-                toldSessions = manager.registrations.count
-                manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, removedTasks: [task.id])))
-            }
-            return await worker.tasks().isEmpty
-        }
+        manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, removedTasks: [task.id])))
+        try await eventually { await worker.tasks().isEmpty }
         running.cancel()
         await running.value
         await node.close()
@@ -89,8 +74,7 @@ struct DispatcherSessionTests {
 
     @Test func otherManagersAreToldAndAnotherOrderOfThemIsNot() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
-        // Nobody is given up for silence meanwhile.
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let registered = Session(id: "x", heartbeatPeriodNanoseconds: 600_000_000_000, managers: [])
         let manager = FakeManager { message in
             if case .register = message { [.registered(registered)] } else { [] }
@@ -101,7 +85,6 @@ struct DispatcherSessionTests {
         let told = Mutex<[[ManagerEndpoint]]>([])
         let session = DispatcherSession(
             worker: worker, connector: manager, onManagers: { managers in told.withLock { $0.append(managers) } },
-            registrationTimeout: Self.patience,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await session.run() }
         try await eventually { await session.isConnected }
@@ -120,7 +103,7 @@ struct DispatcherSessionTests {
     @Test("a node registers again when it has something new to say of itself")
     func registersAgain() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let manager = FakeManager { message in
             if case .register = message {
                 [.registered(Session(id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: []))]
@@ -132,7 +115,6 @@ struct DispatcherSessionTests {
         let hostname = Mutex("before")
         let session = DispatcherSession(
             worker: worker, connector: manager, onConnection: { signal in changes.withLock { $0.append(signal) } },
-            registrationTimeout: Self.patience,
             registration: {
                 Registration(
                     description: NodeDescription(
@@ -154,7 +136,7 @@ struct DispatcherSessionTests {
     @Test("tasks end before a host shuts down, unless the manager is of an earlier version", arguments: [true, false])
     func hostShutdown(isKnown: Bool) async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let task = makeTask("sleep 600")
         let session = Session(
             id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [], features: isKnown ? .current : nil)
@@ -174,7 +156,7 @@ struct DispatcherSessionTests {
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
             engine: EngineDescription(engineVersion: "1"))
         let agent = DispatcherSession(
-            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            worker: worker, connector: manager,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await agent.run() }
         try await eventually { manager.statuses[task.id]?.state == .running }
@@ -191,7 +173,7 @@ struct DispatcherSessionTests {
         "a stop is announced, and confirmed only by a manager that knows it", arguments: [true, false], [true, false])
     func plannedStop(isKnown: Bool, isConnected: Bool) async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let session = Session(
             id: "x", heartbeatPeriodNanoseconds: 60_000_000_000, managers: [], features: isKnown ? .current : nil)
         let manager = FakeManager { if case .register = $0 { [.registered(session)] } else { [] } }
@@ -199,7 +181,7 @@ struct DispatcherSessionTests {
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
             engine: EngineDescription(engineVersion: "1"))
         let agent = DispatcherSession(
-            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            worker: worker, connector: manager,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task {
             if !isConnected { try await eventually { await agent.ending != nil } }
@@ -216,8 +198,7 @@ struct DispatcherSessionTests {
     @Test("a node says which network state it holds, and gets the whole one where changes build on another")
     func networkChanges() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, networking) = try await openWorker(node)
-        // Nobody is given up for silence meanwhile.
+        let (worker, networking) = try await openWorker(node, loop: Self.loop.get())
         let period: Int64 = 600_000_000_000
         let manager = FakeManager { message in
             switch message {
@@ -235,7 +216,7 @@ struct DispatcherSessionTests {
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
             engine: EngineDescription(engineVersion: "1"))
         let session = DispatcherSession(
-            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            worker: worker, connector: manager,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         let running = Task { await session.run() }
         func acknowledged() -> [UInt64] {
@@ -260,7 +241,7 @@ struct DispatcherSessionTests {
 
     @Test func aNodeThatTheClusterHasRemovedIsNotConnected() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let registered = Session(id: "x", heartbeatPeriodNanoseconds: 600_000_000_000, managers: [])
         let manager = FakeManager { message in
             if case .register = message { [.registered(registered), .refused(reason: "removed")] } else { [] }
@@ -269,7 +250,7 @@ struct DispatcherSessionTests {
             hostname: "h", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
             engine: EngineDescription(engineVersion: "1"))
         let session = DispatcherSession(
-            worker: worker, connector: manager, registrationTimeout: Self.patience,
+            worker: worker, connector: manager,
             registration: { Registration(description: description, dataPathAddress: "10.0.0.1", statuses: []) })
         await session.run()
         #expect(await !session.isConnected)
@@ -280,7 +261,7 @@ struct DispatcherSessionTests {
     @Test("a node that is sent from one manager back to the same asks the others")
     func redirects() async throws {
         let node = try await TestNode.open(try TestFolder())
-        let (worker, _) = try await openWorker(node)
+        let (worker, _) = try await openWorker(node, loop: Self.loop.get())
         let all = (1...3).map { ManagerEndpoint(nodeID: "m\($0)", address: "10.0.0.\($0):2377") }
         let asked = AskedManagers()
         let manager = FakeManager { message in

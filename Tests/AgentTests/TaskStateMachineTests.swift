@@ -10,9 +10,9 @@ import Testing
 struct TaskStateMachineTests {
     private func machine(desired: TaskState = .running) -> TaskStateMachine {
         var task = ClusterTask(
-            id: "t1", createdAt: WallClock.now(), spec: TaskSpec(containerSpec: ContainerSpec(image: "bb")),
+            id: "t1", createdAt: now, spec: TaskSpec(containerSpec: ContainerSpec(image: "bb")),
             serviceID: "s1", serviceName: "web", slot: 1, nodeID: "n1", desiredState: desired)
-        task.status = TaskStatus(timestamp: WallClock.now(), state: .assigned)
+        task.status = TaskStatus(timestamp: now, state: .assigned)
         return TaskStateMachine(task, containerID: "c1")
     }
 
@@ -23,7 +23,7 @@ struct TaskStateMachineTests {
     }
 
     private func exit(_ code: Int32) -> ContainerExit {
-        ContainerExit(code: code, wasOutOfMemory: false, at: WallClock.now(), error: nil)
+        ContainerExit(code: code, wasOutOfMemory: false, at: now, error: nil)
     }
 
     @Test("from assigned to complete, by all of Docker's states")
@@ -67,7 +67,7 @@ struct TaskStateMachineTests {
             _ = machine.handle(.assign(machine.task))
             _ = machine.handle(.prepared)
             _ = machine.handle(.started(pid: 7))
-            let exit = ContainerExit(code: code, wasOutOfMemory: false, at: WallClock.now(), error: reason)
+            let exit = ContainerExit(code: code, wasOutOfMemory: false, at: now, error: reason)
             _ = machine.handle(.exited(exit))
             #expect(machine.status.state == .failed && LostContainer.isReason(of: machine.status.error))
         }
@@ -394,4 +394,12 @@ struct TaskStateMachineTests {
             }
         }
     }
+}
+
+/// The time of all events whose time does not matter.
+private let now = Timestamp(seconds: 1_700_000_000)
+
+extension TaskStateMachine {
+    fileprivate mutating func handle(_ event: Event) -> [Action] { handle(event, now: now) }
+    fileprivate mutating func resume(container: ContainerRecord?) -> [Action] { resume(container: container, at: now) }
 }

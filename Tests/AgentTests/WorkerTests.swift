@@ -230,9 +230,11 @@ struct WorkerTests {
                 sequence: 1, tasks: [running, waiting], networkState: NetworkState(revision: 9), files: ["s1"]))
         try await eventually { await taskState(first, running.id) == .running }
         try await eventually { await taskState(first, waiting.id) == .ready }
-        for folder in ["/data/tasks.db", "/data/containers.db", "/data/tasks.db-wal", "/data/containers.db-wal"] {
-            let bytes = (try? Files.read(node.folder.path + folder)) ?? []
-            #expect(!String(decoding: bytes, as: UTF8.self).contains(value))
+        for database in ["tasks.db", "containers.db"] {
+            let path = "\(node.folder.path)/data/\(database)"
+            let bytes = try Files.read(path) + (Files.exists(path + "-wal") ? Files.read(path + "-wal") : [])
+            let text = String(decoding: bytes, as: UTF8.self)
+            #expect(text.contains(running.id) && !text.contains(value), "\(database)")
         }
 
         let (second, _) = try await openWorker(node)

@@ -78,7 +78,7 @@ package struct TestNode: Sendable {
         deviceDirectories: [String] = []
     ) async throws -> TestNode {
         let loop = try EventLoop(name: "agent-test")
-        let images = try ImageStore(directory: folder.path + "/data")
+        let images = try ImageStore(directory: folder.path + "/data", time: loop.time)
         if loading { _ = try await images.load(archive: TestImage.archive.get()) }
         // Nothing above it that another test could remove at the moment when this one makes a group there.
         let cgroupParent = "/martlet-test-\(folder.path.split(separator: "/").last ?? "none")"

@@ -62,8 +62,8 @@ struct ArchiveTests {
             engineID: "n1", dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run")
         let other = try await NodeEngine.open(configuration, loop: node.loop)
         let engine = NodeEngine(
-            configuration: configuration, images: node.images, containers: node.engine, resolver: other.resolver,
-            networks: other.networks)
+            configuration: configuration, images: node.images, registries: other.registries, containers: node.engine,
+            resolver: other.resolver, networks: other.networks)
         let routes = APIRoutes { routes in
             ContainerRoutes(node: engine).register(in: &routes)
         }

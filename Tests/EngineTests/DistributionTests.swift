@@ -42,7 +42,7 @@ import Testing
     @Test(.enabled(if: canRunContainers)) func anImageIsReadThroughTheAPI() async throws {
         let folder = try TestFolder()
         defer { folder.remove() }
-        let store = try ImageStore(directory: folder.path + "/images")
+        let store = try ImageStore(directory: folder.path + "/images", time: SystemTime())
         _ = try await store.load(archive: TestImage.archive.get())
         let routes = DistributionRoutes(images: store)
         func answer(_ method: HTTPMethod, _ path: String, range: String? = nil) async throws -> HTTPResponse {

@@ -146,7 +146,7 @@ import Testing
         defer { folder.remove() }
         let loop = try EventLoop(name: "relay")
         defer { loop.stop() }
-        let store = try ImageStore(directory: folder.path + "/from")
+        let store = try ImageStore(directory: folder.path + "/from", time: SystemTime())
         var tar = TarBuilder()
         tar.add("data", text: String(repeating: "0123456789", count: 30_000))
         try Files.write(folder.path + "/root.tar", tar.finished)
@@ -158,7 +158,7 @@ import Testing
         let clock = HandClock()
         let cluster = Cluster(store, layer: layer, faults, isDirect: isDirect, clock)
         let servers = try cluster.start(in: folder.path, loop)
-        let target = try ImageStore(directory: folder.path + "/to")
+        let target = try ImageStore(directory: folder.path + "/to", time: SystemTime())
         let wanted = reference.with(digest: manifest.digest)
         let source = NodeImageSource(wanted, through: cluster, patience: .seconds(20), time: clock)
         let pull = ImagePull(wanted, from: source, into: target, sharing: SharedDownloads())

@@ -34,7 +34,7 @@ struct EarlierStoreTests {
         for path in [running.root, running.upper, running.work] { try Files.createDirectories(path) }
         try await runOnThread(named: "mount") { try OverlayMount.mount(former, paths: running) }
 
-        let store = try ImageStore(directory: directory)
+        let store = try ImageStore(directory: directory, time: SystemTime())
         let image = try await store.image(named: "golden:1")
         #expect(image.tags == ["golden:1", "golden:latest"])
         #expect(image.size == 1437)
@@ -60,7 +60,7 @@ struct EarlierStoreTests {
         // It gets a manifest, and is then of the present format.
         let manifest = try await store.manifest(of: "golden:1")
         #expect(manifest.layers.map(\.digest) == image.layers)
-        let again = try ImageStore(directory: directory)
+        let again = try ImageStore(directory: directory, time: SystemTime())
         #expect(try await again.image(named: "golden@\(manifest.digest)").id == image.id)
         #expect(try Files.readText(directory + "/images.json").contains("\"version\":2"))
     }
@@ -70,7 +70,9 @@ struct EarlierStoreTests {
         try await withStore { store, _ in
             let path = store.content.directory + "/images.json"
             try Files.write(path, Array("{\"images\":[],\"tags\":{},\"version\":3}".utf8))
-            let error = #expect(throws: ImageError.self) { _ = try ImageStore(directory: store.content.directory) }
+            let error = #expect(throws: ImageError.self) {
+                _ = try ImageStore(directory: store.content.directory, time: SystemTime())
+            }
             #expect(error?.code == .unsupported)
             #expect(error?.message.contains("version 3") == true)
         }

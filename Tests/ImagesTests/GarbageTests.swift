@@ -44,7 +44,8 @@ struct GarbageTests {
                             let name = try ImageReference("pulled:\(number)")
                             _ = try await store.receiving {
                                 let manifest = try receive([Self.base, own], in: store)
-                                try await Task.sleep(for: .milliseconds(number))
+                                // No image names the content yet.
+                                await store.removeUnnamedContent()
                                 return try await store.adopt(manifest: manifest, as: [name], from: name)
                             }
                             await store.removeUnnamedContent()
@@ -105,13 +106,15 @@ struct GarbageTests {
 
     @Test("a blob that a push will name stays for a while, and nothing else with it")
     func reservedContent() async throws {
-        try await withStore { store, _ in
+        let clock = HandClock()
+        try await withStore(time: clock) { store, _ in
             let (named, other) = (try store.content.write([1]), try store.content.write([2]))
             #expect(store.content.reserve(named, for: .seconds(3_600)))
             #expect(!store.content.reserve(ContentDigest(of: [3]), for: .seconds(3_600)))
+            clock.advance(by: .seconds(3_599))
             await store.removeUnnamedContent()
             #expect(store.content.contains(named) && !store.content.contains(other))
-            #expect(store.content.reserve(named, for: .zero))
+            clock.advance(by: .seconds(1))
             await store.removeUnnamedContent()
             #expect(!store.content.contains(named))
         }
@@ -158,7 +161,7 @@ struct GarbageTests {
             try Files.write(store.content.incoming + "/half", [1])
             try Files.createDirectories(store.layers.directory + "/incoming/half/diff")
             symlink("../nowhere/diff", store.layers.directory + "/l/nowhere")
-            let again = try ImageStore(directory: store.content.directory)
+            let again = try ImageStore(directory: store.content.directory, time: SystemTime())
             await again.maintain()
             #expect(await again.list().count == 1)
             #expect(try again.content.list().count == 3)
@@ -210,7 +213,7 @@ struct GarbageTests {
         let disk = folder.path + "/disk"
         try Files.createDirectories(disk)
         try await runOnThread(named: "mount") { try Self.mountSmallDisk(disk) }
-        let store = try ImageStore(directory: disk + "/images")
+        let store = try ImageStore(directory: disk + "/images", time: SystemTime())
         let large = layer { $0.add("large", content: (0..<2_000_000).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) }) }
         _ = try await load(store, folder.path, TarBuilder.image(layers: [large], tags: ["first:1"]))
         let other = layer { $0.add("other", content: (0..<6_000_000).map { UInt8(truncatingIfNeeded: $0 &* 7 >> 2) }) }
@@ -225,7 +228,7 @@ struct GarbageTests {
         _ = try await store.remove("first:1", force: false) { _ in [] }
         #expect(await store.list().isEmpty)
         #expect(try isEmpty(store))
-        let again = try ImageStore(directory: disk + "/images")
+        let again = try ImageStore(directory: disk + "/images", time: SystemTime())
         #expect(await again.list().isEmpty)
     }
 

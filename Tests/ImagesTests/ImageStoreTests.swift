@@ -30,7 +30,7 @@ struct ImageStoreTests {
             gzip.waitUntilExit()
             #expect(try await store.load(archive: zipped + ".gz").map(\.image.id) == images.map(\.id))
             // A new store over the same folder knows it.
-            let again = try ImageStore(directory: store.content.directory)
+            let again = try ImageStore(directory: store.content.directory, time: SystemTime())
             #expect(try await again.image(named: "made:1").id == images[0].id)
         }
     }
@@ -241,7 +241,7 @@ struct ImageStoreTests {
                         if damage == 3, !bytes.isEmpty { bytes[bytes.count / 2] ^= 1 }
                         try Files.write(path, bytes)
                     }
-                    let again = try ImageStore(directory: directory)
+                    let again = try ImageStore(directory: directory, time: SystemTime())
                     let image = try #require(try await load(again, folder, archive).first)
                     #expect(image.tags == ["made:1"], "\(name) \(damage)")
                     let layers = try again.layers(of: image)
@@ -302,7 +302,7 @@ struct ImageStoreTests {
             }
             let names = Set((0..<20).map { "made:n\($0 * 2 + 1)" } + ["made:1"])
             #expect(Set(try await store.image(named: image.id.description).tags) == names)
-            let again = try ImageStore(directory: folder + "/store")
+            let again = try ImageStore(directory: folder + "/store", time: SystemTime())
             #expect(Set(try await again.image(named: image.id.description).tags) == names)
         }
     }

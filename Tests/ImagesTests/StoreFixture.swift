@@ -13,11 +13,12 @@ func layer(_ build: (inout TarBuilder) -> Void) -> [UInt8] {
 
 /// Runs `body` with a new store and a folder for its files.
 func withStore(
-    limits: ImageStore.Limits = .init(), _ body: (ImageStore, String) async throws -> Void
+    limits: ImageStore.Limits = .init(), time: any TimeSource = SystemTime(),
+    _ body: (ImageStore, String) async throws -> Void
 ) async throws {
     let folder = try TestFolder()
     defer { folder.remove() }
-    try await body(try ImageStore(directory: folder.path + "/store", limits: limits), folder.path)
+    try await body(try ImageStore(directory: folder.path + "/store", limits: limits, time: time), folder.path)
 }
 
 func load(_ store: ImageStore, _ folder: String, _ archive: [UInt8]) async throws -> [Image] {

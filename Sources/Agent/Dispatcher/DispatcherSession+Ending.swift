@@ -47,13 +47,10 @@ extension DispatcherSession {
     ) async -> Bool {
         ending = reason
         changes.wake()
-        let deadline = time.monotonic + limit
-        while await !isDone() {
-            if isConnected, !features.contains(feature) { return false }
-            guard time.monotonic < deadline else { return false }
-            try? await time.pause(for: Self.pollInterval)
+        _ = try? await time.poll(every: Self.pollInterval, within: limit) {
+            await isDone() || (isConnected && !features.contains(feature))
         }
-        return true
+        return await isDone()
     }
 
     /// Whether a task has not ended, as far as the managers were told.

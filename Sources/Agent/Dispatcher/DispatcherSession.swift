@@ -32,7 +32,8 @@ public actor DispatcherSession {
     private let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
     private let jitter: @Sendable () -> Double
-    private let registrationTimeout: Duration
+    /// How long a manager may take to answer a registration.
+    private static let registrationTimeout = Duration.seconds(5)
     private let onManagers: @Sendable ([ManagerEndpoint]) async -> Void
     private let onRenewal: @Sendable () -> Void
     private let onConnection: @Sendable (Signal) async -> Void
@@ -71,7 +72,6 @@ public actor DispatcherSession {
     ///   - onRenewal: told that a manager wants the node to ask for a certificate.
     ///   - onConnection: given a signal for each connection, to wake when the registration is to be sent again.
     ///   - jitter: a factor for pauses, so that nodes do not speak together.
-    ///   - registrationTimeout: how long a manager may take to answer a registration.
     ///   - registration: what the node says of itself; asked anew for every connection, statuses left to the session.
     public init(
         worker: Worker, connector: any DispatcherConnector, managers: [ManagerEndpoint] = [],
@@ -80,7 +80,6 @@ public actor DispatcherSession {
         onRenewal: @escaping @Sendable () -> Void = {},
         onConnection: @escaping @Sendable (Signal) async -> Void = { _ in },
         jitter: @escaping @Sendable () -> Double = { Double.random(in: 1.0...1.1) },
-        registrationTimeout: Duration = .seconds(5),
         registration: @escaping @Sendable () async -> Registration
     ) {
         self.worker = worker
@@ -94,7 +93,6 @@ public actor DispatcherSession {
         self.onConnection = onConnection
         self.registration = registration
         self.jitter = jitter
-        self.registrationTimeout = registrationTimeout
     }
 
     /// Runs until the task is cancelled, or the cluster says that it has removed the node.
@@ -184,7 +182,7 @@ public actor DispatcherSession {
     private func register(_ connection: any DispatcherConnection) async throws -> Session {
         // A manager that does not answer is left: closing ends the wait for it.
         let watchdog = Task {
-            try await time.pause(for: registrationTimeout)
+            try await time.sleep(for: Self.registrationTimeout)
             connection.close()
         }
         defer { watchdog.cancel() }

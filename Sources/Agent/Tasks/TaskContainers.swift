@@ -12,6 +12,10 @@ struct TaskContainers: Sendable {
     let description: NodeDescription?
     let engine: any TaskEngine
     let networking: any TaskNetworking
+    let time: any TimeSource
+
+    /// The exit of an attachment, which has no process of its own.
+    var attachmentEnd: ContainerExit { ContainerExit(code: 0, wasOutOfMemory: false, at: time.wall) }
 
     nonisolated(nonsending) func make(
         _ task: ClusterTask, as spec: ContainerSpec
@@ -58,7 +62,7 @@ struct TaskContainers: Sendable {
 
     /// The exit itself is the answer, so there is none if the container still runs.
     nonisolated(nonsending) func stop(_ task: ClusterTask) async throws -> TaskStateMachine.Event? {
-        if task.spec.attachment != nil { return .exited(Worker.attachmentEnd) }
+        if task.spec.attachment != nil { return .exited(attachmentEnd) }
         let id = Worker.containerID(task.id)
         // No new ones come: the nodes have taken it out of the balance before.
         if !task.endpoints().isEmpty { await engine.connectionsAreAccepted(by: id) }
@@ -66,19 +70,19 @@ struct TaskContainers: Sendable {
             _ = try await engine.stop(id, grace: nil)
             return nil
         } catch let error as EngineError where error.code == .notFound {
-            return .exited(Self.removal(error))
+            return .exited(removal(error))
         }
     }
 
     /// Returns once the task's container has ended. It may have been removed before anybody waited for that.
     nonisolated(nonsending) func end(of taskID: String) async -> ContainerExit {
-        do { return try await engine.wait(Worker.containerID(taskID)) } catch { return Self.removal(error) }
+        do { return try await engine.wait(Worker.containerID(taskID)) } catch { return removal(error) }
     }
 
     /// The end of a container that is not there any more.
-    private static func removal(_ error: any Error) -> ContainerExit {
+    private func removal(_ error: any Error) -> ContainerExit {
         ContainerExit(
-            code: 137, wasOutOfMemory: false, at: WallClock.now(),
+            code: 137, wasOutOfMemory: false, at: time.wall,
             error: (error as? EngineError)?.message ?? String(describing: error))
     }
 

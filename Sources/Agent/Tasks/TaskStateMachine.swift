@@ -126,7 +126,7 @@ struct TaskStateMachine: Sendable, Equatable {
     }
 
     /// What follows from how things are after a restart; call it once.
-    mutating func resume(container: ContainerRecord?, at now: Timestamp = WallClock.now()) -> [Action] {
+    mutating func resume(container: ContainerRecord?, at now: Timestamp) -> [Action] {
         if status.state.isTerminal { return step(at: now) }
         if isRunning, let container {
             isChecked = container.health != nil
@@ -143,7 +143,7 @@ struct TaskStateMachine: Sendable, Equatable {
             + step(at: now)
     }
 
-    mutating func handle(_ event: Event, now: Timestamp = WallClock.now()) -> [Action] {
+    mutating func handle(_ event: Event, now: Timestamp) -> [Action] {
         var actions: [Action] = []
         switch event {
         case .assign(let newer):
@@ -217,7 +217,7 @@ struct TaskStateMachine: Sendable, Equatable {
     }
 
     /// Reports an unhealthy container. If it served requests, it gets no more of them before it is stopped.
-    private mutating func followHealth(at now: Timestamp = WallClock.now()) -> [Action] {
+    private mutating func followHealth(at now: Timestamp) -> [Action] {
         guard isRunning, !isUnhealthy else { return [] }
         switch health {
         case .starting: return status.message == Self.awaitsHealth ? become(.starting, Self.awaitsHealth, at: now) : []
@@ -255,7 +255,7 @@ struct TaskStateMachine: Sendable, Equatable {
     var isWanted: Bool { isAssigned && task.desiredState < .shutdown }
 
     /// The next step, if nothing is under way.
-    private mutating func step(at now: Timestamp = WallClock.now()) -> [Action] {
+    private mutating func step(at now: Timestamp) -> [Action] {
         guard underWay == nil, !isResting else { return [] }
         if isRunning {
             return isWanted && primingFailure == nil && (!isUnhealthy || isDraining) ? [] : begin(.stop)
@@ -309,7 +309,7 @@ struct TaskStateMachine: Sendable, Equatable {
     }
 
     /// Handles the end of the container. Its meaning depends on what was wanted.
-    private mutating func ended(_ exit: ContainerExit, at now: Timestamp = WallClock.now()) -> [Action] {
+    private mutating func ended(_ exit: ContainerExit, at now: Timestamp) -> [Action] {
         // A job's task may finish its work within the grace period. It would be run again if it counted as shut down.
         let isWorkDone = task.jobIteration != nil && exit.code == 0 && exit.error == nil && !isUnhealthy && !isPriming
         if !isWanted, !isWorkDone { return become(.shutdown, "shutdown", exit: exit, at: now) }
@@ -332,7 +332,7 @@ struct TaskStateMachine: Sendable, Equatable {
 
     private mutating func become(
         _ state: TaskState, _ message: String, error: String? = nil, pid: Int32? = nil, exit: ContainerExit? = nil,
-        at now: Timestamp = WallClock.now()
+        at now: Timestamp
     ) -> [Action] {
         guard state >= status.state, !(status.state.isTerminal && state != status.state) else { return [] }
         var container = status.containerStatus

@@ -80,7 +80,7 @@ extension Worker {
 
     /// Gives places back.
     func endAttachments(_ taskIDs: [String]) {
-        for id in taskIDs { handle(.exited(Self.attachmentEnd), of: id) }
+        for id in taskIDs { handle(.exited(containers.attachmentEnd), of: id) }
     }
 
     /// Takes up the containers that an earlier daemon connected.
@@ -95,8 +95,6 @@ extension Worker {
             }
         }
     }
-
-    static var attachmentEnd: ContainerExit { ContainerExit(code: 0, wasOutOfMemory: false, at: WallClock.now()) }
 }
 
 extension ContainerRecord {

@@ -16,7 +16,7 @@ public actor Worker {
 
     nonisolated let loop: EventLoop
     nonisolated let nodeID: String
-    private nonisolated let containers: TaskContainers
+    nonisolated let containers: TaskContainers
     /// Brings images that are missing; nil if nobody can.
     nonisolated let images: (any NodeImages)?
     /// Images that tasks wait for, by task.
@@ -48,7 +48,7 @@ public actor Worker {
         images: (any NodeImages)? = nil, networking: any TaskNetworking, loop: EventLoop
     ) async throws -> Worker {
         let containers = TaskContainers(
-            nodeID: nodeID, description: description, engine: engine, networking: networking)
+            nodeID: nodeID, description: description, engine: engine, networking: networking, time: loop.time)
         let worker = try await Worker(containers, path: path, images: images, loop: loop)
         try await worker.restore()
         return worker

@@ -11,15 +11,17 @@ struct ClusterForwarding: Sendable {
     /// The error while there is no leader.
     private let noLeader: any Error
     private let leaderWait: Duration
+    private let time: any TimeSource
     /// The manager that answers at this moment.
     private let authority: @Sendable () async throws -> ClusterAuthority
 
     init(
         noLeader: any Error = ClusterForwarding.noLeader, leaderWait: Duration = Limits.leaderWait,
-        authority: @escaping @Sendable () async throws -> ClusterAuthority
+        time: any TimeSource, authority: @escaping @Sendable () async throws -> ClusterAuthority
     ) {
         self.noLeader = noLeader
         self.leaderWait = leaderWait
+        self.time = time
         self.authority = authority
     }
 
@@ -31,14 +33,14 @@ struct ClusterForwarding: Sendable {
     }
 
     func respond(to request: HTTPRequest) async throws -> HTTPResponse {
-        let deadline = ContinuousClock.now + leaderWait
+        let deadline = time.monotonic + leaderWait
         while true {
             switch try await authority() {
             case .here(let handler): return try await handler(request)
             case .leader(let client) where request.peer.nodeID == nil:
                 do {
                     return try await whileLeading(client) { try await HTTPProxy.forward(request, to: client) }
-                } catch let error where Self.mayRepeat(request, after: error) && ContinuousClock.now < deadline {
+                } catch let error where Self.mayRepeat(request, after: error) && time.monotonic < deadline {
                     // The leader went away between two heartbeats: another will be known in a moment.
                     break
                 } catch let error as HTTPError where Self.leavesItOpen(request, error) {
@@ -48,8 +50,8 @@ struct ClusterForwarding: Sendable {
                 // What a follower forwarded here while this node lost the leadership is not forwarded again.
                 break
             }
-            guard ContinuousClock.now < deadline else { throw noLeader }
-            try await Task.sleep(for: Limits.leaderPoll)
+            guard time.monotonic < deadline else { throw noLeader }
+            try await time.pause(for: Limits.leaderPoll)
         }
     }
 
@@ -61,7 +63,7 @@ struct ClusterForwarding: Sendable {
             group.addTask { try await call() }
             group.addTask {
                 repeat {
-                    try await Task.sleep(for: Limits.leaderWatch)
+                    try await time.pause(for: Limits.leaderWatch)
                 } while try await isLeader(client)
                 return nil
             }

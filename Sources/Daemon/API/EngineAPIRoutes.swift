@@ -12,7 +12,7 @@ import Platform
 enum EngineAPIRoutes {
     static func routes(of node: LocalNode) -> [APIRoute] {
         let (engine, sharesImages) = (node.agent.engine, node.configuration.sharesImages)
-        let cluster = ClusterForwarding { try await node.clusterAuthority() }
+        let cluster = ClusterForwarding(time: node.time) { try await node.clusterAuthority() }
         let networks = NetworkRoutes(node: node, cluster: cluster)
         let names = ServiceImageNames(
             images: node.images, cluster: cluster, takesDigests: { await node.takesImageDigests },
@@ -38,7 +38,8 @@ enum EngineAPIRoutes {
         var routes = RouteList(
             own.node.all + containers + ClusterAPI.routes.forwarded { try await cluster.respond(to: $0) })
         let commands = TokenCommands(
-            calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers))
+            calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers),
+            time: node.time)
         let start = routes.route(.post, "/exec/{exec}/start")
         routes.intercept(start.method, start.pattern) { try await commands.start($0, by: start) }
         networks.intercept(in: &routes)

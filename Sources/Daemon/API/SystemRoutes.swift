@@ -47,7 +47,7 @@ struct SystemRoutes: Sendable {
         var info = SystemInfo(
             id: node.agent.engine.configuration.engineID, name: node.configuration.name ?? host.hostname,
             containers: containers.count, containersRunning: running, containersStopped: containers.count - running,
-            images: await node.agent.engine.images.list().count, systemTime: WallClock.now(),
+            images: await node.agent.engine.images.list().count, systemTime: node.time.wall,
             cgroupVersion: Cgroups.system.isUnified ? "2" : "1", kernelVersion: host.kernelVersion,
             operatingSystem: host.operatingSystem, osVersion: host.osVersion, architecture: host.machine,
             ncpu: host.processors, memTotal: host.memoryBytes, rootDirectory: node.configuration.dataDirectory,

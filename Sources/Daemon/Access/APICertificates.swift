@@ -62,7 +62,7 @@ final class APICertificates: Sendable {
     private func context() async throws -> (TLSContext, clusterID: String?)? {
         if let own { return (own, nil) }
         guard let store = try? await node.managerRole().store else { return nil }
-        let (snapshot, now) = (store.snapshot, WallClock.now())
+        let (snapshot, now) = (store.snapshot, node.time.wall)
         let roots = try CertificatePolicy.roots(in: snapshot)
         if let made = made.withLock({ $0 }), made.roots == roots, now < made.until {
             return (made.context, made.clusterID)

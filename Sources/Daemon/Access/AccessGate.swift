@@ -11,7 +11,7 @@ struct AccessGate: Sendable {
     }
 
     var audit: AuditLog?
-    var calls = OpenCalls()
+    let calls: OpenCalls
     /// Whether clients' certificates are those of the cluster, which may revoke them.
     var isRootOfCluster = false
     /// The tokens of this moment; nil if the node is no manager.
@@ -32,7 +32,7 @@ struct AccessGate: Sendable {
         guard let audit, route.rights.audit != .nothing, !caller.isManager else {
             return try await answer(try caller.admit(request, to: route.rights), of: caller, by: route)
         }
-        var entry = AuditEntry(request, by: caller)
+        var entry = AuditEntry(request, by: caller, clock: audit.time)
         let result: Result<HTTPResponse, any Error>
         do {
             var admitted = try caller.admit(request, to: route.rights)

@@ -22,11 +22,13 @@ struct AuditEntry: Sendable {
     private(set) var status = 0
     private(set) var duration = Duration.zero
 
-    private let start = ContinuousClock.now
+    private let clock: any TimeSource
+    private let start: Duration
 
     /// A call that has no answer yet.
-    init(_ request: HTTPRequest, by caller: Caller) {
-        time = WallClock.now()
+    init(_ request: HTTPRequest, by caller: Caller, clock: any TimeSource) {
+        self.clock = clock
+        (time, start) = (clock.wall, clock.monotonic)
         self.caller = caller
         from = request.peer.address.flatMap { if case .unix = $0 { nil } else { "\($0.unmapped)" } } ?? "unix"
         method = request.method.name
@@ -36,7 +38,7 @@ struct AuditEntry: Sendable {
     /// Notes the answer and how long it took.
     mutating func end(_ status: HTTPStatus) {
         self.status = status.code
-        duration = ContinuousClock.now - start
+        duration = clock.monotonic - start
     }
 
     /// The name in the body of a call that makes something; the body is whole then.

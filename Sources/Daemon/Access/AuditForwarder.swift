@@ -26,16 +26,16 @@ struct AuditForwarder: Sendable {
             // Those that were returned before are sent.
             if let place = reader.place { save(place) }
             while true {
-                let (lines, next) = try await read(reader)
+                let (lines, next) = try await read(reader, time: loop.time)
                 reader = next
-                if let lines { return Self.timed(lines) }
+                if let lines { return Self.timed(lines, now: loop.time.wall) }
                 if await writings.next() == nil { return nil }
             }
         }
     }
 
     /// The next lines, and the reader behind them. What keeps the files from being read may pass, such as a lack of descriptors.
-    private func read(_ former: AuditLogReader) async throws -> ([UInt8]?, AuditLogReader) {
+    private func read(_ former: AuditLogReader, time: any TimeSource) async throws -> ([UInt8]?, AuditLogReader) {
         var isSaid = false
         while true {
             do {
@@ -49,7 +49,7 @@ struct AuditForwarder: Sendable {
                     logger.error("cannot read the audit log, its lines are sent later", ["error": "\(error)"])
                 }
                 isSaid = true
-                try await Task.sleep(for: Self.pause)
+                try await time.sleep(for: Self.pause)
             }
         }
     }
@@ -58,11 +58,11 @@ struct AuditForwarder: Sendable {
         try? Files.write(placePath, Array(place.text.utf8), mode: 0o600)
     }
 
-    /// The lines, each with the time that it begins with.
-    static func timed(_ lines: [UInt8]) -> [(time: Timestamp, text: [UInt8])] {
+    /// The lines, each with the time that it begins with, or `now` if it has none.
+    static func timed(_ lines: [UInt8], now: Timestamp) -> [(time: Timestamp, text: [UInt8])] {
         lines.split(separator: UInt8(ascii: "\n")).map { line in
             let time = line.dropFirst("{\"time\":\"".utf8.count).prefix { $0 != UInt8(ascii: "\"") }
-            return (time: Timestamp(String(decoding: time, as: UTF8.self)) ?? WallClock.now(), text: Array(line))
+            return (time: Timestamp(String(decoding: time, as: UTF8.self)) ?? now, text: Array(line))
         }
     }
 }

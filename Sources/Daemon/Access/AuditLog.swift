@@ -25,6 +25,8 @@ final class AuditLog: Sendable {
         var hasFailed = false
     }
 
+    /// The clock for the times and durations of entries.
+    let time: any TimeSource
     private let path: String
     private let limits: Limits
     private let state = Mutex(State())
@@ -32,9 +34,10 @@ final class AuditLog: Sendable {
     private let log = Logger("audit")
 
     /// - Parameter onWrite: called on the log's thread whenever more is in the file.
-    init(path: String, limits: Limits = Limits(), onWrite: @escaping @Sendable () -> Void = {}) {
+    init(path: String, limits: Limits = Limits(), time: any TimeSource, onWrite: @escaping @Sendable () -> Void = {}) {
         self.path = path
         self.limits = limits
+        self.time = time
         self.onWrite = onWrite
     }
 
@@ -43,12 +46,14 @@ final class AuditLog: Sendable {
         _ configuration: DaemonConfiguration, loop: EventLoop
     ) throws -> (log: AuditLog?, forwarding: Task<Void, Never>?) {
         guard let path = configuration.auditLogPath else { return (nil, nil) }
-        guard let server = try configuration.auditLogServer() else { return (AuditLog(path: path), nil) }
+        guard let server = try configuration.auditLogServer() else {
+            return (AuditLog(path: path, time: loop.time), nil)
+        }
         // One element says of any number of writings that there is more.
         let (news, writings) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         // Ends with the daemon, which cancels it.
         let forwarding = Task { await AuditForwarder(path: path).run(news, to: server, on: loop) }
-        return (AuditLog(path: path) { writings.yield() }, forwarding)
+        return (AuditLog(path: path, time: loop.time) { writings.yield() }, forwarding)
     }
 
     /// Returns once the entry is in the file.

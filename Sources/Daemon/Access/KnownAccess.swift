@@ -30,7 +30,7 @@ final class KnownAccess: Sendable {
 
     /// - Parameter onChange: told of each change, once it is known here.
     init(
-        _ store: Store, time: any TimeSource = SystemTime(),
+        _ store: Store, time: any TimeSource,
         onChange: @escaping @Sendable (AccessTokens) -> Void = { _ in }
     ) {
         self.time = time

@@ -35,7 +35,7 @@ final class OpenCalls: Sendable {
     private let state = Mutex(State())
     private let time: any TimeSource
 
-    init(time: any TimeSource = SystemTime()) { self.time = time }
+    init(time: any TimeSource) { self.time = time }
 
     /// Cuts off what would not be let in any more.
     ///

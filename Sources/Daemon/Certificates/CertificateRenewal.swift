@@ -78,7 +78,7 @@ struct CertificateRenewal: Sendable {
                 log.info("renewed", ["until": next.certificate.notAfter])
             } catch {
                 failures += 1
-                if let advice = credentials.value.adviceOnceEnded {
+                if let advice = credentials.value.adviceOnceEnded(at: time.wall) {
                     log.error("not renewed", ["next": advice, "error": "\(error)"])
                 } else {
                     log.warning(
@@ -160,8 +160,7 @@ extension PeerIdentity {
 
 extension NodeCredentials {
     /// The solution if the certificate has ended or is not valid yet; nil while it is good.
-    var adviceOnceEnded: String? {
-        let now = WallClock.now()
+    func adviceOnceEnded(at now: Timestamp) -> String? {
         if now < certificate.notBefore {
             return
                 "this node's certificate is not valid before \(certificate.notBefore), but the clock of this host "

@@ -1,3 +1,4 @@
+import Agent
 import Engine
 import Glibc
 import Platform
@@ -20,6 +21,7 @@ public enum CleanupCommand {
 
     /// How long the runtime has to give back what it holds of an ended container.
     private static let settling = Duration.seconds(5)
+    private static let settlingPoll = Duration.milliseconds(20)
 
     /// Runs with the arguments after `cleanup`; the exit code.
     public static func run(arguments: [String]) async -> Int32 {
@@ -67,7 +69,7 @@ public enum CleanupCommand {
     private static func stopContainers(of engineID: String, _ configuration: DaemonConfiguration) async {
         let log = Logger("cleanup")
         do {
-            let loop = try EventLoop(name: "cleanup")
+            let loop = try EventLoop(name: "cleanup", time: SystemTime())
             var settings = NodeEngine.Configuration(
                 engineID: engineID, dataDirectory: configuration.dataDirectory,
                 runDirectory: configuration.runDirectory)
@@ -78,10 +80,7 @@ public enum CleanupCommand {
             say("stopping \(running.count) containers")
             await engine.stopAll()
             let held = "\(configuration.runDirectory)/runtime"
-            let deadline = ContinuousClock.now + settling
-            while try !Files.list(held).isEmpty, ContinuousClock.now < deadline {
-                try await Task.sleep(for: .milliseconds(20))
-            }
+            try await loop.time.poll(every: settlingPoll, within: settling) { try Files.list(held).isEmpty }
         } catch {
             log.warning("containers cannot be stopped one by one: killing them", ["reason": "\(error)"])
         }

@@ -37,7 +37,7 @@ final class RaftLinks: Transport, Sendable {
     /// Keeps channels to all other voters, until the task is cancelled. Followers send each other nothing before an election, and
     /// then a new channel would wait among the handshakes of all agents.
     func keepOpen(between raft: RaftNode) async {
-        while (try? await Task.sleep(for: Self.openInterval)) != nil {
+        while (try? await links.loop.time.sleep(for: Self.openInterval)) != nil {
             for voter in raft.status.configuration.voters where voter.id != raft.id {
                 prepare(voter.id, address: voter.address)
             }

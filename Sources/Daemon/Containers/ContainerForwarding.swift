@@ -19,7 +19,7 @@ struct ContainerForwarding: Sendable {
 
     init(node: LocalNode) {
         self.node = node
-        cluster = ClusterForwarding(noLeader: NoLeader(), leaderWait: Limits.leaderWait) {
+        cluster = ClusterForwarding(noLeader: NoLeader(), leaderWait: Limits.leaderWait, time: node.time) {
             try await node.clusterAuthority()
         }
     }

@@ -19,7 +19,7 @@ struct TokenCommands: Sendable {
     let tokens: @Sendable () -> AccessTokens?
     /// The container routes, which reach the command on any node.
     let containers: Router
-    var time: any TimeSource = SystemTime()
+    let time: any TimeSource
 
     private struct State: Decodable {
         let exitCode: Int?

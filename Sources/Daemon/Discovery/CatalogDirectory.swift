@@ -8,6 +8,7 @@ struct CatalogDirectory: ServiceDirectory {
     let datacenter: String
     /// Whether reads of services need no token: a DNS query cannot show one.
     let isOpen: @Sendable () -> Bool
+    let time: any TimeSource
     /// This node's name, for prepared queries that want to be near.
     var node = ""
 
@@ -28,7 +29,7 @@ struct CatalogDirectory: ServiceDirectory {
 
     func choice(ofQuery name: String, for client: HostAddress?) -> DirectoryChoice? {
         let origin = QueryOrigin(node: node, address: client.map { "\($0)" })
-        let result = try? catalog.current.run(query: name, from: origin, at: WallClock.now(), isOpen: isOpen())
+        let result = try? catalog.current.run(query: name, from: origin, at: time.wall, isOpen: isOpen())
         return result.map { found in
             DirectoryChoice(
                 entries: found.instances.map(DirectoryEntry.init), nearest: found.nearest, timeToLive: found.timeToLive)

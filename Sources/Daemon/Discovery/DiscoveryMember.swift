@@ -19,15 +19,15 @@ final class DiscoveryMember: DiscoveryCluster {
     let nodeName: String
     private let raft: RaftNode
     private let leading = Mutex<Term?>(nil)
-    private let contacts = Mutex(Contacts())
+    private let time: any TimeSource
+    private let contacts: Mutex<Contacts>
     private let authority: @Sendable () async throws -> ClusterAuthority
 
-    /// When other members were last heard of.
+    /// The monotonic time of the last message from each other member.
     private struct Contacts {
-        /// Monotonic nanoseconds.
-        var heard: [NodeID: Int64] = [:]
+        var heard: [NodeID: Duration] = [:]
         var leader: NodeID?
-        let start = MonotonicClock.nanoseconds()
+        let start: Duration
     }
 
     init(
@@ -37,12 +37,14 @@ final class DiscoveryMember: DiscoveryCluster {
         self.store = store
         self.raft = raft
         self.access = access
+        time = loop.time
+        contacts = Mutex(Contacts(start: time.monotonic))
         catalog = node.catalogAPI
         catalogWriter = LeaderCatalogWriter(store: store, proposer: proposer, keeper: node.catalog)
         watches = WatchHub(store: store, loop: loop)
         self.nodeName = nodeName
         self.proposer = proposer
-        sessions = SessionKeeper(store: store, proposer: proposer, catalog: node.catalog)
+        sessions = SessionKeeper(store: store, proposer: proposer, catalog: node.catalog, time: time)
         self.authority = authority
     }
 
@@ -88,7 +90,7 @@ final class DiscoveryMember: DiscoveryCluster {
     }
 
     /// A message of the member came in.
-    func heard(of member: NodeID) { contacts.withLock { $0.heard[member] = MonotonicClock.nanoseconds() } }
+    func heard(of member: NodeID) { contacts.withLock { $0.heard[member] = time.monotonic } }
 
     var lastContact: Duration {
         if raft.leadingTerm != nil { return .zero }
@@ -97,14 +99,14 @@ final class DiscoveryMember: DiscoveryCluster {
             // Where none is known, it counts since the last one.
             if let leader = status.leader { contacts.leader = leader }
             let last = contacts.leader.flatMap { contacts.heard[$0] } ?? contacts.start
-            return .nanoseconds(max(0, MonotonicClock.nanoseconds() - last))
+            return max(.zero, time.monotonic - last)
         }
     }
 
     func confirmLeadership() async throws { _ = try await raft.readIndex() }
 
     func forward(_ request: HTTPRequest) async throws -> HTTPResponse {
-        try await ClusterForwarding(noLeader: Self.noLeader) { [self] in
+        try await ClusterForwarding(noLeader: Self.noLeader, time: time) { [self] in
             let authority = try await authority()
             guard case .here = authority else { return authority }
             // It has become the leader meanwhile.

@@ -55,7 +55,7 @@ final class DiscoveryNode: Sendable {
     }
 
     /// Open calls that depend on a token, on the API too.
-    let calls = OpenCalls()
+    let calls: OpenCalls
 
     /// - Parameters:
     ///   - loop: wakes who waits for a change of the catalog.
@@ -63,6 +63,7 @@ final class DiscoveryNode: Sendable {
     init(loop: EventLoop, name: String = HostFacts.current.hostname, datacenter: String = "dc1") {
         self.loop = loop
         self.name = name
+        calls = OpenCalls(time: loop.time)
         catalog = CatalogKeeper(loop: loop)
         catalogAPI = CatalogAPI(keeper: catalog, writer: writer, node: name, datacenter: datacenter)
         writer.begin(for: self)
@@ -127,7 +128,7 @@ final class DiscoveryNode: Sendable {
         guard let audit = port.withLock({ $0.audit }), DiscoveryAPI.rights(for: request).audit != .nothing else {
             return await respond(to: request, of: caller)
         }
-        var entry = AuditEntry(request, by: caller ?? .anyone)
+        var entry = AuditEntry(request, by: caller ?? .anyone, clock: audit.time)
         let response: HTTPResponse
         do {
             var whole = request

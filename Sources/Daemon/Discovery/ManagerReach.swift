@@ -41,7 +41,7 @@ final class ManagerReach: Sendable {
     func send(
         _ request: HTTPRequest, as kind: Kind = .quick, needing feature: DispatchFeatures = .discovery
     ) async throws -> HTTPResponse {
-        try await ClusterForwarding(noLeader: Self.noLeader) { [self] in
+        try await ClusterForwarding(noLeader: Self.noLeader, time: links.loop.time) { [self] in
             guard let leader = await leader() else { return .unknown }
             guard leader.features.contains(feature) else { throw Self.formerVersion }
             return client(of: leader.endpoint, for: kind).map { .leader($0) } ?? .unknown

@@ -21,7 +21,7 @@ struct FreedMemory {
     private var peak: Duration = .zero
 
     /// Until the task is cancelled.
-    static func run(_ time: any TimeSource = SystemTime()) async {
+    static func run(_ time: any TimeSource) async {
         var memory = FreedMemory()
         while !Task.isCancelled {
             try? await time.pause(for: Limits.interval)

@@ -8,7 +8,7 @@ enum LateAddresses {
     private static let log = Logger("clusterd")
 
     /// Says which are missing, and when the last one is there. Returns then.
-    static func report(_ configuration: DaemonConfiguration) async {
+    static func report(_ configuration: DaemonConfiguration, time: any TimeSource) async {
         var known: [String] = []
         while !Task.isCancelled {
             let missing = missing(in: configuration, among: NodeAddresses.interfaceAddresses().map(\.address))
@@ -22,7 +22,7 @@ enum LateAddresses {
                     ["address": missing.joined(separator: ", ")])
             }
             known = missing
-            try? await Task.sleep(for: interval)
+            try? await time.pause(for: interval)
         }
     }
 

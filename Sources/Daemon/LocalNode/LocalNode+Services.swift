@@ -38,7 +38,7 @@ extension LocalNode {
         }
         let directory = CatalogDirectory(
             catalog: discovery.catalog, datacenter: configuration.names.datacenter,
-            isOpen: { [discovery] in discovery.isOpen }, node: discovery.name)
+            isOpen: { [discovery] in discovery.isOpen }, time: time, node: discovery.name)
         await names.start(
             configuration.names, directory, runDirectory: configuration.runDirectory, loop: discovery.loop)
     }

@@ -22,6 +22,7 @@ actor LocalNode {
     nonisolated let builder: ImageBuilder
     nonisolated let images: ClusterImages
     private let loops: Loops
+    nonisolated var time: any TimeSource { loops.time }
     private let identityFile: IdentityFile
     private let log = Logger("node")
     private nonisolated let failures = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingOldest(1))
@@ -208,7 +209,7 @@ actor LocalNode {
                 backup, advertise: advertise, dataPath: dataPath, in: try environment())
             membership = restored
             let identity = await restored.identity
-            let hasNewRoot = (try? CertificatePolicy.replacement(in: backup.snapshot, now: WallClock.now())) != nil
+            let hasNewRoot = (try? CertificatePolicy.replacement(in: backup.snapshot, now: time.wall)) != nil
             return RestoreAnswer(
                 clusterID: identity.clusterID, nodeID: identity.nodeID, address: identity.advertiseAddress,
                 revision: backup.header.revision, rows: backup.rows, takenAt: backup.header.createdAt,
@@ -265,7 +266,7 @@ actor LocalNode {
             }
             guard let key = UnlockKey(text), let identity = try identityFile.unlock(locked, with: key) else {
                 log.warning("wrong unlock key")
-                try? await Task.sleep(for: Limits.wrongKeyPause)
+                try? await time.sleep(for: Limits.wrongKeyPause)
                 throw HTTPError(
                     .badRequest,
                     UnlockKey(text) == nil
@@ -361,10 +362,7 @@ actor LocalNode {
 
     /// A node that has just started is asked too early, not wrongly: it first resumes the part that it had.
     func waitUntilStarted() async {
-        let deadline = ContinuousClock.now + Limits.startWait
-        while !hasStarted, !Task.isCancelled, ContinuousClock.now < deadline {
-            try? await Task.sleep(for: Limits.startPoll)
-        }
+        _ = try? await time.poll(every: Limits.startPoll, within: Limits.startWait) { hasStarted }
     }
 
     /// Whether services may have digests in their images: all managers have to know them. True outside a cluster.

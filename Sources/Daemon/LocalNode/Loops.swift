@@ -15,6 +15,8 @@ struct Loops: Sendable {
     let peers: EventLoop
     /// Containers and their monitors.
     let agent: EventLoop
+    /// The clock of all loops, and of the whole daemon.
+    let time: any TimeSource
 
     private enum Limits {
         static let discoveryWorkers = 8
@@ -23,16 +25,18 @@ struct Loops: Sendable {
         static let discoveryCrowd = 512
     }
 
-    init() throws {
-        api = try EventLoop(name: "api")
-        discovery = try EventLoop(name: "discovery")
+    init(time: any TimeSource) throws {
+        self.time = time
+        api = try EventLoop(name: "api", time: time)
+        discovery = try EventLoop(name: "discovery", time: time)
         // Half of the processors: on two, a second thread only takes time from the first, and from raft. All where many are served.
         let workers = max(1, min(Limits.discoveryWorkers, sysconf(Int32(_SC_NPROCESSORS_ONLN))))
         discoveryWorkers = LoopPool(
-            try [discovery] + (1..<workers).map { try EventLoop(name: "discovery-\($0)") }, steady: workers / 2,
+            try [discovery] + (1..<workers).map { try EventLoop(name: "discovery-\($0)", time: time) },
+            steady: workers / 2,
             crowd: Limits.discoveryCrowd)
-        cluster = try EventLoop(name: "cluster")
-        peers = try EventLoop(name: "peers")
-        agent = try EventLoop(name: "agent")
+        cluster = try EventLoop(name: "cluster", time: time)
+        peers = try EventLoop(name: "peers", time: time)
+        agent = try EventLoop(name: "agent", time: time)
     }
 }

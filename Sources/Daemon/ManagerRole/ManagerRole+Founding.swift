@@ -1,3 +1,4 @@
+import Agent
 import Channels
 import HTTP
 import Manager
@@ -16,12 +17,8 @@ extension ManagerRole {
 
     /// On the only member of a group.
     func waitToLead() async throws {
-        let deadline = ContinuousClock.now + Limits.founding
-        while !isLeading {
-            guard ContinuousClock.now < deadline else {
-                throw HTTPError(.internalServerError, "the first manager of the new cluster did not become its leader")
-            }
-            try await Task.sleep(for: .milliseconds(10))
+        guard try await time.poll(every: Limits.foundingPoll, within: Limits.founding, until: { isLeading }) else {
+            throw HTTPError(.internalServerError, "the first manager of the new cluster did not become its leader")
         }
     }
 

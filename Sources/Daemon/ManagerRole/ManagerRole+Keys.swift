@@ -73,7 +73,7 @@ extension ManagerRole {
                 if !isLate { log.warning("cannot delete old data keys yet", ["error": "\(error)"]) }
                 isLate = true
             }
-            try? await Task.sleep(for: KeyLimits.look)
+            try? await time.sleep(for: KeyLimits.look)
         }
     }
 

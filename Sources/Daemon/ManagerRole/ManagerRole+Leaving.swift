@@ -64,7 +64,7 @@ extension ManagerRole {
         info.cluster = snapshot.all(Cluster.self).first
         info.cluster?.spec.raft = members.consensus
         info.remoteManagers = members.endpoints().map { .init(nodeID: $0.nodeID, address: $0.address) }
-        if let advice = CertificatePolicy.rootAdvice(in: snapshot, now: WallClock.now()) { info.error = advice }
+        if let advice = CertificatePolicy.rootAdvice(in: snapshot, now: time.wall) { info.error = advice }
         if raft.status.leader == nil {
             info.error = "The swarm does not have a leader. It's possible that too few managers are online."
         }

@@ -80,7 +80,7 @@ extension ManagerRole {
         }
         let node = PeerIdentity(
             nodeID: Identifier.random(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
-        let now = WallClock.now()
+        let now = time.wall
         let authority = try CertificatePolicy.authority(in: snapshot, now: now)
         // More than one while the root is being changed; the token names the one that issues.
         let roots = try CertificatePolicy.roots(in: snapshot)
@@ -103,7 +103,7 @@ extension ManagerRole {
     /// node is now is the state's to say. No certificate where the cluster's root has lost its key: until all trust the next root, each
     /// keeps the one that it has.
     func renew(_ nodeID: String, _ request: [UInt8]) throws -> (Certificate?, roots: String) {
-        let (snapshot, now) = (store.snapshot, WallClock.now())
+        let (snapshot, now) = (store.snapshot, time.wall)
         guard let node = CertificatePolicy.identity(of: nodeID, clusterID: identity.clusterID, in: snapshot) else {
             throw HTTPError(.forbidden, Self.removed)
         }

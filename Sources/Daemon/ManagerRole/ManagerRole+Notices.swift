@@ -47,7 +47,7 @@ extension ManagerRole {
     /// Until the task is cancelled: nodes that the leader has lost may only know addresses where no manager is any more.
     func callLostNodes() async {
         while !Task.isCancelled {
-            try? await Task.sleep(for: NoticeLimits.interval)
+            try? await time.sleep(for: NoticeLimits.interval)
             guard isLeading else { continue }
             await call(store.snapshot.all(Node.self) { $0.status.state != .ready && !$0.status.hasLeft })
         }

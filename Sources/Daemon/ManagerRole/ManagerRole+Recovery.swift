@@ -52,7 +52,7 @@ extension ManagerRole {
                 .serviceUnavailable, "this manager has no state yet. Try again in a moment or use another manager")
         }
         let header = BackupHeader(
-            clusterID: cluster.id, revision: snapshot.revision, position: position, createdAt: WallClock.now())
+            clusterID: cluster.id, revision: snapshot.revision, position: position, createdAt: time.wall)
         return BackupStream(
             header: header, doubt: doubt,
             pieces: ThreadedPieces(named: "backup") { put in
@@ -227,13 +227,13 @@ extension ManagerRole {
     func replaceEndedRoot() async throws {
         guard isAlone, adviceOnceRootEnded != nil else { return }
         try await waitToLead()
-        try await manager.replaceRoot(by: .make(clusterID: identity.clusterID))
+        try await manager.replaceRoot(by: .make(clusterID: identity.clusterID, now: time.wall))
         log.warning("the root certificate was expired and is replaced by a new one, all other nodes must join again")
     }
 
     /// The solution if the cluster's root has ended; nil while it is valid.
     nonisolated var adviceOnceRootEnded: String? {
-        CertificatePolicy.adviceOnceRootEnded(in: store.snapshot, now: WallClock.now())
+        CertificatePolicy.adviceOnceRootEnded(in: store.snapshot, now: time.wall)
     }
 
     /// Takes the managers that the cluster was made anew without out of the state, once this one leads.

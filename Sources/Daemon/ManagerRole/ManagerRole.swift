@@ -40,10 +40,12 @@ actor ManagerRole {
     /// Removed nodes whose messages were ignored, to log each once.
     private var unheeded: Set<String> = []
     let log = Logger("manager")
+    nonisolated var time: any TimeSource { environment.time }
 
     enum Limits {
         /// Until a new cluster's only member leads it.
         static let founding: Duration = .seconds(10)
+        static let foundingPoll: Duration = .milliseconds(10)
         /// Largest description of a joining node.
         static let descriptionBytes = 64 << 10
         /// Between two looks at all rows.
@@ -112,7 +114,7 @@ actor ManagerRole {
         let proposer = LevelledProposer(RaftProposer(node: raft), schema: store.schema) { [members] in
             members.level()
         }
-        manager = Manager(store: store, proposer: proposer, members: members)
+        manager = Manager(store: store, proposer: proposer, members: members, clock: environment.time)
         self.proposer = proposer
         servers = ManagerServers(manager, store: store, ownID: identity.nodeID, environment)
     }
@@ -131,10 +133,10 @@ actor ManagerRole {
                 for await event in feed { await self?.sendAway(after: event) }
             },
             // Tells this node's clients what changes in the cluster.
-            Task { [events = environment.agent.engine.containers.events] in
+            Task { [events = environment.agent.engine.containers.events, time] in
                 for await case .changes(_, let changes) in news {
                     for change in changes {
-                        if let event = EngineEvent(change, at: WallClock.now()) { events.post(event) }
+                        if let event = EngineEvent(change, at: time.wall) { events.post(event) }
                     }
                 }
             },
@@ -143,11 +145,8 @@ actor ManagerRole {
             // Tells nodes that look for managers in vain where they are.
             Task { [weak self] in await self?.callLostNodes() },
             // Compares the state in memory with what was written.
-            Task { [weak self] in
-                while !Task.isCancelled {
-                    try? await Task.sleep(for: Limits.scrub)
-                    await self?.scrub()
-                }
+            Task { [weak self, time] in
+                while (try? await time.sleep(for: Limits.scrub)) != nil { await self?.scrub() }
             },
         ]
         awaitedLoops = [
@@ -162,7 +161,7 @@ actor ManagerRole {
             // Forgets data keys that nothing needs.
             Task { [weak self] in await self?.keepDataKeysFew() },
         ]
-        let access = KnownAccess(store) {
+        let access = KnownAccess(store, time: time) {
             [api = environment.api, discovery = environment.discovery, nodeDiscovery = servers.discovery] known in
             // Whoever waits for an answer that goes on, logs or events, gets no more of it. Workers come again and hear who may do what.
             if discovery.review(known) { nodeDiscovery.abort { _ in true } }
@@ -255,7 +254,7 @@ actor ManagerRole {
                 return raft.status.role == .leader && raft.status.term == term
             } catch {
                 log.debug("the commit position is not known yet", ["term": term, "reason": "\(error)"])
-                try? await Task.sleep(for: Limits.readPause)
+                try? await time.pause(for: Limits.readPause)
             }
         }
         return false
@@ -305,7 +304,7 @@ actor ManagerRole {
         defer { channels.remove(channel) }
         // A connection lasts no longer than the certificate that it began with; its node comes again with the next.
         let timer = channel.certificate.map { certificate in
-            environment.loops.cluster.schedule(after: certificate.notAfter - WallClock.now()) { channel.close() }
+            environment.loops.cluster.schedule(after: certificate.notAfter - time.wall) { channel.close() }
         }
         defer { timer?.cancel() }
         // Once more: what was removed until here is not sent away any more.

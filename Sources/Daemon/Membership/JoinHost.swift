@@ -1,3 +1,4 @@
+import Agent
 import Channels
 import HTTP
 import Model
@@ -68,23 +69,23 @@ struct JoinHost: Sendable {
     /// The leader where it is another manager. While one is elected, it is waited for, as by calls of the API: the node takes a refusal for
     /// final.
     private func otherLeader() async throws -> ManagerEndpoint? {
-        let deadline = ContinuousClock.now + ClusterForwarding.Limits.leaderWait
-        while true {
-            do { return try await manager.otherLeader() } catch {
-                guard ContinuousClock.now < deadline else { throw error }
-            }
-            try await Task.sleep(for: ClusterForwarding.Limits.leaderPoll)
+        typealias Limits = ClusterForwarding.Limits
+        var leader: ManagerEndpoint?
+        let isKnown = try await loop.time.poll(every: Limits.leaderPoll, within: Limits.leaderWait) {
+            do { leader = try await manager.otherLeader() } catch { return false }
+            return true
         }
+        return isKnown ? leader : try await manager.otherLeader()
     }
 
     /// Waits until the node votes. False where that takes too long or another manager leads: the node gets its vote all the same.
     private func votes(_ node: PeerIdentity) async -> Bool {
-        let deadline = ContinuousClock.now + Limits.join
-        while !manager.members.raft.status.configuration.isVoter(NodeID(of: node)) {
-            guard manager.members.isLeading, ContinuousClock.now < deadline else { return false }
-            do { try await Task.sleep(for: RaftMembers.Limits.changePause) } catch { return false }
+        let members = manager.members
+        var isVoter: Bool { members.raft.status.configuration.isVoter(NodeID(of: node)) }
+        _ = try? await loop.time.poll(every: RaftMembers.Limits.changePause, within: Limits.join) {
+            isVoter || !members.isLeading
         }
-        return true
+        return isVoter
     }
 
     /// False if it is not known yet whether the node votes: whoever leads goes on until it does (`RoleLoop`).

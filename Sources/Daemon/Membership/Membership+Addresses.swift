@@ -1,3 +1,4 @@
+import Agent
 import HTTP
 import Model
 import Platform
@@ -13,7 +14,7 @@ extension Membership {
         let others = identity.managers.filter { $0.nodeID != identity.nodeID }
         let place = follower.look(
             at: host, from: former, managers: others.compactMap { SocketAddress.parse($0.address) },
-            at: SystemTime().monotonic)
+            at: time.monotonic)
         if place != former {
             var moved = identity
             moved.move(to: place)
@@ -61,16 +62,15 @@ extension Membership {
         log.info(
             "looking for the managers at other addresses", ["managers": found.map(\.address).joined(separator: " ")])
         await agent?.announce()
-        let deadline = ContinuousClock.now + Limits.reconnection
-        while await agent?.isConnected != true {
-            guard ContinuousClock.now < deadline else {
-                throw HTTPError(
-                    .gatewayTimeout,
-                    "found \(found.map(\.address).joined(separator: ", ")), but this node is not connected to the leader after "
-                        + "\(Limits.reconnection). It keeps trying. Check that more than half of the managers are running"
-                )
-            }
-            try await Task.sleep(for: Limits.reconnectionLook)
+        let isConnected = try await time.poll(every: Limits.reconnectionLook, within: Limits.reconnection) {
+            await agent?.isConnected == true
+        }
+        guard isConnected else {
+            throw HTTPError(
+                .gatewayTimeout,
+                "found \(found.map(\.address).joined(separator: ", ")), but this node is not connected to the leader after "
+                    + "\(Limits.reconnection). It keeps trying. Check that more than half of the managers are running"
+            )
         }
     }
 }

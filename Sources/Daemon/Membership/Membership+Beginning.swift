@@ -81,7 +81,7 @@ extension Membership {
             configuration: environment.configuration, advertise: advertise, dataPath: dataPath,
             dataPathPort: cluster.dataPathPort, towards: nil)
         try HostNetwork.check(environment.configuration.gatewaySubnets)
-        let now = WallClock.now()
+        let now = environment.time.wall
         let newRoot = try CertificatePolicy.replacement(in: backup.snapshot, now: now)
         let authority = try newRoot ?? CertificatePolicy.authority(in: backup.snapshot, now: now)
         // Where the backup was made while the root was being changed, workers come with certificates of either.

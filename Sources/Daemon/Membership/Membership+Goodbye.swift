@@ -1,3 +1,4 @@
+import Agent
 import Model
 import Platform
 
@@ -8,25 +9,25 @@ extension Membership {
             return
         }
         let links = ClusterLinks(credentials, loop: environment.loops.cluster)
-        let deadline = ContinuousClock.now + Limits.goodbye
-        var reason = "not connected to a leader"
-        while ContinuousClock.now < deadline {
+        var failure: String? = "not connected to a leader"
+        _ = try? await time.poll(every: Limits.goodbyeRetry, within: Limits.goodbye) {
             // A manager that was demoted a moment ago is on its way to the next leader.
-            if let (leader, features) = await agent.leader(), leader.nodeID != identity.nodeID {
-                guard features.contains(.notices) else {
-                    reason = "the leader runs an earlier version"
-                    break
-                }
-                do {
-                    try await links.announceLeaving(to: leader)
-                    // Over the session the managers would stop its tasks before the other nodes know of it.
-                    await agent.stop()
-                    try? await Task.sleep(for: Limits.drain)
-                    return
-                } catch { reason = "\(error)" }
+            guard let (leader, features) = await agent.leader(), leader.nodeID != identity.nodeID else { return false }
+            guard features.contains(.notices) else {
+                failure = "the leader runs an earlier version"
+                return true
             }
-            try? await Task.sleep(for: Limits.goodbyeRetry)
+            do {
+                try await links.announceLeaving(to: leader)
+                failure = nil
+            } catch { failure = "\(error)" }
+            return failure == nil
         }
-        log.warning("left without telling the managers, they will miss this node soon", ["reason": reason])
+        if let failure {
+            return log.warning("left without telling the managers, they will miss this node soon", ["reason": failure])
+        }
+        // Over the session the managers would stop its tasks before the other nodes know of it.
+        await agent.stop()
+        try? await time.sleep(for: Limits.drain)
     }
 }

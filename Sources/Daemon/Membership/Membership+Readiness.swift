@@ -1,3 +1,4 @@
+import Agent
 import Channels
 import Model
 import Platform
@@ -6,10 +7,7 @@ extension Membership {
     /// Waits until a manager has this node registered: it is ready then, and can be changed and get tasks. After
     /// `Limits.readiness` it returns all the same, because the node keeps trying by itself.
     func waitUntilReady() async {
-        let deadline = ContinuousClock.now + Limits.readiness
-        while await !hasAnswer, ContinuousClock.now < deadline {
-            do { try await Task.sleep(for: Limits.reconnectionLook) } catch { return }
-        }
+        _ = try? await time.poll(every: Limits.reconnectionLook, within: Limits.readiness) { await hasAnswer }
     }
 
     /// Whether a manager has this node registered, or has said that the cluster does not have it any more.

@@ -29,6 +29,7 @@ actor Membership {
     /// This part ends: the identity, which may be removed now, is not written again.
     private(set) var isOver = false
     let log = Logger("membership")
+    var time: any TimeSource { environment.time }
 
     /// - Parameter isNew: whether the node becomes a member now, at the addresses that were chosen for it.
     init(_ given: NodeIdentity, _ environment: MembershipEnvironment, isNew: Bool = false) throws {
@@ -79,9 +80,8 @@ actor Membership {
             for await _ in roleSignal.wakes { await self?.assumeRole() }
         }
         // The same.
-        addresses = Task { [weak self] in
-            while !Task.isCancelled {
-                try? await Task.sleep(for: Limits.addressLook)
+        addresses = Task { [weak self, time] in
+            while (try? await time.sleep(for: Limits.addressLook)) != nil {
                 await self?.followAddressWhileRunning()
             }
         }
@@ -142,7 +142,7 @@ actor Membership {
                 attempt += 1
                 log.error(
                     "cannot change the role of this node yet", ["role": identity.role.rawValue, "error": "\(error)"])
-                try? await Task.sleep(for: min(Limits.roleRetry * attempt, Limits.longestRoleRetry))
+                try? await time.sleep(for: min(Limits.roleRetry * attempt, Limits.longestRoleRetry))
             }
         }
     }
@@ -152,14 +152,12 @@ actor Membership {
     private func stepDown(_ manager: ManagerRole) async {
         guard !manager.isAlone else { return }
         do {
-            let deadline = ContinuousClock.now + Limits.stepDown
+            let deadline = time.monotonic + Limits.stepDown
             let late = HTTPError(.gatewayTimeout, "the leader does not answer within \(Limits.stepDown)")
             try await withTimeLimit(Limits.stepDown, orThrow: late) { try await manager.requestDemotion() }
-            while self.manager != nil {
-                guard ContinuousClock.now < deadline else {
-                    throw HTTPError(.gatewayTimeout, "not complete after \(Limits.stepDown)")
-                }
-                try await Task.sleep(for: Limits.stepDownLook)
+            let rest = deadline - time.monotonic
+            guard try await time.poll(every: Limits.stepDownLook, within: rest, until: { self.manager == nil }) else {
+                throw HTTPError(.gatewayTimeout, "not complete after \(Limits.stepDown)")
             }
         } catch {
             log.warning("left without being demoted", ["error": "\(HTTPError(describing: error).message)"])
@@ -189,7 +187,7 @@ actor Membership {
     /// A manager whose certificate has ended while it was off would be heard by nobody; it has in its state what makes another.
     private func renewExpiredCertificate(of manager: ManagerRole) async {
         let current = credentials.value
-        guard current.certificate.notAfter <= WallClock.now() else { return }
+        guard current.certificate.notAfter <= time.wall else { return }
         do {
             let key = PrivateKey.generate()
             let (certificate, roots) = try await manager.renew(
@@ -206,7 +204,8 @@ actor Membership {
                 ["ended": current.certificate.notAfter, "until": certificate.notAfter])
         } catch {
             log.error(
-                "cannot issue a new certificate", ["next": current.adviceOnceEnded ?? "", "error": "\(error)"])
+                "cannot issue a new certificate",
+                ["next": current.adviceOnceEnded(at: time.wall) ?? "", "error": "\(error)"])
         }
     }
 
@@ -318,7 +317,9 @@ actor Membership {
         if let problem = environment.whereabouts.problem { info.error = problem }
         if let advice = await agent?.advice() { info.error = advice }
         // To leave and join again is no way for all nodes at once.
-        if let advice = manager?.adviceOnceRootEnded ?? credentials.value.adviceOnceEnded { info.error = advice }
+        if let advice = manager?.adviceOnceRootEnded ?? credentials.value.adviceOnceEnded(at: time.wall) {
+            info.error = advice
+        }
         return info
     }
 }

@@ -1,5 +1,6 @@
 import Agent
 import HTTP
+import Platform
 
 /// The daemon around a membership.
 struct MembershipEnvironment: Sendable {
@@ -19,6 +20,8 @@ struct MembershipEnvironment: Sendable {
     let onFailure: @Sendable (String) -> Void
     /// Where this node is, and where managers were found.
     var whereabouts = Whereabouts()
+
+    var time: any TimeSource { loops.time }
 
     /// Where the manager that a node is keeps its state.
     func managerFolder(of identity: NodeIdentity) -> ManagerFolder {

@@ -1,3 +1,4 @@
+import Platform
 import Synchronization
 
 /// Keeps content from being collected while it comes in: no image names it yet.
@@ -20,11 +21,11 @@ final class ContentLeases: Sendable {
         var collection: UInt64?
         /// When each content was used last.
         var uses: [Content: UInt64] = [:]
-        /// Content that stays until then without a lease.
-        var reserved: [Content: ContinuousClock.Instant] = [:]
+        /// Content that stays without a lease, until this monotonic time.
+        var reserved: [Content: Duration] = [:]
 
-        func isKept(_ content: Content) -> Bool {
-            uses[content] != nil || reserved[content].map { ContinuousClock.now < $0 } ?? false
+        func isKept(_ content: Content, at now: Duration) -> Bool {
+            uses[content] != nil || reserved[content].map { now < $0 } ?? false
         }
     }
 
@@ -32,6 +33,9 @@ final class ContentLeases: Sendable {
     private static let reservations = 1_000
 
     private let state = Mutex(State())
+    private let time: any TimeSource
+
+    init(time: any TimeSource) { self.time = time }
 
     func begin(collecting: Bool = false) -> Lease {
         state.withLock { state in
@@ -73,7 +77,10 @@ final class ContentLeases: Sendable {
 
     /// Content that is kept now.
     var kept: Set<Content> {
-        state.withLock { state in Set(state.uses.keys).union(state.reserved.keys.filter(state.isKept)) }
+        let now = time.monotonic
+        return state.withLock { state in
+            Set(state.uses.keys).union(state.reserved.keys.filter { state.isKept($0, at: now) })
+        }
     }
 
     /// Says whether the content is there, and keeps it if so.
@@ -91,7 +98,7 @@ final class ContentLeases: Sendable {
     func reserve(_ content: Content, for duration: Duration, if isThere: () -> Bool) -> Bool {
         state.withLock { state in
             guard isThere() else { return false }
-            let now = ContinuousClock.now
+            let now = time.monotonic
             if state.reserved.count >= Self.reservations { state.reserved = state.reserved.filter { now < $0.value } }
             state.reserved[content] = now + duration
             return true
@@ -101,7 +108,7 @@ final class ContentLeases: Sendable {
     /// Takes content away, unless somebody needs it.
     func unlessKept<E: Error>(_ content: Content, _ remove: () throws(E) -> Void) throws(E) {
         try state.withLock { state throws(E) in
-            if !state.isKept(content) { try remove() }
+            if !state.isKept(content, at: time.monotonic) { try remove() }
         }
     }
 }

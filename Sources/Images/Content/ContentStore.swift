@@ -11,7 +11,7 @@ public struct ContentStore: Sendable {
     let incoming: String
     let leases: ContentLeases
 
-    init(directory: String, leases: ContentLeases = ContentLeases()) throws {
+    init(directory: String, leases: ContentLeases) throws {
         self.directory = directory
         self.leases = leases
         incoming = directory + "/incoming"

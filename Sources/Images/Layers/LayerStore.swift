@@ -15,7 +15,7 @@ struct LayerStore: Sendable {
     let limits: LayerExtractor.Limits
     let leases: ContentLeases
 
-    init(directory: String, limits: LayerExtractor.Limits, leases: ContentLeases = ContentLeases()) throws {
+    init(directory: String, limits: LayerExtractor.Limits, leases: ContentLeases) throws {
         self.directory = directory
         self.limits = limits
         self.leases = leases

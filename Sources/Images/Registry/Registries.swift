@@ -11,7 +11,7 @@ public struct Registries: Sendable {
     private let transfers = TransferPool()
     private let silentMirrors: SilentMirrors
 
-    public init(_ settings: RegistrySettings = RegistrySettings(), time: any TimeSource = SystemTime()) {
+    public init(_ settings: RegistrySettings = RegistrySettings(), time: any TimeSource) {
         self.settings = settings
         self.time = time
         silentMirrors = SilentMirrors(time: time)

@@ -74,7 +74,7 @@ extension ImageStore {
             throw ImageError(
                 .unsupported, "image \(id) has \(chain.ids.count) layers, and Linux mounts at most \(limits.layers)")
         }
-        var record = ImageRecord(id: id, layers: chain.diffIDs, blobs: parts.layers, size: 0, loadedAt: WallClock.now())
+        var record = ImageRecord(id: id, layers: chain.diffIDs, blobs: parts.layers, size: 0, loadedAt: time.wall)
         for (number, blob) in parts.layers.enumerated() {
             record.size += try await unpack(number, of: chain, from: blob, image: id)
         }
@@ -113,7 +113,9 @@ extension ImageStore {
             // The image is the user's now, unless `recording` says otherwise.
             record.provenance?.source = nil
             changed.images[record.id] = record
-            for reference in references where reference.digest == nil { changed.tag(record.id, as: reference) }
+            for reference in references where reference.digest == nil {
+                changed.tag(record.id, as: reference, at: time.wall)
+            }
             return changed.images[record.id] ?? record
         }
         log.info("image stored", ["image": record.id, "names": references.map(\.description).joined(separator: ",")])

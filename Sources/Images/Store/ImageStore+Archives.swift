@@ -93,7 +93,7 @@ extension ImageStore {
                 try content.commit(blob)
                 return blob.digest
             }
-            let created = WallClock.now().description
+            let created = time.wall.description
             let configuration = ImageConfiguration(
                 created: created, architecture: machineArchitecture, os: "linux", execution: execution,
                 rootFileSystem: .init(type: "layers", diffIDs: [try await diffID(of: layer)]),

@@ -53,6 +53,7 @@ extension ImageStore {
         (vanishing, self.dropped) = (dropped, [])
         let (content, layers, coming, records) = (content, layers, content.leases.kept, Array(index.images.values))
         let held = index.held.values.flatMap(\.content)
+        let now = time.wall
         do {
             let retired = try await runOnThread(named: "image-sweep") {
                 var kept = coming.union(held.map { .blob($0) })
@@ -66,7 +67,7 @@ extension ImageStore {
                     }
                 }
                 let isGarbage = { (digest: ContentDigest, path: String) in
-                    dropped.contains(digest) || Self.isGarbage(path, garbage)
+                    dropped.contains(digest) || Self.isGarbage(path, garbage, at: now)
                 }
                 for digest in try content.list()
                 where !kept.contains(.blob(digest)) && isGarbage(digest, content.path(digest)) {
@@ -89,10 +90,10 @@ extension ImageStore {
         file.keepReserve()
     }
 
-    private static func isGarbage(_ path: String, _ garbage: Garbage) -> Bool {
+    private static func isGarbage(_ path: String, _ garbage: Garbage, at now: Timestamp) -> Bool {
         if case .all = garbage { return true }
         var status = stat()
-        return stat(path, &status) == 0 && status.st_mtim.tv_sec < time(nil) - daySeconds
+        return stat(path, &status) == 0 && status.st_mtim.tv_sec < Int(now.seconds) - daySeconds
     }
 
     // MARK: Sizes

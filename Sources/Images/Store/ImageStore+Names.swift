@@ -13,7 +13,7 @@ extension ImageStore {
     /// Gives an image one more name; takes the name from the image that had it.
     public func tag(_ name: String, as reference: ImageReference) async throws {
         guard reference.digest == nil else { throw ImageError(.invalid, "refusing to create a tag with a digest") }
-        try await change { $0.tag(try resolve(name), as: reference) }
+        try await change { $0.tag(try resolve(name), as: reference, at: time.wall) }
     }
 
     /// Takes a name away, and the image with its last name.

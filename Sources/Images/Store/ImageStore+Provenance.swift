@@ -23,7 +23,7 @@ extension ImageStore {
         try await change { changed in
             guard changed.images[id] != nil else { throw Self.missing(id.description) }
             guard changed.tags[reference.tagKey] == nil || hasCopiedTag(reference) else { return }
-            changed.tag(id, as: reference)
+            changed.tag(id, as: reference, at: time.wall)
             changed.updateProvenance(of: id) { $0.copiedTags.append(name) }
         }
     }
@@ -61,11 +61,11 @@ extension ImageStore {
 
 extension ImageIndex {
     /// Gives an image a name, and takes it from the image that had it.
-    mutating func tag(_ id: ContentDigest, as reference: ImageReference) {
+    mutating func tag(_ id: ContentDigest, as reference: ImageReference, at now: Timestamp) {
         let name = reference.withDefaultTag.description
         tags[reference.tagKey] = id
         updateProvenance(of: id) { provenance in
-            provenance.taggedAt[name] = WallClock.now()
+            provenance.taggedAt[name] = now
             provenance.copiedTags.removeAll { $0 == name }
         }
     }

@@ -30,7 +30,7 @@ extension ImageStore {
         let image = Image(
             id: ContentDigest(of: Array(Identifier.randomHex(bytes: 32).utf8)),
             configuration: ImageConfiguration(architecture: machineArchitecture), layers: layers.map(\.diffID), size: 0,
-            loadedAt: WallClock.now(), tags: [], repoDigests: [])
+            loadedAt: time.wall, tags: [], repoDigests: [])
         unlisted[image.id] = image
         return image
     }

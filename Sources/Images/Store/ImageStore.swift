@@ -1,5 +1,5 @@
 import Glibc
-import Platform
+public import Platform
 
 /// The node's images: content, unpacked layers, names.
 public actor ImageStore {
@@ -28,6 +28,7 @@ public actor ImageStore {
     public nonisolated let content: ContentStore
     nonisolated let layers: LayerStore
     nonisolated let limits: Limits
+    nonisolated let time: any TimeSource
     let log = Logger("images")
     let file: ImageIndexFile
     private(set) var index: ImageIndex
@@ -48,11 +49,12 @@ public actor ImageStore {
     var sweeping: Task<Void, Never>?
 
     /// Opens or makes the store in `directory`. Blocks; do it at start, and run `maintain` then.
-    public init(directory: String, limits: Limits = Limits()) throws {
-        let leases = ContentLeases()
+    public init(directory: String, limits: Limits = Limits(), time: any TimeSource) throws {
+        let leases = ContentLeases(time: time)
         content = try ContentStore(directory: directory, leases: leases)
         layers = try LayerStore(directory: directory + "/layers", limits: limits.layer, leases: leases)
         self.limits = limits
+        self.time = time
         file = ImageIndexFile(directory: directory)
         index = try file.read()
         for record in index.images.values {

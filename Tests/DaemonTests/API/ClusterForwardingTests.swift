@@ -2,6 +2,7 @@ import HTTP
 import Model
 import Platform
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Daemon
@@ -21,9 +22,9 @@ extension HTTPResponse {
     }
 
     /// Answers in turn, the last one for ever.
-    private static func authorities(_ list: [ClusterAuthority], wait: Duration = .seconds(120)) -> ClusterForwarding {
+    private static func authorities(_ list: [ClusterAuthority]) -> ClusterForwarding {
         let turn = Turn()
-        return ClusterForwarding(leaderWait: wait) { list[min(turn.next(), list.count - 1)] }
+        return ClusterForwarding(time: HandClock()) { list[min(turn.next(), list.count - 1)] }
     }
 
     private final class Turn: Sendable {
@@ -37,28 +38,34 @@ extension HTTPResponse {
         #expect(try await response.text() == "led")
     }
 
-    @Test func saysAfterAWhileThatThereIsNone() async throws {
-        let start = ContinuousClock.now
+    @Test func aCallFailsOnceItHasWaitedFiveSecondsForALeader() async throws {
+        let clock = HandClock()
+        let start = clock.monotonic
+        let forwarding = ClusterForwarding(time: clock) {
+            clock.advance(by: .seconds(1))
+            return .unknown
+        }
         let error = await #expect(throws: HTTPError.self) {
-            try await Self.authorities([.unknown], wait: ClusterForwarding.Limits.leaderWait)
-                .respond(to: HTTPRequest(.post, "/services"))
+            try await forwarding.respond(to: HTTPRequest(.post, "/services"))
         }
         #expect(error?.status == .serviceUnavailable && error?.message.contains("does not have a leader") == true)
-        #expect(ContinuousClock.now - start >= ClusterForwarding.Limits.leaderWait)
+        #expect(clock.monotonic - start == .seconds(5))
     }
 
     /// Clients of Consul look for its own words and status.
     @Test func theDiscoveryAPISaysItAsConsulDoes() async throws {
+        let forwarding = ClusterForwarding(noLeader: DiscoveryMember.noLeader, leaderWait: .zero, time: HandClock()) {
+            .unknown
+        }
         let error = await #expect(throws: HTTPError.self) {
-            try await ClusterForwarding(noLeader: DiscoveryMember.noLeader) { .unknown }
-                .respond(to: HTTPRequest(.put, "/v1/kv/a"))
+            try await forwarding.respond(to: HTTPRequest(.put, "/v1/kv/a"))
         }
         #expect(error?.status == .internalServerError && error?.message.hasPrefix("No cluster leader") == true)
     }
 
     /// One that cannot be reached was never asked, so that even a change may be made by the next.
     @Test func asksTheNextLeaderWhereOneIsGone() async throws {
-        let loop = try EventLoop(name: "test-forwarding")
+        let loop = try EventLoop(name: "test-forwarding", time: HandClock())
         defer { loop.stop() }
         let gone = HTTPClient(host: "gone", loop: loop) {
             try await SocketStream.connect(to: .ipv4(.loopback, 1), loop: loop)
@@ -70,7 +77,7 @@ extension HTTPResponse {
 
     /// What may have been done is not done again: the connection ended after the call was sent.
     @Test func doesNotRepeatAChangeThatMayHaveHappened() async throws {
-        let loop = try EventLoop(name: "test-forwarding")
+        let loop = try EventLoop(name: "test-forwarding", time: HandClock())
         defer { loop.stop() }
         let silent = HTTPClient(host: "silent", loop: loop) {
             let (near, far) = try SocketStream.pair(loop: loop)

@@ -1,6 +1,7 @@
 import Access
 import HTTP
 import Model
+import TestSupport
 
 @testable import Daemon
 
@@ -11,7 +12,7 @@ extension AccessGate {
         isRootOfCluster: Bool = false, tokens: @escaping @Sendable () -> AccessTokens? = { nil }
     ) -> HTTPHandler {
         let gate = AccessGate(
-            audit: audit, isRootOfCluster: isRootOfCluster, tokens: tokens,
+            audit: audit, calls: OpenCalls(time: HandClock()), isRootOfCluster: isRootOfCluster, tokens: tokens,
             route: { _ in Route(rights: rights, handler: handler) })
         return { try await gate.respond(to: $0) }
     }

@@ -11,7 +11,7 @@ import Testing
         for number in numbers {
             var request = HTTPRequest(.delete, "/services/\(number)")
             request.peer = HTTPPeer(entrance: .local(user: 0))
-            await log.write(AuditEntry(request, by: .anyone))
+            await log.write(AuditEntry(request, by: .anyone, clock: HandClock()))
         }
     }
 
@@ -32,7 +32,7 @@ import Testing
     @Test func eachLineIsReadOnceAlthoughFilesAreRenamed() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let log = AuditLog(path: path, limits: .init(fileBytes: 1_000))
+        let log = AuditLog(path: path, limits: .init(fileBytes: 1_000), time: HandClock())
         var reader = AuditLogReader(path: path)
         let none = try reader.next()
         #expect(none == nil)
@@ -54,7 +54,7 @@ import Testing
     @Test func aReaderThatWasAwayForTooLongBeginsWithTheOldestFile() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let log = AuditLog(path: path, limits: .init(fileBytes: 1_000))
+        let log = AuditLog(path: path, limits: .init(fileBytes: 1_000), time: HandClock())
         await Self.write(0..<2, to: log)
         var reader = AuditLogReader(path: path)
         let read = try Self.numbers(&reader)
@@ -68,7 +68,7 @@ import Testing
     @Test func aLineThatIsCutIsLeftOut() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        await Self.write(0..<2, to: AuditLog(path: path))
+        await Self.write(0..<2, to: AuditLog(path: path, time: HandClock()))
         try Files.append(path, Array("{\"time\":".utf8))
         var reader = AuditLogReader(path: path)
         let read = try Self.numbers(&reader)

@@ -46,7 +46,7 @@ import Testing
             #expect(try await request.body.collect(upTo: 1 << 20).count == (request.method == .post ? 41 : 0))
             return HTTPResponse(.created)
         }
-        let audit = AuditLog(path: path)
+        let audit = AuditLog(path: path, time: HandClock())
         let handler = AccessGate.handler(answer, audit)
         let create = AccessGate.handler(needing: .admin(.secret, .all).auditingName, answer, audit)
         let list = AccessGate.handler(needing: .read(.service, .all), answer, audit)
@@ -81,7 +81,8 @@ import Testing
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
         let handler = AccessGate.handler(
-            needing: .admin(.service, .all).auditingName, { _ in HTTPResponse(.ok) }, AuditLog(path: path))
+            needing: .admin(.service, .all).auditingName, { _ in HTTPResponse(.ok) },
+            AuditLog(path: path, time: HandClock()))
         let names = [
             #"a\n{\"who\":\"somebody else\"}"#, #"\u0000\u001b[31m"#, String(repeating: "x", count: 100_000), "\\\"",
         ]
@@ -103,7 +104,7 @@ import Testing
     @Test func filesAreBoundedAndAllIsInThem() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let audit = AuditLog(path: path, limits: .init(fileBytes: 4_096, olderFiles: 3))
+        let audit = AuditLog(path: path, limits: .init(fileBytes: 4_096, olderFiles: 3), time: HandClock())
         let handler = AccessGate.handler({ _ in HTTPResponse(.ok) }, audit)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<64 {
@@ -124,7 +125,8 @@ import Testing
     }
 
     @Test func aFileThatCannotBeWrittenHoldsNobodyUp() async throws {
-        let handler = AccessGate.handler({ _ in HTTPResponse(.ok) }, AuditLog(path: "/proc/nowhere/audit.log"))
+        let handler = AccessGate.handler(
+            { _ in HTTPResponse(.ok) }, AuditLog(path: "/proc/nowhere/audit.log", time: HandClock()))
         #expect(try await handler(request(.delete, "/services/x")).status == .ok)
         let none = AccessGate.handler({ _ in HTTPResponse(.ok) }, nil)
         #expect(try await none(request(.delete, "/services/x")).status == .ok)
@@ -136,9 +138,9 @@ import Testing
         let path = directory.file("audit.log")
         // Nothing is written to a fifo before somebody reads it.
         #expect(mkfifo(path, 0o600) == 0)
-        let audit = AuditLog(path: path, limits: .init(queuedEntries: 16))
+        let audit = AuditLog(path: path, limits: .init(queuedEntries: 16), time: HandClock())
         func entry(_ number: Int) -> AuditEntry {
-            AuditEntry(HTTPRequest(.put, "/v1/kv/\(number)"), by: .anyone)
+            AuditEntry(HTTPRequest(.put, "/v1/kv/\(number)"), by: .anyone, clock: HandClock())
         }
         for number in 0..<16 { await audit.note(entry(number)) }
         let reader = try Files.open(path, O_RDONLY | O_NONBLOCK)
@@ -154,8 +156,8 @@ import Testing
     @Test func writesOnTheDiscoveryPortAreNoted() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
-        let audit = AuditLog(path: path)
-        let loop = try EventLoop(name: "audit")
+        let audit = AuditLog(path: path, time: HandClock())
+        let loop = try EventLoop(name: "audit", time: HandClock())
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop)
         node.audits(to: audit)

@@ -103,7 +103,7 @@ import Testing
     @Test func aRevocationIsKnownAndTold() async throws {
         let store = Store()
         let told = Mutex<Set<String>>([])
-        let known = KnownAccess(store) { known in told.withLock { $0 = known.revoked } }
+        let known = KnownAccess(store, time: HandClock()) { known in told.withLock { $0 = known.revoked } }
         let proposer = Applying(store)
         var certificate = ClientCertificate(
             id: "aa", createdAt: .zero, name: "jane", role: "admin", issuer: "x", expiresAt: .zero)
@@ -112,7 +112,7 @@ import Testing
             try await store.update(through: proposer, at: .zero) { try $0.put(certificate) }
         }
         try await eventually { known.now().revoked == ["aa"] && told.withLock { $0 } == ["aa"] }
-        #expect(KnownAccess(store).now().revoked == ["aa"])
+        #expect(KnownAccess(store, time: HandClock()).now().revoked == ["aa"])
         try await store.update(through: proposer, at: .zero) { $0.delete(ClientCertificate.self, "aa") }
         try await eventually { known.now().revoked.isEmpty && told.withLock { $0 }.isEmpty }
     }

@@ -28,7 +28,7 @@ import Testing
             let access = KnownAccess(store, time: clock) { calls.review($0) }
             self.access = access
             let answer: HTTPHandler = { request in
-                if request.query["index"] != nil { try await Task.sleep(for: .seconds(300)) }
+                if request.query["index"] != nil { try await Self.waitUntilCancelled() }
                 if request.upgradeProtocol != nil {
                     return .hijack(request) { stream in
                         try await stream.write(Array("shell".utf8))
@@ -40,7 +40,7 @@ import Testing
                     .ok,
                     body: .stream { writer in
                         try await writer.write("first")
-                        try await Task.sleep(for: .seconds(300))
+                        try await Self.waitUntilCancelled()
                     })
             }
             let gate = AccessGate(
@@ -48,6 +48,8 @@ import Testing
                 route: { AccessGate.Route(rights: Self.rights(for: $0), handler: answer) })
             handler = { try await gate.respond(to: $0) }
         }
+
+        static func waitUntilCancelled() async throws { try await HandClock().sleep(for: .seconds(1)) }
 
         static func rights(for request: HTTPRequest) -> RouteRights {
             if DiscoveryAPI.serves(request.path) { return DiscoveryAPI.rights(for: request) }
@@ -98,7 +100,7 @@ import Testing
     @Test func aRawStreamEndsWithItsToken() async throws {
         let door = Door()
         try await door.put("ci", [.init(kind: .container, access: .write)])
-        let loop = try EventLoop(name: "open-calls")
+        let loop = try EventLoop(name: "open-calls", time: HandClock())
         defer { loop.stop() }
         let word = AccessToken.word(id: "idci", secret: "secretci")
         let server = HTTPServer(loop: loop, handler: door.handler)

@@ -4,6 +4,7 @@ import Discovery
 import HTTP
 import Model
 import Platform
+import TestSupport
 import Testing
 
 @testable import Daemon
@@ -82,7 +83,7 @@ struct RightsProbe {
         var request = call
         request.peer = HTTPPeer(entrance: .local(user: 0))
         request.body = HTTPBody(#"{"Name":"n"}"#)
-        _ = try await gate(for: call, AuditLog(path: auditPath), nil)(request)
+        _ = try await gate(for: call, AuditLog(path: auditPath, time: HandClock()), nil)(request)
         let entry = String(decoding: ((try? Files.readText(auditPath)) ?? "").utf8.dropFirst(before), as: UTF8.self)
         return entry.isEmpty ? "-" : entry.cut(bytes: #""object":"n""#).after == nil ? "yes" : "name"
     }

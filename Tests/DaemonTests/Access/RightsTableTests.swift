@@ -21,7 +21,7 @@ import Testing
     private func withNode(sharesImages: Bool = true, _ body: (LocalNode) async throws -> Void) async throws {
         let folder = try TestFolder()
         defer { folder.remove() }
-        let loops = try Loops()
+        let loops = try Loops(time: SystemTime())
         defer { for loop in [loops.api, loops.discovery, loops.cluster, loops.peers, loops.agent] { loop.stop() } }
         var settings = NodeEngine.Configuration(
             engineID: "n1", dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run")

@@ -120,7 +120,7 @@ import Testing
     }
 
     @Test func refusedConnectionsCostNoTime() async throws {
-        let loop = try EventLoop(name: "connector")
+        let loop = try EventLoop(name: "connector", time: HandClock())
         defer { loop.stop() }
         // So many that their head starts together would be longer than a connection may take.
         let refusing = try (0..<30).map { _ in try ClosedPort.make() }
@@ -132,7 +132,7 @@ import Testing
     }
 
     @Test func connectingWithoutManagersFails() async throws {
-        let loop = try EventLoop(name: "connector")
+        let loop = try EventLoop(name: "connector", time: HandClock())
         defer { loop.stop() }
         let error = await #expect(throws: NoManager.self) { try await connect(loop, to: []) }
         #expect(error.map { "\($0)" } == "no manager is known")

@@ -182,7 +182,7 @@ import Testing
     func damagedEngineIDIsRefused(text: String) throws {
         let folder = try TemporaryDirectory()
         try Files.write(folder.file("engine-id"), Array(text.utf8))
-        #expect(throws: (any Error).self) { try EngineID.of(folder.path) }
+        #expect(throws: ConfigurationError.self) { try EngineID.of(folder.path) }
     }
 
     private func mode(of path: String) throws -> UInt32 {

@@ -102,12 +102,12 @@ import Testing
         let loop = try EventLoop(name: "links", time: HandClock())
         defer { loop.stop() }
         let received = Mutex(0)
-        let channels = Mutex(0)
+        let isClosed = Mutex(false)
         let listener = try ChannelListener(
             on: .ipv4(.loopback, 0), authentication: try Self.links("m3", loop).authentication, loop: loop
         ) { channel in
-            channels.withLock { $0 += 1 }
             while (try? await channel.receiveBytes()) ?? nil != nil { received.withLock { $0 += 1 } }
+            isClosed.withLock { $0 = true }
         }
         defer { listener.close() }
         let links = RaftLinks(links: try Self.links("m2", loop), known: [])
@@ -116,8 +116,7 @@ import Testing
         links.send(
             Message(from: NodeID(of: "m2"), to: there, term: 1, body: .timeoutNow), to: there,
             address: "\(listener.address)")
-        try await eventually { channels.withLock { $0 } > 0 }
-        try await Task.sleep(for: .milliseconds(50))
+        try await eventually { isClosed.withLock { $0 } || received.withLock { $0 } > 0 }
         #expect(received.withLock { $0 } == 0)
     }
 

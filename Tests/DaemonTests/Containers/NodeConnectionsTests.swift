@@ -21,7 +21,7 @@ import Testing
             server = HTTPServer(loop: loop, handler: handler)
         }
 
-        func leader(clock: any TimeSource = SystemTime(), answers: Bool = true) -> NodeConnections {
+        func leader(answers: Bool = true) -> NodeConnections {
             let made = NodeConnections(loop: loop) { [self] nodeID in
                 asked.withLock { $0 += 1 }
                 guard answers, let leader = connections.withLock({ $0 }) else { return }
@@ -94,6 +94,6 @@ import Testing
         let answer = Task { try await client.send(HTTPRequest(.get, "/containers/a/json")) }
         try await eventually { node.asked.withLock { $0 } == 1 }
         answer.cancel()
-        await #expect(throws: (any Error).self) { try await answer.value }
+        await #expect(throws: CancellationError.self) { try await answer.value }
     }
 }

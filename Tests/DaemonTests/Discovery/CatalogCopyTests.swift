@@ -45,7 +45,7 @@ import Testing
     }
 
     @Test func aCopyBeginsWithTheWholeCatalogAndFollowsItsChanges() async throws {
-        let loop = try EventLoop(name: "copy")
+        let loop = try EventLoop(name: "copy", time: HandClock())
         defer { loop.stop() }
         let manager = Manager(loop)
         manager.keeper.apply([Self.node("n1"), Self.service("a")], at: 5)
@@ -65,7 +65,7 @@ import Testing
 
     /// Former nodes read it as it is.
     @Test func theWholeCatalogIsCompressedForThoseWhoSaySo() async throws {
-        let loop = try EventLoop(name: "copy")
+        let loop = try EventLoop(name: "copy", time: HandClock())
         defer { loop.stop() }
         let manager = Manager(loop)
         manager.keeper.apply([Self.node("n1")] + (0..<3_000).map { Self.service("i\($0)") }, at: 5)
@@ -87,7 +87,7 @@ import Testing
 
     /// Nodes of former versions say nothing of queries, and get none.
     @Test func queriesAreSentToThoseWhoHaveOthers() async throws {
-        let loop = try EventLoop(name: "copy")
+        let loop = try EventLoop(name: "copy", time: HandClock())
         defer { loop.stop() }
         let manager = Manager(loop)
         func queries(_ name: String) throws -> PreparedQueries {
@@ -152,16 +152,16 @@ import Testing
     }
 
     @Test func anAnswerWaitsForAChange() async throws {
-        let loop = try EventLoop(name: "copy")
+        let loop = try EventLoop(name: "copy", time: HandClock())
         defer { loop.stop() }
         let manager = Manager(loop)
         manager.keeper.apply([Self.node("n1")], at: 5)
         let request = HTTPRequest(.get, "/catalog?after=5&wait=30")
-        async let answer = manager.feed.respond(to: request) { nil }
-        try await loop.sleep(for: .milliseconds(50))
+        let answer = Task(executorPreference: loop) { try await manager.feed.respond(to: request) { nil } }
+        try await loop.settle()
         manager.keeper.apply([Self.service("a")], at: 6)
         var reader = FrameReader(limit: 1_000)
-        let frames = try reader.take(try await answer.body.collect(upTo: 10_000))
+        let frames = try reader.take(try await answer.value.body.collect(upTo: 10_000))
         let head = try HTTPJSON.decode(CatalogNews.Head.self, from: try #require(frames.first))
         #expect(head == .init(revision: 6, isWhole: false, batches: 1, anonymous: nil) && frames.count == 2)
         #expect(try frames.last.map { try CatalogNews.Batch($0) }?.changes == [Self.service("a")])

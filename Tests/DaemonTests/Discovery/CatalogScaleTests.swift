@@ -1,7 +1,9 @@
 import Discovery
+import Dispatch
 import Glibc
 import HTTP
 import Platform
+import Synchronization
 import TestSupport
 import Testing
 
@@ -34,8 +36,36 @@ import Testing
         let lastContact = Duration.zero
     }
 
-    @Test func managerAnswersWhileAllWorkersBeginAnew() async throws {
-        let loop = try EventLoop(name: "scale")
+    @Test func queriesAreAnsweredWhileTheCatalogIsEncodedOnceForAllWorkers() async throws {
+        let loop = try EventLoop(name: "scale", time: HandClock())
+        defer { loop.stop() }
+        let keeper = CatalogKeeper(loop: loop)
+        keeper.apply(Self.changes, at: 5)
+        let encodings = Mutex(0)
+        let release = DispatchSemaphore(value: 0)
+        let feed = CatalogFeed(
+            keeper, loop: loop, revision: { 5 },
+            pack: { bytes in
+                encodings.withLock { $0 += 1 }
+                release.wait()
+                release.signal()
+                return bytes
+            })
+        let workers = (0..<Self.workers).map { _ in
+            Task { try await feed.respond(to: HTTPRequest(.get, "/catalog")) { nil }.status }
+        }
+        try await eventually { encodings.withLock { $0 } > 0 }
+        let api = CatalogAPI(keeper: keeper, writer: NodeCatalogWriter(), node: "node0")
+        #expect(
+            await api.respond(to: HTTPRequest(.get, "/v1/health/service/service0"), knowing: Standing()).status == .ok)
+        release.signal()
+        for worker in workers { #expect(try await worker.value == .ok) }
+        #expect(encodings.withLock { $0 } == 1)
+    }
+
+    /// Prints the times; only the answers are checked.
+    @Test func managerAnswersWhileAllWorkersFetchTheCatalog() async throws {
+        let loop = try EventLoop(name: "scale", time: HandClock())
         defer { loop.stop() }
         let keeper = CatalogKeeper(loop: loop)
         keeper.apply(Self.changes, at: 5)
@@ -62,11 +92,10 @@ import Testing
             let answer = await api.respond(to: request, knowing: Standing())
             #expect(answer.status == .ok)
             worst = max(worst, ContinuousClock.now - begin)
-            try await loop.sleep(for: .milliseconds(2))
+            try await loop.time.pause(for: .milliseconds(2))
         }
         let bytes = try await restarts.value
         #expect(bytes > Self.workers * Self.nodes * Self.instances * 20)
-        #expect(worst < .seconds(20))
         print(
             "\(Self.workers) workers got \(bytes >> 20) MiB in \(ContinuousClock.now - start), the slowest of 200 queries took \(worst)"
         )

@@ -3,6 +3,7 @@ import HTTP
 import Model
 import Names
 import Platform
+import TestSupport
 import Testing
 
 @testable import Daemon
@@ -16,7 +17,7 @@ import Testing
 
     /// A manager that was just started is not said to be none: somebody would make a cluster of it.
     @Test func aNodeThatStartsSaysSo() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop)
         #expect(try await Self.answer(node).hasPrefix("No cluster leader: this node is starting"))
@@ -27,7 +28,7 @@ import Testing
     }
 
     @Test func aWorkerKnowsWhichNodesAreManagers() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop)
         #expect(await node.managerIDs == [])
@@ -39,7 +40,7 @@ import Testing
 
     /// Browsers ask before they show a token.
     @Test func optionsNeedNeitherAClusterNorRights() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop)
         for (path, methods) in [("kv/a", "OPTIONS,GET,PUT,DELETE"), ("agent/service/register", "OPTIONS,PUT")] {
@@ -53,7 +54,7 @@ import Testing
 
     /// What is registered at a node without a cluster is known there.
     @Test func aNodeWithoutAClusterHasACatalogOfItsOwn() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop, name: "alone")
         await #expect(throws: HTTPError.self) { try await node.writer.write([.put(.node(node.ownNode))]) }
@@ -61,7 +62,8 @@ import Testing
         let service = CatalogService(
             node: "alone", id: "db", name: "db", tags: ["Main"], address: "192.0.2.7", port: 5432)
         try await node.writer.write([.put(.service(service))])
-        let directory = CatalogDirectory(catalog: node.catalog, datacenter: "dc1", isOpen: { node.isOpen })
+        let directory = CatalogDirectory(
+            catalog: node.catalog, datacenter: "dc1", isOpen: { node.isOpen }, time: loop.time)
         #expect(directory.instances(of: "db", tag: "main")?.map(\.address) == ["192.0.2.7"])
         #expect(directory.instances(of: "db", tag: "other") == nil && directory.instances(of: "web", tag: nil) == nil)
         #expect(directory.node(named: "ALONE") != nil)
@@ -72,10 +74,10 @@ import Testing
 
     /// As Consul's DNS reads them.
     @Test func taggedAddressesAreThoseOfTheOtherKind() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let catalog = CatalogKeeper(loop: loop)
-        let directory = CatalogDirectory(catalog: catalog, datacenter: "dc1", isOpen: { true })
+        let directory = CatalogDirectory(catalog: catalog, datacenter: "dc1", isOpen: { true }, time: loop.time)
         func service(_ name: String, _ address: String) -> CatalogChange {
             let tagged = ["lan_ipv4": ServiceAddress(address: "192.0.2.9", port: 80)]
             return .put(
@@ -93,7 +95,7 @@ import Testing
 
     /// Nobody can show a token to DNS: a query with one of its own is answered all the same.
     @Test func preparedQueriesHaveNames() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let catalog = CatalogKeeper(loop: loop)
         var query = PreparedQuery(
@@ -111,7 +113,8 @@ import Testing
                 ]
             }, queries: try PreparedQueries(decoding: Array(known.utf8)), at: 1)
         for isOpen in [true, false] {
-            let directory = CatalogDirectory(catalog: catalog, datacenter: "dc1", isOpen: { isOpen }, node: "n1")
+            let directory = CatalogDirectory(
+                catalog: catalog, datacenter: "dc1", isOpen: { isOpen }, time: loop.time, node: "n1")
             let found = directory.choice(ofQuery: "front", for: HostAddress("10.0.0.2"))
             #expect(found?.entries.map(\.node) == (isOpen ? ["n2", "n1"] : nil))
             #expect(found?.timeToLive == (isOpen ? 90 : nil) && found?.nearest == (isOpen ? 1 : nil))
@@ -122,10 +125,10 @@ import Testing
 
     /// docs/scenarios.md, DNS, 14: a service whose instances are all critical exists, but has no addresses.
     @Test func criticalInstancesAreLeftOut() async throws {
-        let loop = try EventLoop(name: "test")
+        let loop = try EventLoop(name: "test", time: HandClock())
         defer { loop.stop() }
         let catalog = CatalogKeeper(loop: loop)
-        let directory = CatalogDirectory(catalog: catalog, datacenter: "dc1", isOpen: { true })
+        let directory = CatalogDirectory(catalog: catalog, datacenter: "dc1", isOpen: { true }, time: loop.time)
         catalog.apply([.put(.node(CatalogNode(name: "n", address: "10.0.0.1")))], at: 1)
         for (id, status) in [("a", CatalogCheck.Status.passing), ("b", .warning), ("c", .critical)] {
             catalog.apply(

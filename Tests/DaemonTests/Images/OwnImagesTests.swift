@@ -54,7 +54,7 @@ import Testing
         let loop = try EventLoop(name: "own-images", time: HandClock())
         defer { loop.stop() }
         let leader = try Leader(in: folder.path, loop)
-        let routes = DistributionRoutes(images: try ImageStore(directory: folder.file("images")))
+        let routes = DistributionRoutes(images: try ImageStore(directory: folder.file("images"), time: SystemTime()))
         let port = try WorkerPort(
             on: .ipv4(.loopback, 0), try Self.credentials("w1"), loop: loop, whereabouts: Whereabouts(),
             images: OwnImages(routes, nodes: leader).respond

@@ -57,7 +57,7 @@ import Testing
         let answering = leader
         let names = ServiceImageNames(
             images: ClusterImages(engine: engine, loop: loop) { _ in 0 },
-            cluster: ClusterForwarding { .here(answering.respond) })
+            cluster: ClusterForwarding(time: loop.time) { .here(answering.respond) })
         var manager = Router()
         for path in ["/services/create", "/services/{id}/update"] {
             manager.post(path) { try await names.respond(to: $0) }

@@ -17,7 +17,7 @@ struct ManagerRoleTests {
     /// As on a disk that is full for a moment. The state stayed in use, so that no later attempt could succeed.
     @Test func managerStartsAfterAnAttemptThatFailed() async throws {
         let folder = try TemporaryDirectory("manager")
-        let loops = try Loops()
+        let loops = try Loops(time: SystemTime())
         defer { loops.stop() }
         let (identity, _, environment) = try await TestManager.founder(in: folder.path, loops)
         let credentials = try identity.openCredentials()
@@ -36,7 +36,7 @@ struct ManagerRoleTests {
     /// no majority.
     @Test func forceNewClusterMayBeRepeatedAfterAnAttemptThatFailed() async throws {
         let folder = try TemporaryDirectory("manager")
-        let loops = try Loops()
+        let loops = try Loops(time: SystemTime())
         defer { loops.stop() }
         let (identity, _, environment) = try await TestManager.founder(in: folder.path, loops)
         let credentials = try identity.openCredentials()
@@ -115,7 +115,10 @@ struct ManagerRoleTests {
 
     @Test func aHostOfAnEarlierVersionJoinsOnlyAsAWorker() async throws {
         try await TestManager.run { manager in
-            await #expect(throws: (any Error).self) { _ = try await manager.admit(.manager, level: 12) }
+            let refusal = await #expect(throws: TestManager.Refusal.self) {
+                try await manager.admit(.manager, level: 12)
+            }
+            #expect(refusal?.reason.contains("too old to be a manager") == true)
             let joined = try await manager.admit(.worker, level: 12)
             #expect(manager.node(joined.id) != nil)
             joined.channel.close()
@@ -126,8 +129,9 @@ struct ManagerRoleTests {
     @Test func nodeThatDisconnectsWhileJoiningIsKept() async throws {
         try await TestManager.run { manager in
             let joined = try await manager.admit(.worker)
+            #expect(await !manager.role.channels.nodeIDs.isEmpty)
             joined.channel.close()
-            try await Task.sleep(for: .milliseconds(300))
+            try await eventually { await manager.role.channels.nodeIDs.isEmpty }
             #expect(manager.node(joined.id) != nil)
             let current = CurrentCredentials(joined.credentials)
             #expect(try await manager.renew(current).node == joined.credentials.node)
@@ -216,14 +220,14 @@ struct ManagerRoleTests {
             _ = try await joined.channel.receive(json: JoinHostMessage.self)
             let (worker, founder) = (CurrentCredentials(joined.credentials), manager.credentials)
             try await manager.write { transaction in
-                guard var secrets = transaction.snapshot.all(ClusterSecrets.self).first else { return }
+                var secrets = try #require(transaction.snapshot.all(ClusterSecrets.self).first)
                 secrets.rootKey = "-----BEGIN NOTHING-----"
                 try transaction.put(secrets)
             }
             // Nobody is renewed, nobody joins; what to do is said.
             let error = await #expect(throws: NoManager.self) { try await manager.renew(worker) }
             #expect(error?.description.contains("clusterctl manager ca rotate") == true)
-            await #expect(throws: (any Error).self) { try await manager.admit(.worker) }
+            await #expect(throws: TestManager.Refusal.self) { try await manager.admit(.worker) }
 
             let next = CertificateAuthority.make(clusterID: "c1")
             try await manager.write { try RootRotation.begin(next, in: &$0) }

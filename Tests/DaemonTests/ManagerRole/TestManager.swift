@@ -9,6 +9,7 @@ import Platform
 import Raft
 import Store
 import TestSupport
+import Testing
 
 @testable import Daemon
 
@@ -29,7 +30,7 @@ struct TestManager: Sendable {
     /// - Parameter root: of the cluster; nil for a new one.
     static func run(under root: CertificateAuthority? = nil, _ body: (TestManager) async throws -> Void) async throws {
         let folder = try TemporaryDirectory("manager")
-        let (loops, outside) = (try Loops(), try EventLoop(name: "outside", time: HandClock()))
+        let (loops, outside) = (try Loops(time: SystemTime()), try EventLoop(name: "outside", time: HandClock()))
         let (identity, authority, environment) = try await founder(in: folder.path, loops, under: root)
         let credentials = try identity.openCredentials()
         let role = try await ManagerRole.open(identity, credentials, environment, isFounder: true)
@@ -104,13 +105,18 @@ struct TestManager: Sendable {
 
     func change(_ id: String, _ body: (inout Node) -> Void) async throws {
         try await write { transaction in
-            guard var node = transaction.get(Node.self, id) else { return }
+            var node = try #require(transaction.get(Node.self, id))
             body(&node)
             try transaction.put(node)
         }
     }
 
     // MARK: Other nodes
+
+    /// The manager's answer to a node that it does not admit.
+    struct Refusal: Error {
+        let reason: String
+    }
 
     struct Joined {
         let channel: Channel
@@ -137,9 +143,9 @@ struct TestManager: Sendable {
                         hostname: "new", platform: .init(architecture: "x86_64", os: "linux"), resources: Resources(),
                         engine: EngineDescription(engineVersion: "1"), commandLevel: level), advertiseAddress: address,
                     dataPathAddress: "127.0.0.1", availability: .active)))
-        guard case .admitted(let answer)? = try await channel.receive(json: JoinHostMessage.self) else {
-            throw ChannelError.truncated
-        }
+        let message = try await channel.receive(json: JoinHostMessage.self)
+        if case .refused(let reason)? = message { throw Refusal(reason: reason) }
+        guard case .admitted(let answer)? = message else { throw ChannelError.truncated }
         let roots = try Certificate.all(pem: [UInt8]((answer.roots ?? "").utf8))
         return Joined(
             channel: channel,

@@ -39,6 +39,7 @@ import Testing
         print(
             "\(entries) commands acknowledged, \(crashes) crashes, \(restores) snapshots, \(told) changes told, \(gaps) gaps"
         )
+        // A replay of a few seeds need not meet every kind of fault.
         guard Self.seeds.count > 10 else { return }
         #expect(entries > 1_000 && restores > 5 && crashes > 20 && told > 3_000 && gaps > 0, "it looks at little")
     }

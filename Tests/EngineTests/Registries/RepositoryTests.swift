@@ -80,7 +80,7 @@ struct RepositoryTests {
         init(_ directory: String, _ names: Names, others: ImageStore? = nil) throws {
             var limits = ImageStore.Limits()
             limits.bytes = 1 << 20
-            let images = try ImageStore(directory: directory, limits: limits)
+            let images = try ImageStore(directory: directory, limits: limits, time: SystemTime())
             self.images = images
             routes = RepositoryRoutes(images: images, downloads: SharedDownloads(), index: names) { _ in
                 HeldContent(of: others ?? images)
@@ -229,7 +229,7 @@ struct RepositoryTests {
 
     @Test func uploadsThatNobodyGoesOnWithEnd() async throws {
         let folder = try TemporaryDirectory("repositories")
-        let images = try ImageStore(directory: folder.file("one"))
+        let images = try ImageStore(directory: folder.file("one"), time: SystemTime())
         var limits = BlobUploads.Limits()
         limits.uploads = 2
         let few = BlobUploads(images, limits: limits)

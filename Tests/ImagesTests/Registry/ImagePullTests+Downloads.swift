@@ -154,7 +154,8 @@ extension ImagePullTests {
         let digest = TarBuilder.digest(layers[0])
         registry.intercept { [registry] request in
             if request.path.hasSuffix(digest), registry.requests(digest).count == 1 {
-                try await Task.sleep(for: .seconds(600))
+                // Nobody moves this clock, so the first request gets no answer.
+                try await HandClock().sleep(for: .seconds(1))
             }
             return nil
         }

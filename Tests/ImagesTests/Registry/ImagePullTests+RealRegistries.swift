@@ -167,7 +167,8 @@ extension ImagePullTests {
         var settings = RegistrySettings()
         try settings.addMirror("\(registry.host)=http://\(mirror.host)\(path)")
         try await withStore { store, _ in
-            _ = try await Registries(settings).pull(try ImageReference("\(registry.host)/web:1"), into: store)
+            _ = try await Registries(settings, time: HastyTime()).pull(
+                try ImageReference("\(registry.host)/web:1"), into: store)
             #expect(registry.requests("").isEmpty && mirror.requests("GET /cache/hub/v2/web/").count == 3)
         }
     }

@@ -197,7 +197,7 @@ final class HastyTime: TimeSource {
     private let slept = Mutex<[Duration]>([])
 
     var sleeps: [Duration] { slept.withLock { $0 } }
-    var nanoseconds: Int64 { MonotonicClock.nanoseconds() + sleeps.reduce(.zero, +).nanoseconds }
+    var nanoseconds: Int64 { sleeps.reduce(.zero, +).nanoseconds }
     var wall: Timestamp { WallClock.now() }
 
     func sleep(for duration: Duration) async throws {

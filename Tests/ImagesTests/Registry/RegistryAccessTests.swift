@@ -80,7 +80,7 @@ import Transfers
     func redirects() async throws {
         var settings = RegistrySettings()
         try settings.addInsecure("storage.example:9000")
-        let client = Registries(settings).client(
+        let client = Registries(settings, time: HastyTime()).client(
             try RegistryEndpoint.registry("registry.example"), nil
         ) { _ in }
         func lead(_ location: String, from: String = "https://registry.example/v2/a?x=1") async throws -> String {

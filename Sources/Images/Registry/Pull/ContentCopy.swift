@@ -22,7 +22,6 @@ public struct ContentCopy: Sendable {
     let downloads: SharedDownloads
     let name: ImageReference
     let find: Finder
-    var time: any TimeSource = SystemTime()
 
     /// - Parameter name: for messages, and to ask the sources with.
     public init(
@@ -39,7 +38,7 @@ public struct ContentCopy: Sendable {
     @discardableResult
     public func hold(_ digest: ContentDigest) async throws -> HeldManifest {
         try await store.receiving {
-            var held = HeldManifest(digest: digest, heldAt: WallClock.now())
+            var held = HeldManifest(digest: digest, heldAt: store.time.wall)
             var (waiting, known, blobs) = ([digest], Set([digest]), Set<ContentDigest>())
             while let next = waiting.popLast() {
                 let summary = try await manifest(next)
@@ -107,7 +106,7 @@ public struct ContentCopy: Sendable {
         let descriptor = ContentDescriptor(mediaType: nil, digest: digest, size: size)
         let source = try await find(digest, manifest)
         let download = BlobDownload(
-            blob: descriptor, subject: "blob \(digest) of \(name)", source: source, content: content, time: time)
+            blob: descriptor, subject: "blob \(digest) of \(name)", source: source, content: content, time: store.time)
         try await downloads.get(digest, report: { _ in }, by: { try await download.run($0) })
     }
 }

@@ -9,7 +9,7 @@ public struct ImagePull: Sendable {
     let downloads: SharedDownloads
     let reference: ImageReference
     let platform: ImagePlatform?
-    var time: any TimeSource = SystemTime()
+    var time: any TimeSource
 
     /// - Parameters:
     ///   - downloads: those of the whole node: two pulls of one image share them.
@@ -22,6 +22,7 @@ public struct ImagePull: Sendable {
         self.platform = platform
         self.source = source
         self.store = store
+        time = store.time
         self.downloads = downloads
     }
 
