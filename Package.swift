@@ -12,7 +12,7 @@ let strict: [SwiftSetting] = [
 ]
 
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
-let waiting: Set = ["clusterctl", "Compose", "YAML", "Agent", "Builder", "Engine", "Images", "Overlay"]
+let waiting: Set = ["clusterctl", "Compose", "YAML", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay"]
 
 func settings(of name: String) -> [SwiftSetting] {
     strict + (waiting.contains(name) ? [.unsafeFlags(["-Osize"], .when(configuration: .release))] : [])
@@ -49,7 +49,8 @@ let package = Package(
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Builder", "Raft", "Discovery", "Engine", "Access", "Images", "Names", "Overlay",
+                "Manager", "Agent", "Builder", "Registry", "Raft", "Discovery", "Engine", "Access", "Images", "Names",
+                "Overlay",
                 "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
 
@@ -59,12 +60,13 @@ let package = Package(
             on: ["Scheduler", "Access", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
         floor("Agent", on: ["Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
-        // Images from Dockerfiles.
+        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes.
         floor(
             "Builder",
             on: [
                 "Engine", "Access", "Images", "HTTP", "GRPC", "Model", "Transfers", "DockerAPI", "Platform", "CLinux",
             ]),
+        floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -158,6 +160,12 @@ let package = Package(
                 "Platform",
             ]),
         tests(
+            "RegistryTests",
+            of: [
+                "Registry", "Engine", "Images", "ContainerTestSupport", "HTTP", "Model", "DockerAPI", "Platform",
+                "CLinux",
+            ]),
+        tests(
             "AgentTests",
             of: [
                 "Agent", "Engine", "Images", "ContainerTestSupport", "Model", "DockerAPI", "Platform", "CArchive",
@@ -173,7 +181,8 @@ let package = Package(
         tests(
             "DaemonTests",
             of: [
-                "Daemon", "Manager", "Agent", "Discovery", "Engine", "Access", "Images", "ContainerTestSupport",
+                "Daemon", "Manager", "Agent", "Registry", "Discovery", "Engine", "Access", "Images",
+                "ContainerTestSupport",
                 "Names", "Raft",
                 "RaftSimulation", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
             ], besides: ["Golden", "Access/rights.txt"]),

@@ -55,7 +55,7 @@ public struct NodeEngine: Sendable {
     /// Images of services, which a prune leaves.
     public private(set) var keptImages = KeptImages()
     /// Finds images that other nodes have built or loaded.
-    public let clusterNames = ClusterNames()
+    let peerImages = PeerImagesSlot()
     public let containers: ContainerEngine
     /// Answers tasks and other containers of this node by name.
     public let resolver: ResolverClient

@@ -73,10 +73,3 @@ extension Manager {
 
     static let notLeading = HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
 }
-
-/// A node that is to send a blob.
-public struct ImageSender: Sendable, Equatable {
-    public let nodeID: String
-    /// `IP:PORT` of its cluster port; nil if that is not known.
-    public let address: String?
-}

@@ -7,7 +7,7 @@ enum Floors {
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose"],
-        ["Builder"],
+        ["Builder", "Registry"],
         ["Manager", "Agent"],
         ["Daemon"],
         ["clusterd", "clusterctl"],

@@ -7,6 +7,7 @@ import HTTP
 import Manager
 import Model
 import Platform
+import Registry
 
 /// Every route of a node: those about itself, those about containers, and those that the leader answers.
 enum EngineAPIRoutes {
@@ -15,10 +16,11 @@ enum EngineAPIRoutes {
         let cluster = ClusterForwarding(time: node.time) { try await node.clusterAuthority() }
         let networks = NetworkRoutes(node: node, cluster: cluster)
         let names = ServiceImageNames(
-            images: node.images, cluster: cluster, takesDigests: { await node.takesImageDigests },
-            pushed: { await ClusterRepositories(node: node).digest(of: $0) })
+            images: node.images, leader: { try await cluster.respond(to: $0) },
+            takesDigests: { await node.takesImageDigests },
+            pushed: { await node.repositories.digest(of: $0) })
         let registries =
-            sharesImages ? RegistryRoutes(node: engine, describe: names.describe) : RegistryRoutes(node: engine)
+            sharesImages ? PushPullRoutes(node: engine, describe: names.describe) : PushPullRoutes(node: engine)
         let own = APIRoutes { routes in
             SystemRoutes(node: node).register(in: &routes)
             SwarmRoutes(node: node).register(in: &routes)
@@ -65,7 +67,7 @@ enum EngineAPIRoutes {
         let table = Self.table(of: containerRoutes(of: engine))
         let images = DistributionRoutes(images: engine.images)
         return { request in
-            if sharesImages, DistributionCall(request.path) != nil { return try await images.respond(to: request) }
+            if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             guard let match = try? table.match(request) else {
                 throw HTTPError(.forbidden, "managers may only ask about single containers and for images here")
             }

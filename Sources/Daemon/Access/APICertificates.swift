@@ -86,7 +86,7 @@ final class APICertificates: Sendable {
         let addresses = [node.configuration.advertiseAddress].compactMap { $0 } + node.configuration.hosts
         for address in addresses {
             if case .unix = address { continue }
-            places.append(address.host)
+            places.append(address.hostText)
         }
         places += NodeAddresses.interfaceAddresses().map { "\($0.address)" }
         return Set(places).subtracting(["0.0.0.0", "::"]).sorted()

@@ -1,4 +1,5 @@
 import Agent
+import Channels
 import Discovery
 import Engine
 import Glibc
@@ -6,6 +7,7 @@ import Model
 import Names
 import Overlay
 import Platform
+import Registry
 
 /// A member's agent at work: its tasks, the networks and names they need, and the session with the managers.
 actor AgentRole {
@@ -97,7 +99,8 @@ actor AgentRole {
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
             search: search, whereabouts: whereabouts)
-        environment.images.nodes.connect(over: links) { [weak role] in await role?.leader() }
+        environment.images.connect(
+            dial: { try await links.stream(.images, to: $0) }, leader: { [weak role] in await role?.leader() })
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
             (way.reach, way.nodeID) = (reach, identity.nodeID)

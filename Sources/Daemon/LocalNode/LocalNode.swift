@@ -7,6 +7,7 @@ import Manager
 import Model
 import Names
 import Platform
+import Registry
 import Store
 
 /// This node: its containers, which it always has, and its membership of a cluster, which it may have.

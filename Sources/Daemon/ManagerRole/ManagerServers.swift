@@ -4,6 +4,7 @@ import Engine
 import HTTP
 import Manager
 import Platform
+import Registry
 import Store
 
 /// HTTP handlers of a manager for other nodes, and of the leader for the cluster's state.
@@ -26,7 +27,9 @@ struct ManagerServers: Sendable {
         let own =
             environment.configuration.sharesImages
             ? DistributionRoutes(images: environment.agent.engine.images) : nil
-        let relay = ImageRelay(manager: manager, connections: nodes, own: own, ownID: ownID)
+        let relay = ImageRelay(manager: manager, own: own, ownID: ownID, time: loop.time) { [nodes] in
+            nodes.client(of: $0, name: $0)
+        }
         images = HTTPServer(loop: loop, handler: relay.respond)
         var limits = HTTPLimits()
         limits.connections = Self.discoveryConnections

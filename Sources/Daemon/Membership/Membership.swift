@@ -4,6 +4,7 @@ import HTTP
 import Manager
 import Model
 import Platform
+import Registry
 import Store
 import Synchronization
 
@@ -309,7 +310,7 @@ actor Membership {
     func info() async -> SystemInfo.Swarm {
         var info = SystemInfo.Swarm()
         info.nodeID = identity.nodeID
-        info.nodeAddress = SocketAddress.parse(identity.advertiseAddress)?.host ?? identity.advertiseAddress
+        info.nodeAddress = SocketAddress.parse(identity.advertiseAddress)?.hostText ?? identity.advertiseAddress
         info.localNodeState = .active
         info.controlAvailable = manager != nil
         info.remoteManagers = await managers().map { SystemInfo.RemoteManager(nodeID: $0.nodeID, address: $0.address) }

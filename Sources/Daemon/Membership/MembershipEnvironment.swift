@@ -1,6 +1,7 @@
 import Agent
 import HTTP
 import Platform
+import Registry
 
 /// The daemon around a membership.
 struct MembershipEnvironment: Sendable {

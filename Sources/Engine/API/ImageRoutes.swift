@@ -140,7 +140,7 @@ public struct ImageRoutes: Sendable {
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
         let query = request.query
         guard let source = query["fromSrc"], !source.isEmpty else {
-            return try await RegistryRoutes(node: node).pull(request)
+            return try await PushPullRoutes(node: node).pull(request)
         }
         guard source == "-" else {
             throw ImageError(

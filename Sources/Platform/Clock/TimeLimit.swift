@@ -1,14 +1,15 @@
 /// Runs work that may take only so long. After that it is cancelled.
 ///
+/// - Parameter time: the clock that measures the limit.
 /// - Throws: `late` after `limit`, or what `body` throws.
 public func withTimeLimit<Value: Sendable>(
-    _ limit: Duration, orThrow late: any Error = TimeLimitPassed(),
+    _ limit: Duration, on time: any TimeSource = SystemTime(), orThrow late: any Error = TimeLimitPassed(),
     _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
     try await withThrowingTaskGroup(of: Value.self) { group in
         group.addTask { try await body() }
         group.addTask {
-            try await Task.sleep(for: limit)
+            try await time.sleep(for: limit)
             throw late
         }
         defer { group.cancelAll() }

@@ -4,6 +4,7 @@ import ContainerTestSupport
 import Engine
 import HTTP
 import Platform
+import Registry
 import TestSupport
 import Testing
 

@@ -7,6 +7,7 @@ import Manager
 import Model
 import Platform
 import Raft
+import Registry
 import Store
 import TestSupport
 import Testing

@@ -1,0 +1,227 @@
+package import DockerAPI
+import Engine
+package import HTTP
+package import Images
+import Model
+import Platform
+
+/// Resolves the image name of a service to a digest at deployment, and passes it to the leader. Runs on the manager that was asked,
+/// which has the user's credentials and knows its own images before the leader does.
+package struct ServiceImageNames: Sendable {
+    private enum Limits {
+        /// Of a service, as the leader takes it.
+        static let specBytes = 2 << 20
+        /// How long a registry may take to say what a name means: where a node has the image, and where none has.
+        static let registry: Duration = .seconds(4)
+        static let onlyRegistry: Duration = .seconds(10)
+        static let listBytes = 64 << 20
+        /// Digests in one query.
+        static let digests = 32
+    }
+
+    private struct Spec: Decodable {
+        struct Task: Decodable {
+            struct Container: Decodable {
+                var image: String?
+                enum CodingKeys: String, CodingKey { case image = "Image" }
+            }
+            var container: Container?
+            var forceUpdate: UInt64?
+            enum CodingKeys: String, CodingKey {
+                case container = "ContainerSpec"
+                case forceUpdate = "ForceUpdate"
+            }
+        }
+        var task: Task?
+        var labels: [String: String]?
+        enum CodingKeys: String, CodingKey {
+            case task = "TaskTemplate"
+            case labels = "Labels"
+        }
+    }
+
+    /// The leader's, to a creation or an update.
+    private struct Answer: Codable {
+        var id: String?
+        var warnings: [String]?
+        enum CodingKeys: String, CodingKey {
+            case id = "ID"
+            case warnings = "Warnings"
+        }
+    }
+
+    private let images: ClusterImages
+    private let leader: HTTPHandler
+    private let takesDigests: @Sendable () async -> Bool
+    private let pushed: @Sendable (ImageReference) async -> String?
+    private let silent: SilentRegistries
+
+    /// - Parameters:
+    ///   - leader: forwards a request of the Engine API to the leader.
+    ///   - takesDigests: whether all managers accept digests in the images of services.
+    ///   - pushed: the digest of an image in the cluster's own registry; nil for an image of another registry.
+    package init(
+        images: ClusterImages, leader: @escaping HTTPHandler, takesDigests: @escaping @Sendable () async -> Bool,
+        pushed: @escaping @Sendable (ImageReference) async -> String?
+    ) {
+        self.images = images
+        self.leader = leader
+        self.takesDigests = takesDigests
+        self.pushed = pushed
+        silent = SilentRegistries(clock: images.time)
+    }
+
+    /// Forwards the creation or update of a service to the leader. Adds a warning if the image may not be the one that the user means.
+    package func respond(to request: HTTPRequest) async throws -> HTTPResponse {
+        let (noted, warning) = try await note(in: request, of: try? request.capture("id"))
+        let response = try await leader(noted)
+        guard let warning, response.status.isSuccess else { return response }
+        var answer = try await response.decode(Answer.self)
+        answer.warnings = (answer.warnings ?? []) + [warning]
+        return try .json(answer, status: response.status)
+    }
+
+    /// Forwards a request for the plan of a change to the leader. No node fetches the image for it.
+    package func plan(_ request: HTTPRequest) async throws -> HTTPResponse {
+        try await leader(try await note(in: request, of: request.query["service"], fetches: false).0)
+    }
+
+    /// The digest of a name, as docker's client asks for it before it creates a service (`GET
+    /// /distribution/{name}/json`). Images that were built or loaded in the cluster are in no registry.
+    package func describe(_ name: String, _ credentials: RegistryCredentials?) async throws -> Registries.Description {
+        guard await takesDigests() else {
+            throw HTTPError(.serviceUnavailable, "images get digests once all managers are upgraded")
+        }
+        let reference = try ImageReference(name)
+        guard reference.digest == nil else { return try await images.registries.describe(reference, credentials) }
+        if let digest = await pushed(reference).flatMap({ ContentDigest($0) }) {
+            return try await describe(reference.with(digest: digest))
+        }
+        let full = reference.withDefaultTag.description
+        let choice = await choice(of: full, own: await images.image(named: full), for: nil, Spec())
+        var build = choice.withoutRegistry?.digest ?? choice.handBuild
+        if build == nil {
+            do {
+                let hasBuild = choice.buildAfterRegistry != nil
+                let limit = hasBuild ? Limits.registry : Limits.onlyRegistry
+                return try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
+                    try await images.registries.describe(reference, credentials)
+                }
+            } catch {
+                guard let digest = choice.buildAfterRegistry else {
+                    throw error is SilentRegistries.Timeout ? ImageError(.unavailable, "\(error)") : error
+                }
+                build = digest
+            }
+        }
+        guard build != choice.own?.digest, let digest = build.flatMap({ ContentDigest($0) }) else {
+            return try await images.describe(full)
+        }
+        return try await describe(reference.with(digest: digest))
+    }
+
+    /// Description of an image that nodes have under a digest.
+    private func describe(_ reference: ImageReference) async throws -> Registries.Description {
+        try await Registries.describe(reference, from: await images.source(of: reference))
+    }
+
+    /// The request with the image in `PinnedImage.field`; without it where the service already has a digest. And what its user should know.
+    ///
+    /// - Parameters:
+    ///   - service: that is to be updated; nil for a new one.
+    ///   - fetches: whether this node gets the image, for others too.
+    private func note(
+        in given: HTTPRequest, of service: String?, fetches: Bool = true
+    ) async throws -> (HTTPRequest, warning: String?) {
+        // A manager has done so.
+        guard given.peer.nodeID == nil else { return (given, nil) }
+        var request = given
+        request.headers[PinnedImage.field] = nil
+        guard await takesDigests() else { return (request, nil) }
+        let body = try await given.body.collect(upTo: Limits.specBytes)
+        request.body = HTTPBody(body)
+        guard let spec = try? HTTPJSON.decode(Spec.self, from: body), let name = spec.task?.container?.image,
+            let reference = try? ImageReference(name)
+        else { return (request, nil) }
+        let credentials = try PushPullRoutes.credentials(request)
+        if reference.digest != nil {
+            // A client has asked the registry.
+            if fetches { images.pullSoon(reference, credentials) }
+            return (request, nil)
+        }
+        let (image, warning) = await resolve(
+            name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches,
+            isJustBuilt: request.query.flag("justBuilt"))
+        request.headers[PinnedImage.field] = image.description
+        return (request, warning)
+    }
+
+    /// - Parameter service: that is to be updated; nil for a new one.
+    private func resolve(
+        _ name: String, _ reference: ImageReference, of service: String?, _ spec: Spec,
+        _ credentials: RegistryCredentials?, fetches: Bool, isJustBuilt: Bool
+    ) async -> (PinnedImage, warning: String?) {
+        let full = reference.description
+        if let digest = await pushed(reference) { return (PinnedImage(name: full, digest: digest), nil) }
+        let own = await images.image(named: name)
+        // It may be an ID, which no registry knows.
+        if let own, !own.names.contains(full) { return (PinnedImage(name: name, digest: own.digest), nil) }
+        var choice = await choice(of: full, own: own, for: service, spec)
+        choice.isJustBuilt = isJustBuilt
+        var outcome = choice.withoutRegistry
+        if outcome == nil {
+            do {
+                let limit = choice.hasFallback ? Limits.registry : Limits.onlyRegistry
+                let hasBuild = choice.buildAfterRegistry != nil
+                let digest = try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
+                    try await images.registries.digest(of: reference, credentials)
+                }
+                outcome = choice.registryHas(digest.description)
+                if fetches, outcome?.digest == digest.description {
+                    images.pullSoon(reference.with(digest: digest), credentials)
+                }
+            } catch {
+                outcome = choice.registryFails(error)
+            }
+        }
+        return (PinnedImage(name: full, digest: outcome?.digest), outcome?.warning)
+    }
+
+    /// Collects from the leader what the choice of an image depends on.
+    ///
+    /// - Parameter reference: the ID or name of the service that is to be updated.
+    private func choice(of name: String, own: HeldImage?, for reference: String?, _ spec: Spec) async -> ImageChoice {
+        var choice = ImageChoice(name: name, own: own)
+        var service: Service?
+        if let reference { service = await ask("/services/" + PercentCoding.encode(reference), []) }
+        let image = { (service: Service) in PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "") }
+        if let service, image(service).familiarName == name {
+            choice.current = image(service).digest
+            choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
+        }
+        choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
+        // An older leader ignores the parameter and lists all services.
+        let services: [Service] = await ask("/services", [("image", name)]) ?? []
+        let others = services.filter { $0.id != service?.id && image($0).familiarName == name }
+        choice.others = others.sorted { $0.updatedAt > $1.updatedAt }.compactMap { image($0).digest }
+        choice.isBuiltForOthers = others.contains { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        var seen: Set<String> = []
+        let digests = ([choice.current].compactMap { $0 } + choice.others).filter { seen.insert($0).inserted }
+        let query: [(String, String?)] = [("name", name)] + digests.prefix(Limits.digests).map { ("digest", $0) }
+        if let lookup: ImageLookup = await ask(ImageLookup.path, query) {
+            (choice.named, choice.running) = (lookup.named, lookup.byDigest)
+        } else {
+            // The leader is of an earlier version.
+            choice.named = await ask("/cluster/images", [("name", name)]) ?? []
+        }
+        return choice
+    }
+
+    /// Nil if the leader does not answer with the value.
+    private func ask<Value: Decodable>(_ path: String, _ query: [(String, String?)]) async -> Value? {
+        guard let answer = try? await leader(HTTPRequest(.get, path, query: query)), answer.status == .ok,
+            let bytes = try? await answer.body.collect(upTo: Limits.listBytes)
+        else { return nil }
+        return try? HTTPJSON.decode(Value.self, from: bytes)
+    }
+}
