@@ -1,10 +1,11 @@
 """What is on a disk when the power fails: replays a trace of system calls, and keeps only what was synced.
 
-Usage: power_loss.py TRACE MOMENT synced|named FOLDER TARGET
+Usage: power_loss.py TRACE FOLDER TARGET MOMENT...
 
-TRACE is what `strace -f -y -xx -ttt` wrote of all calls that change files. The content of FOLDER as of MOMENT (seconds since 1970) is
-made anew in TARGET: data that was synced, under names that were synced ("synced") or under all names that there were ("named"). POSIX
-promises no more than the first. A file system may do the second, and so show a new name before the data behind it.
+TRACE is what `strace -f -y -xx -ttt` wrote of all calls that change files. The content of FOLDER as of each MOMENT (seconds since 1970,
+in order) is written twice. TARGET/MOMENT/synced has the data that was synced under the names that were synced, TARGET/MOMENT/named has it
+under all names that there were. POSIX promises no more than the first. A file system may do the second, and so show a new name before
+the data behind it.
 
 The method is that of ALICE (Pillai et al., "All File Systems Are Not Created Equal", OSDI 2014) and CrashMonkey (Mohan et al., OSDI 2018).
 """
@@ -223,14 +224,16 @@ class Replay:
 
 
 def main():
-    trace, moment, names, folder, target = sys.argv[1:]
+    trace, folder, target, *moments = sys.argv[1:]
     disk = Disk(folder)
     replay = Replay(disk)
     with open(trace, encoding="ascii", errors="replace") as lines:
-        for line in lines:
-            if not replay.line(line.rstrip("\n"), float(moment)):
-                break
-    disk.write_out(target, names == "named")
+        line = lines.readline()
+        for moment in moments:
+            while line and replay.line(line.rstrip("\n"), float(moment)):
+                line = lines.readline()
+            for names in ("synced", "named"):
+                disk.write_out(os.path.join(target, moment, names), names == "named")
 
 
 if __name__ == "__main__":
