@@ -1,36 +1,61 @@
 import Foundation
 import Platform
 import TestSupport
-import Testing
 
-/// The product as its users have it: the built programs on hosts of their own (network namespaces), told by scripts under
-/// `Tests/Stories` and by the demo. Each cleans up after itself.
-enum Story {
-    static let isPossible = Probe.canCreateNetworkNamespaces && Probe.hasProgram("runc") && Probe.hasProgram("conmon")
-
+/// A script that runs the built programs on hosts of its own (network namespaces), as users do.
+struct Story: Sendable {
+    static let repository = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
     private static let limit: Duration = .seconds(580)
-    private static let repository = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
 
-    /// Runs a script with the programs beside this test; what it printed goes into the failure.
+    let name: String
+    /// About how long it takes on an idle machine.
+    let seconds: Int
+    /// The programs that it needs, beside those of every story.
+    let needs: [String]
+    /// Whether this machine has the processor that it needs.
+    let fitsProcessor: Bool
+    /// Its path in the repository.
+    private(set) var script: String
+    /// A script that takes the hosts down, if the story leaves them running.
+    private var cleanup: String?
+
+    init(_ name: String, seconds: Int, needs: String..., fitsProcessor: Bool = true) {
+        self.name = name
+        self.seconds = seconds
+        self.needs = needs
+        self.fitsProcessor = fitsProcessor
+        script = "Tests/Stories/\(name)"
+    }
+
+    init(_ name: String, seconds: Int, script: String, cleanup: String) {
+        self.init(name, seconds: seconds)
+        self.script = script
+        self.cleanup = cleanup
+    }
+
+    /// What it needs and this machine does not have.
+    var lacking: [String] { needs.filter { !Probe.hasProgram($0) } + (fitsProcessor ? [] : ["another processor"]) }
+
+    /// Runs the script with the programs of the debug build.
     ///
-    /// - Parameter subnet: the hosts' own: stories that run at the same time have different ones.
-    static func tell(_ script: String, then cleanup: String? = nil, subnet: String = "10.79.0") async throws {
+    /// - Parameter subnet: the first three numbers of its hosts' addresses. Stories that run at the same time need different ones.
+    func run(subnet: String) async throws -> ChildProcess.Output {
         let loop = try EventLoop(name: "story")
         defer { loop.stop() }
         // Short: a socket's path has 108 bytes.
         let folder = "/tmp/ms-\(Identifier.random().prefix(6))"
         defer { try? Files.remove(folder) }
         let environment = ProcessInfo.processInfo.environment.merging([
-            "BIN": repository + "/.build/debug", "STORY_DIR": folder, "STORY_SUBNET": subnet, "DEMO_DIR": folder,
+            "BIN": Self.repository + "/.build/debug", "STORY_DIR": folder, "STORY_SUBNET": subnet, "DEMO_DIR": folder,
             "DEMO_PREFIX": "mt", "DEMO_SUBNET": "10.76.0",
         ]) { $1 }
         func run(_ script: String) async throws -> ChildProcess.Output {
             try await ChildProcess.run(
-                .init("/bin/bash", [repository + "/" + script], environment: environment), timeout: limit, loop: loop)
+                .init("/bin/bash", [Self.repository + "/" + script], environment: environment), timeout: Self.limit,
+                loop: loop)
         }
         let output = try await run(script)
         if let cleanup { _ = try await run(cleanup) }
-        #expect(
-            output.status.isSuccess, "\(script):\n\(output.stdoutText.suffix(6000))\n\(output.stderrText.suffix(4000))")
+        return output
     }
 }

@@ -1,47 +1,55 @@
+import Foundation
+import Platform
 import TestSupport
 import Testing
 
-/// What becomes of a cluster when its parts fail, move or change. One story at a time, beside one of `DailyStoryTests` and one of
-/// `StorageStoryTests`: most of the time is spent waiting. The three take about as long.
-@Suite(.serialized, .enabled(if: Story.isPossible, "needs root, network namespaces, runc and conmon"))
+@Suite(
+    .enabled(
+        if: Probe.canCreateNetworkNamespaces && Probe.hasProgram("runc") && Probe.hasProgram("conmon"),
+        "needs root, network namespaces, runc and conmon"))
 struct StoryTests {
-    @Test(.timeLimit(.minutes(10)))
-    func managersCrash() async throws { try await Story.tell("Tests/Stories/managers-crash") }
+    /// Stories wait for more than half of their time, so this many keep two processors busy.
+    private static let lanes = 5
 
-    @Test(.timeLimit(.minutes(10)))
-    func daemonCrash() async throws { try await Story.tell("Tests/Stories/daemon-crash") }
+    private static let skipped = Story.all.filter { !$0.lacking.isEmpty }
+        .map { "\($0.name) needs \($0.lacking.joined(separator: " and "))" }
 
-    @Test(.timeLimit(.minutes(10)))
-    func failures() async throws { try await Story.tell("Tests/Stories/failures") }
+    /// Each lane takes the longest story that is left, so that all lanes end at about the same time.
+    @Test func storiesPass() async {
+        var queue = Story.all.filter(\.lacking.isEmpty).sorted { $0.seconds < $1.seconds }
+        await withTaskGroup(of: Int.self) { group in
+            func startNext(in lane: Int) {
+                guard let story = queue.popLast() else { return }
+                group.addTask {
+                    await Self.check(story, subnet: "10.79.\(lane)")
+                    return lane
+                }
+            }
+            for lane in 0..<Self.lanes { startNext(in: lane) }
+            while let lane = await group.next() { startNext(in: lane) }
+        }
+    }
 
-    /// scenarios.md, Raft and storage, 7: a stopped leader that wakes answers nothing stale.
-    @Test(.timeLimit(.minutes(10)))
-    func leases() async throws { try await Story.tell("Tests/Stories/leases") }
+    /// Skipped where stories cannot run, so that the summary names them.
+    @Test(.enabled(if: skipped.isEmpty, "\(skipped.joined(separator: ", "))"))
+    func everyScriptRuns() throws {
+        let folder = "Tests/Stories/"
+        let scripts = try FileManager.default.contentsOfDirectory(atPath: Story.repository + "/" + folder).filter {
+            try String(contentsOfFile: Story.repository + "/" + folder + $0, encoding: .utf8).contains("/lib\"\n")
+        }
+        #expect(Set(scripts.map { folder + $0 }) == Set(Story.all.map(\.script).filter { $0.hasPrefix(folder) }))
+    }
 
-    @Test(.timeLimit(.minutes(10)))
-    func partition() async throws { try await Story.tell("Tests/Stories/partition") }
-
-    @Test(.timeLimit(.minutes(10)))
-    func churn() async throws { try await Story.tell("Tests/Stories/churn") }
-
-    @Test(.timeLimit(.minutes(10)), .enabled(if: Probe.hasProgram("openssl"), "no openssl command here"))
-    func certificates() async throws { try await Story.tell("Tests/Stories/certificates") }
-
-    @Test(.timeLimit(.minutes(10)), .enabled(if: Probe.hasProgram("openssl"), "no openssl command here"))
-    func rootRotation() async throws { try await Story.tell("Tests/Stories/root-rotation") }
-
-    @Test(.timeLimit(.minutes(10)), .enabled(if: Probe.hasProgram("cc"), "no C compiler here"))
-    func clocks() async throws { try await Story.tell("Tests/Stories/clocks") }
-
-    @Test(.timeLimit(.minutes(10)))
-    func moves() async throws { try await Story.tell("Tests/Stories/moves") }
-
-    @Test(.timeLimit(.minutes(10)), .enabled(if: Probe.hasProgram("docker"), "no docker command here"))
-    func placement() async throws { try await Story.tell("Tests/Stories/placement") }
-
-    @Test(.timeLimit(.minutes(10)))
-    func recovery() async throws { try await Story.tell("Tests/Stories/recovery") }
-
-    @Test(.timeLimit(.minutes(10)))
-    func missingState() async throws { try await Story.tell("Tests/Stories/missing-state") }
+    private static func check(_ story: Story, subnet: String) async {
+        let begin = ContinuousClock.now
+        do {
+            let output = try await story.run(subnet: subnet)
+            #expect(
+                output.status.isSuccess,
+                "\(story.script):\n\(output.stdoutText.suffix(6000))\n\(output.stderrText.suffix(4000))")
+        } catch {
+            Issue.record(error, "\(story.script)")
+        }
+        print("story \(story.name) ended after \((ContinuousClock.now - begin).components.seconds) s")
+    }
 }
