@@ -114,7 +114,7 @@ let package = Package(
             name: "TestSupport", dependencies: ["Channels", "Platform"], path: "Tests/TestSupport",
             swiftSettings: strict),
         .target(
-            name: "ContainerTestSupport", dependencies: ["Engine", "Images", "DockerAPI", "Platform"],
+            name: "ContainerTestSupport", dependencies: ["Engine", "Images", "DockerAPI", "Platform", "TestSupport"],
             path: "Tests/ContainerTestSupport", swiftSettings: strict),
         tests("PlatformTests", of: ["Platform", "CLinux"]),
         tests("ChannelsTests", of: ["Channels", "Platform"]),

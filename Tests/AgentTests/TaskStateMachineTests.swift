@@ -111,7 +111,8 @@ struct TaskStateMachineTests {
                 id: "c1", name: "c1", image: "web:1",
                 network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")),
             image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
-            state: .running, arguments: [], stopSignal: 15, createdAt: .zero)
+            arguments: [], stopSignal: 15, createdAt: .zero,
+            life: ContainerLife(phase: .running(.init(startedAt: .zero))))
         var early = TaskStateMachine(
             restoring: machine.task, status: machine.status, container: container, containerID: "c1")
         _ = early.handle(.health(.starting, failedCheck: "refused"))

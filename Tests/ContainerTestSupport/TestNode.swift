@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 package import Images
 package import Platform
+package import TestSupport
 import Testing
 
 @testable package import Engine
@@ -75,10 +76,10 @@ package struct TestNode: Sendable {
 
     package static func open(
         _ folder: TestFolder, loading: Bool = true, runtime: String? = nil, pluginDirectories: [String] = [],
-        deviceDirectories: [String] = []
+        deviceDirectories: [String] = [], time: any TimeSource = SystemTime()
     ) async throws -> TestNode {
-        let loop = try EventLoop(name: "agent-test")
-        let images = try ImageStore(directory: folder.path + "/data", time: loop.time)
+        let loop = try EventLoop(name: "agent-test", time: time)
+        let images = try ImageStore(directory: folder.path + "/data", time: time)
         if loading { _ = try await images.load(archive: TestImage.archive.get()) }
         // Nothing above it that another test could remove at the moment when this one makes a group there.
         let cgroupParent = "/martlet-test-\(folder.path.split(separator: "/").last ?? "none")"
@@ -91,6 +92,14 @@ package struct TestNode: Sendable {
         let engine = try await ContainerEngine.open(
             configuration, images: images, networking: PlainNetworking(), loop: loop)
         return TestNode(folder: folder, loop: loop, images: images, engine: engine, cgroupParent: cgroupParent)
+    }
+
+    /// Moves the node's clock, and returns when the timers that became due have fired.
+    package func advance(_ clock: HandClock, by duration: Duration) async throws {
+        // The loop may be in a handler that is about to set a timer.
+        try await loop.sleep(for: .zero)
+        clock.advance(by: duration)
+        try await loop.sleep(for: .zero)
     }
 
     package func close() async {

@@ -51,7 +51,7 @@ struct AdoptionTests {
         let long = try #require(before["long"]?.process)
         #expect(long.isAlive)
         try Files.write("\(folder.path)/data/containers/\(away.id)/root/go", [])
-        try await eventually { away.monitor?.isAlive != true }
+        try await eventually { away.life.run?.monitor?.isAlive != true }
 
         let node = try await TestNode.open(folder, loading: false)
         let after = Dictionary(uniqueKeysWithValues: await node.engine.list().map { ($0.name, $0) })

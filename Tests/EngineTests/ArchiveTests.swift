@@ -5,6 +5,7 @@ import Glibc
 import HTTP
 import Images
 import Platform
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -84,7 +85,7 @@ struct ArchiveTests {
         var specification = site.node.specification(Self.script + (isRunning ? "; sleep 1000" : ""))
         specification.mounts = [try MountText.parse("named:/vol")]
         let id = try await site.node.run(specification)
-        while try await site.node.output(id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+        try await eventually { try await !site.node.output(id).isEmpty }
         if !isRunning { _ = try await site.node.engine.wait(id) }
 
         // As dockerd 20.10 answers.
@@ -118,7 +119,7 @@ struct ArchiveTests {
         var specification = site.node.specification("ln -s /etc /link; echo ready; sleep 1000")
         specification.mounts = [try MountText.parse("named:/vol"), try MountText.parse("other:/ro:ro")]
         let id = try await site.node.run(specification)
-        while try await site.node.output(id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+        try await eventually { try await !site.node.output(id).isEmpty }
         var tar = TarBuilder()
         tar.add("new/", type: "5", mode: 0o750, owner: 7)
         tar.add("new/file", content: Array("text".utf8), mode: 0o640, owner: 7)

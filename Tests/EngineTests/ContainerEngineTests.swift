@@ -43,11 +43,11 @@ struct ContainerEngineTests {
 
     @Test("a container that is started again at once outlives the grace of its first monitor")
     func startedAgain() async throws {
-        let node = try await TestNode.open(try TestFolder())
-        let id = try await node.run(node.specification("sleep 1000"))
-        try await node.engine.stop(id, grace: .zero)
+        let (node, clock, id, monitor) = try await containerWithStoppedMonitor()
+        #expect(monitor.signal(SIGCONT))
+        _ = try await node.engine.wait(id)
         let pid = try await node.engine.start(id)
-        try await Task.sleep(for: ContainerEngine.exitFileGrace + .milliseconds(500))
+        try await node.advance(clock, by: ExitWatcher.grace)
         let record = try await node.engine.record(id)
         #expect(record.state == .running && record.process?.pid == pid)
         await node.close()
@@ -55,16 +55,34 @@ struct ContainerEngineTests {
 
     @Test("a monitor that is held up still tells the exit code")
     func slowMonitor() async throws {
-        let node = try await TestNode.open(try TestFolder())
-        let id = try await node.run(node.specification("while [ ! -e /go ]; do sleep 0.02; done; exit 7"))
-        let monitor = try #require(try await node.engine.record(id).monitor)
-        #expect(monitor.signal(SIGSTOP))
-        try Files.write(node.engine.paths(id).root + "/go", [])
-        try await Task.sleep(for: ContainerEngine.exitFileGrace + .seconds(1))
+        let (node, clock, id, monitor) = try await containerWithStoppedMonitor()
+        try await node.advance(clock, by: ExitWatcher.grace)
         #expect(try await node.engine.record(id).state == .running)
         #expect(monitor.signal(SIGCONT))
         #expect(try await node.engine.wait(id).code == 7)
         await node.close()
+    }
+
+    @Test func exitCodeIsUnknownIfTheMonitorIsKilled() async throws {
+        let (node, clock, id, monitor) = try await containerWithStoppedMonitor()
+        #expect(monitor.signal(SIGKILL))
+        try await eventually { !monitor.isAlive }
+        try await node.advance(clock, by: ExitWatcher.grace)
+        let exit = try await node.engine.record(id).exit
+        #expect(exit?.code == 137 && exit?.error?.contains("monitor") == true)
+        await node.close()
+    }
+
+    /// A container whose first run has exited with code 7 while its monitor was stopped. A second run goes on for ever.
+    private func containerWithStoppedMonitor() async throws -> (TestNode, HandClock, String, ProcessIdentity) {
+        let clock = HandClock()
+        let node = try await TestNode.open(try TestFolder(), time: clock)
+        let id = try await node.run(node.specification("until rm /go 2>/dev/null; do sleep 0.02; done; exit 7"))
+        let monitor = try #require(try await node.engine.record(id).life.run?.monitor)
+        #expect(monitor.signal(SIGSTOP))
+        try Files.write(node.engine.paths(id).root + "/go", [])
+        try await eventually { node.engine.exits.awaitsMonitor(id) }
+        return (node, clock, id, monitor)
     }
 
     @Test("two containers in namespaces of their own, with limits that the kernel confirms")
@@ -93,7 +111,7 @@ struct ContainerEngineTests {
             #expect(quota == (isUnified ? "50000 100000" : "50000"))
             let record = try await node.engine.record(id)
             let pid = try #require(record.process?.pid)
-            let monitor = try #require(record.monitor?.pid)
+            let monitor = try #require(record.life.run?.monitor?.pid)
             // The monitor is accounted apart from both the container and this process.
             let group = try Files.readText("/proc/\(monitor)/cgroup")
             #expect(group.contains(node.engine.monitorCgroupPath(id)))
@@ -173,14 +191,14 @@ struct ContainerEngineTests {
         let error = await #expect(throws: EngineError.self) { try await node.engine.start(id) }
         #expect(error?.message.contains("no luck today") == true)
         // Nothing of it will be sent, and its removal need not wait for that.
-        try await eventually { await node.engine.logForwarders[id] == nil }
+        try await eventually { !node.engine.logForwarders.isSending(id) }
         var record = try await node.engine.record(id)
         #expect(record.state == .created && record.exit == nil && record.exitCode == 128)
         #expect(record.startError?.contains("no luck today") == true)
         #expect(node.engine.events.listen().recent.filter { $0.id == id }.map(\.action) == ["create"])
         // One that has run before shows the failure as well.
-        record.state = .exited
-        record.exit = ContainerExit(code: 0, wasOutOfMemory: false, at: WallClock.now())
+        let exit = ContainerExit(code: 0, wasOutOfMemory: false, at: WallClock.now())
+        record.life.phase = .exited(.init(exit: exit, startError: record.startError))
         #expect(record.engineStatus(now: WallClock.now()).hasPrefix("Exited (128)"))
         await node.close()
     }
@@ -240,5 +258,5 @@ struct ContainerEngineTests {
 
 extension ContainerEngine {
     /// Whether somebody waits until the container has started.
-    fileprivate func isAwaitedToStart(_ id: String) -> Bool { entries[id]?.startWaiters.isEmpty == false }
+    fileprivate func isAwaitedToStart(_ id: String) -> Bool { table.isObserved(id) }
 }

@@ -19,7 +19,7 @@ struct ContainerFilterTests {
         let record = ContainerRecord(
             specification: specification,
             image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
-            state: .created, arguments: [], stopSignal: 15, createdAt: .zero)
+            arguments: [], stopSignal: 15, createdAt: .zero)
         #expect(try record.filteredPorts.published == Set(ContainerPort.list("80")))
         #expect(try record.filteredPorts.exposed == Set(ContainerPort.list("80") + ContainerPort.list("443")))
     }

@@ -18,7 +18,9 @@ import Testing
         ]
         let text = lines.map { "2026-11-27T00:00:00.000000001+00:00 \($0)\n" }.joined()
         try Files.write("\(folder.path)/log", Array(text.utf8))
-        var cursor = ContainerLog(path: "\(folder.path)/log").cursor(LogOptions(stderr: false, tail: count)) { true }
+        var cursor = ContainerLog(path: "\(folder.path)/log", time: SystemTime()).cursor(
+            LogOptions(stderr: false, tail: count)
+        ) { true }
         var told = ""
         while let next = try await cursor.next() {
             for line in next { told += String(decoding: line.bytes, as: UTF8.self) + (line.isPartial ? "" : "\n") }
@@ -58,7 +60,7 @@ import Testing
             let text = lines.map { "2026-11-27T00:00:00.000000001+00:00 \($0)\n" }.joined()
             try Files.write("\(folder.path)/\(name)", Array(text.utf8))
         }
-        var cursor = ContainerLog(path: "\(folder.path)/log").cursor(LogOptions()) { true }
+        var cursor = ContainerLog(path: "\(folder.path)/log", time: SystemTime()).cursor(LogOptions()) { true }
         var lines: [String] = []
         while let next = try await cursor.next() {
             lines += next.map { String(decoding: $0.bytes, as: UTF8.self) + ($0.isPartial ? "" : "\n") }

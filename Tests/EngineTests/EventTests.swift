@@ -24,7 +24,7 @@ import Testing
 
     /// docs/scenarios.md, Logs and streams: 300 events.
     @Test func theNewestAreReplayedInOrderWhenTheyAreAskedFor() async throws {
-        let events = EngineEvents()
+        let events = EngineEvents(time: SystemTime())
         for number in 0..<300 {
             events.post(
                 EngineEvent("container", "start", id: "c\(number)", at: Timestamp(seconds: Int64(1_000 + number))))
@@ -35,7 +35,7 @@ import Testing
         #expect(some.map { $0["time"] as? Int } == [1_100, 1_101, 1_102])
         // Without `since` nothing old comes.
         let soon = "\(WallClock.now() + .milliseconds(200))"
-        #expect(try await lines(EngineEvents(), [("until", soon)]).isEmpty)
+        #expect(try await lines(EngineEvents(time: SystemTime()), [("until", soon)]).isEmpty)
         for bad in [[("since", "2000"), ("until", "1000")], [("since", "yesterday")], [("filters", "[")]] {
             await #expect(throws: HTTPError.self) { _ = try await lines(events, bad) }
         }
@@ -43,7 +43,7 @@ import Testing
 
     /// docs/scenarios.md, Logs and streams: a client that does not read blocks neither the engine nor other clients.
     @Test func slowEventListenerIsDisconnected() async throws {
-        let events = EngineEvents()
+        let events = EngineEvents(time: SystemTime())
         let (_, slow) = events.listen()
         let (_, other) = events.listen()
         let read = Atomic(0)
@@ -51,7 +51,7 @@ import Testing
             for await _ in other where read.wrappingAdd(1, ordering: .relaxed).newValue == 5_000 { break }
         }
         for number in 0..<5_000 {
-            events.post(EngineEvent("container", "start", id: "c\(number)"))
+            events.post("container", "start", id: "c\(number)")
             if number % 1_000 == 0 { try await eventually { read.load(ordering: .relaxed) == number + 1 } }
         }
         await reader.value
@@ -76,13 +76,13 @@ import Testing
             ("{\"network\":[\"other\"]}", []),
         ] as [(String, [String])])
     func filters(_ text: String, _ expected: [String]) async throws {
-        let events = EngineEvents()
+        let events = EngineEvents(time: SystemTime())
         let container = ["name": "web", "image": "nginx:1"]
         events.post(
-            EngineEvent("container", "start", id: "abcdef", attributes: container.merging(["role": "web"]) { $1 }))
-        events.post(EngineEvent("container", "health_status: healthy", id: "abcdef", attributes: container))
-        events.post(EngineEvent("image", "tag", id: "sha256:1", attributes: ["name": "nginx:1"]))
-        events.post(EngineEvent("service", "update", id: "s1", attributes: ["name": "shop"], scope: .swarm))
+            "container", "start", id: "abcdef", attributes: container.merging(["role": "web"]) { $1 })
+        events.post("container", "health_status: healthy", id: "abcdef", attributes: container)
+        events.post("image", "tag", id: "sha256:1", attributes: ["name": "nginx:1"])
+        events.post(EngineEvent("service", "update", id: "s1", attributes: ["name": "shop"], scope: .swarm, at: .zero))
         let found = try await lines(events, [("since", "0"), ("until", "\(WallClock.now())"), ("filters", text)])
         #expect(found.map { $0["Action"] as? String } == expected)
     }
@@ -93,12 +93,12 @@ import Testing
 
     /// Neither who posts nor who cancels a listener may wait for the other.
     @Test func listenersLeaveWhileEventsArePosted() async throws {
-        let events = EngineEvents()
+        let events = EngineEvents(time: SystemTime())
         let isOver = Mutex(false)
         async let posted = runOnThread(named: "poster") {
             var count = 0
             while !isOver.withLock({ $0 }) {
-                events.post(EngineEvent("container", "start", id: "c"))
+                events.post("container", "start", id: "c")
                 count += 1
             }
             return count

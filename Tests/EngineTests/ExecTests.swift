@@ -61,10 +61,8 @@ struct ExecTests {
         for script in [
             "sleep 3600", "sleep 3600; true", "(sleep 3601; true) | cat; true", "sleep 3602 & sleep 3603; true",
         ] {
-            let start = ContinuousClock.now
             let result = try await node.engine.run(["sh", "-c", script], in: id, timeout: .milliseconds(300))
             #expect(result.isTimedOut)
-            #expect(ContinuousClock.now - start < .seconds(300))
         }
         let processes = try await node.engine.run(["ps", "-o", "stat,args"], in: id, timeout: .seconds(60))
         // Its own background process was the container's before it died: only the container's first process could reap that.

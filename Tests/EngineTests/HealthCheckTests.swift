@@ -30,7 +30,7 @@ struct HealthCheckTests {
     }
 
     /// docs/scenarios.md, Health and restart: an unhealthy container is restarted; a check that prints 1 MB.
-    @Test func healthFollowsTheChecksAndBeginsAnewWithARestart() async throws {
+    @Test func healthFollowsTheChecksAndBeginsAgainWithARestart() async throws {
         let node = try await TestNode.open(try TestFolder())
         let check = "head -c 1000000 /dev/zero | tr '\\0' x; test -e /up && test ! -e /ill"
         // Only its start makes it well. Before that, failures do not count.
@@ -76,18 +76,27 @@ struct HealthCheckTests {
 
     /// docs/scenarios.md, Health and restart: `docker stop` on a program that takes its time; a paused container is not checked.
     @Test func pausedOrStoppingContainerIsNotChecked() async throws {
-        let node = try await TestNode.open(try TestFolder())
-        let script = "trap 'touch /ending; sleep 1; exit 0' TERM; touch /up; while :; do sleep 0.02; done"
-        let id = try await node.run(
-            specification(node, script, check: "test -e /up && test ! -e /ending", retries: 1))
-        try await eventually { try await health(node, id).status == .healthy }
+        let clock = HandClock()
+        let node = try await TestNode.open(try TestFolder(), time: clock)
+        let script = "trap 'touch /ending' TERM; touch /up; until [ -e /go ]; do sleep 0.02; done"
+        let id = try await node.run(specification(node, script, check: "test ! -e /ending", retries: 1))
+        let root = node.engine.paths(id).root
+        func check(number: Int) async throws {
+            try await eventually { clock.sleeping == 1 }
+            clock.advance(by: .nanoseconds(Self.interval))
+            try await eventually { try await health(node, id).checks.count == number && clock.sleeping == 1 }
+        }
+        try await eventually { Files.exists(root + "/up") }
+        try await check(number: 1)
         try await node.engine.pause(id)
-        let before = try await health(node, id)
-        try await Task.sleep(for: .milliseconds(500))
-        #expect(try await health(node, id) == before)
+        #expect(clock.sleeping == 0)
         try await node.engine.unpause(id)
-        try await eventually { try await health(node, id).checks.last != before.checks.last }
-        #expect(try await node.engine.stop(id, grace: .seconds(60))?.code == 0)
+        try await check(number: 2)
+        async let exit = node.engine.stop(id, grace: .seconds(60))
+        try await eventually { Files.exists(root + "/ending") }
+        #expect(clock.sleeping == 0)
+        try Files.write(root + "/go", [])
+        #expect(try await exit?.code == 0)
         #expect(try await health(node, id).status == .healthy)
         await node.close()
     }

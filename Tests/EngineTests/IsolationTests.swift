@@ -192,7 +192,7 @@ struct IsolationTests {
             specification.options = HostOptions()
             specification.options?.hasInit = true
             let id = try await node.run(specification)
-            while try await node.output(id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+            try await eventually { try await !node.output(id).isEmpty }
             #expect(try await node.output(id) != ["stdout: sh"])
             #expect(try await node.engine.stop(id, grace: .seconds(20))?.code == 143)
         }
@@ -219,7 +219,7 @@ struct IsolationTests {
             donor.options = HostOptions()
             donor.options?.ipcMode = "shareable"
             let id = try await node.run(donor)
-            while try await node.output(id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+            try await eventually { try await !node.output(id).isEmpty }
             let joined = try await output(node, script) {
                 $0.options = HostOptions()
                 $0.options?.ipcMode = "container:donor"

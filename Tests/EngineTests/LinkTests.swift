@@ -18,7 +18,7 @@ import Testing
         let record = ContainerRecord(
             specification: specification,
             image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
-            state: .running, arguments: [], stopSignal: 15, createdAt: .zero)
+            arguments: [], stopSignal: 15, createdAt: .zero)
         let prefix = try #require(IPv4Prefix(address + "/24"))
         var place = ContainerPlace()
         place.endpoints = [

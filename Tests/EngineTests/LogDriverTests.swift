@@ -20,7 +20,7 @@ struct LogDriverTests {
         specification.environment = ["STAGE=test=1"]
         return ContainerRecord(
             specification: specification, image: ContentDigest("sha256:" + String(repeating: "cd", count: 32))!,
-            state: .running, arguments: ["serve", "all"], stopSignal: 15,
+            arguments: ["serve", "all"], stopSignal: 15,
             createdAt: Timestamp(seconds: 1_700_000_000))
     }()
     private static let source = LogSource(
@@ -188,7 +188,7 @@ struct LogDriverTests {
             ])
         let message = try #require(secured.encode(Self.line, from: Self.source).first)
         let sink = try await LogSink.open(secured, loop: loop)
-        try await sink.send(message)
+        try await sink.send(message, SystemTime())
         let outcome = await received.value
         #expect(outcome.client == "node1" && outcome.bytes == message)
         // Each message begins with its length.
@@ -235,7 +235,7 @@ struct LogDriverTests {
             return
         }
         try await eventually { !stream.isClear }
-        await #expect(throws: (any Error).self) { try await sink.send(Array("line\n".utf8)) }
+        await #expect(throws: (any Error).self) { try await sink.send(Array("line\n".utf8), SystemTime()) }
         listener.close()
     }
 
@@ -267,18 +267,30 @@ struct LogDriverTests {
         listener.close()
     }
 
-    @Test("output is sent of a container that starts again just as the sending ends", .enabled(if: canRunContainers))
+    @Test("output is sent of a container that starts again just as the sending ends")
     func startAtTheEnd() async throws {
-        let node = try await TestNode.open(try TestFolder(), loading: false)
-        let engine = node.engine
+        let loop = try EventLoop(name: "forwarders")
+        defer { loop.stop() }
+        let forwarders = LogForwarders(loop: loop)
         let rounds = Atomic(0)
-        await engine.forward("web") {
+        forwarders.begin("web") {
             // The start comes after the last look at the log.
-            if rounds.wrappingAdd(1, ordering: .relaxed).newValue == 1 { await engine.forward("web") {} }
+            if rounds.wrappingAdd(1, ordering: .relaxed).newValue == 1 { forwarders.begin("web") {} }
         }
-        try await eventually { await engine.logForwarders["web"] == nil }
+        try await eventually { !forwarders.isSending("web") }
         #expect(rounds.load(ordering: .relaxed) == 2)
-        await node.close()
+    }
+
+    @Test func removalWaitsForALogServerOnlyUpToItsLimit() async throws {
+        let clock = HandClock()
+        let loop = try EventLoop(name: "forwarders", time: clock)
+        defer { loop.stop() }
+        let forwarders = LogForwarders(loop: loop)
+        forwarders.begin("web") { try? await clock.sleep(for: .seconds(1_000_000)) }
+        async let finished: Void = forwarders.finish("web")
+        try await clock.advance(by: LogForwarders.lastLines) { !forwarders.isSending("web") }
+        await finished
+        try await eventually { clock.sleeping == 0 }
     }
 
     @Test(

@@ -17,7 +17,7 @@ private final class StandInMonitor {
     private(set) var commands: [String] = []
 
     init(_ folder: TestFolder) throws {
-        log = ContainerLog(path: folder.path + "/log")
+        log = ContainerLog(path: folder.path + "/log", time: SystemTime())
         control = folder.path + "/ctl"
         try checked(mkfifo(control, 0o600), "mkfifo")
         fifo = try Files.open(control, O_RDWR | O_NONBLOCK)
@@ -192,7 +192,7 @@ extension [ContainerLogLine] {
         let line = "2026-11-27T00:00:00.000000001+00:00 stdout F "
         try Files.write(folder.path + "/log.1", Array("\(line)1\n2026-11-27T00:0".utf8))
         try Files.write(folder.path + "/log", Array("\(line)2\n".utf8))
-        var cursor = ContainerLog(path: folder.path + "/log").cursor(LogOptions()) { true }
+        var cursor = ContainerLog(path: folder.path + "/log", time: SystemTime()).cursor(LogOptions()) { true }
         var lines: [Int] = []
         while let more = try await cursor.next() { lines += more.numbers }
         #expect(lines == [1, 2])

@@ -18,7 +18,7 @@ struct OCIRuntimeTests {
         #expect(node.engine.runtimes.usual.name == made)
         let id = try await node.run(node.specification("trap 'exit 3' TERM; echo up; while :; do sleep 0.1; done"))
         // From now on it heeds the signal.
-        while try await node.output(id).isEmpty { try await Task.sleep(for: .milliseconds(20)) }
+        try await eventually { try await !node.output(id).isEmpty }
         node.loop.stop()
 
         node = try await TestNode.open(folder, loading: false, runtime: next)

@@ -31,7 +31,7 @@ struct RestartTests {
             specification(node, "echo run; exit 4", RestartPolicy(.onFailure, maximumRetries: 3)))
         try await eventually {
             let record = try await node.engine.record(id)
-            return record.restartCount == 3 && record.state == .exited && !record.isRestarting
+            return record.life.restarts.count == 3 && record.state == .exited && !record.isRestarting
         }
         let record = try await node.engine.record(id)
         #expect(record.exit?.code == 4)
@@ -53,7 +53,7 @@ struct RestartTests {
         await node.close()
     }
 
-    /// Who follows a log hears of that, as from Docker.
+    /// As in Docker, this ends a log that a client follows.
     @Test func aRunEndsAlsoIfTheContainerStartsAgain() async throws {
         let node = try await TestNode.open(try TestFolder())
         let id = try await node.run(specification(node, "exec sleep 1000", RestartPolicy(.always)))
@@ -67,40 +67,30 @@ struct RestartTests {
 
     /// docs/scenarios.md, Health and restart: `docker stop` or `rm -f` during such a delay.
     @Test func stopAndRemovalDuringTheDelayEndIt() async throws {
-        let node = try await TestNode.open(try TestFolder())
+        let clock = HandClock()
+        let node = try await TestNode.open(try TestFolder(), time: clock)
         var ids: [String] = []
         for _ in 0..<3 { ids.append(try await node.run(specification(node, "exit 1", RestartPolicy(.always)))) }
-        // The fifth delay is 1.6 s, and later ones are longer. All three wait at the same time.
-        try await eventually {
-            for id in ids {
-                let record = try await node.engine.record(id)
-                guard record.engineState == "restarting", (record.restartCount ?? 0) >= 5 else { return false }
-            }
-            return true
+        for id in ids {
+            _ = try await node.engine.wait(id)
+            await node.engine.released(id)
+            #expect(try await node.engine.record(id).engineState == "restarting")
         }
         await #expect(throws: EngineError.self) { try await node.engine.remove(ids[0]) }
-        let begin = ContinuousClock.now
+        // The clock stands, so none of these waits for the delay or the grace period.
         try await node.engine.stop(ids[0], grace: .seconds(600))
         try await node.engine.kill(ids[1], signal: SIGKILL)
         try await node.engine.remove(ids[2], force: true)
-        // Less than the grace of a program that heeds no signal.
-        #expect(ContinuousClock.now - begin < .seconds(300))
-        var counts: [Int?] = []
-        for id in ids[..<2] { counts.append(try await node.engine.record(id).restartCount) }
-        try await Task.sleep(for: .seconds(2))
-        for (id, count) in zip(ids, counts) {
-            let record = try await node.engine.record(id)
-            #expect(record.state == .exited && !record.isRestarting && record.restartCount == count)
-        }
-        #expect(await node.engine.list().count == 2)
-        // Its user may start it again, and the policy with it, which counts anew.
+        try await node.advance(clock, by: RestartDecision.longestDelay)
+        #expect(await node.engine.list().map(\.engineState) == ["exited", "exited"])
+        // A start by the user turns the policy on again, and its count begins at zero.
         let id = ids[0]
-        func starts() -> Int { actions(node, id).count { $0 == "start" } }
-        let before = starts()
         try await node.engine.start(id)
-        try await eventually { starts() > before + 1 }
-        let restarts = try await node.engine.record(id).restartCount ?? 0
-        #expect(restarts > 0 && restarts <= starts() - before)
+        _ = try await node.engine.wait(id)
+        await node.engine.released(id)
+        #expect(try await node.engine.record(id).life.restarts.count == 1)
+        try await node.advance(clock, by: RestartDecision.firstDelay)
+        try await eventually { actions(node, id).count { $0 == "start" } == 3 }
         await node.close()
     }
 
@@ -116,8 +106,7 @@ struct RestartTests {
         try await eventually { try await node.output(id) == ["stdout: up", "stdout: reload", "stdout: up"] }
         try await node.engine.kill(id, signal: SIGKILL)
         #expect(try await node.engine.wait(id).code == 137)
-        try await Task.sleep(for: .milliseconds(400))
-        #expect(try await node.engine.record(id).state == .exited)
+        #expect(try await node.engine.record(id).engineState == "exited")
         await node.close()
     }
 
@@ -176,14 +165,14 @@ struct RestartTests {
             #expect(record.state == .exited && record.exit?.code == 0 && !record.isRestarting)
             #expect(try await node.output(id) == ["stdout: up", "stdout: saved"])
         }
-        let restarts = try await node.engine.record(waiting).restartCount ?? 0
+        let restarts = try await node.engine.record(waiting).life.restarts.count
         node.loop.stop()
 
         let next = try await TestNode.open(folder, loading: false)
         for id in [ids[.always], ids[.unlessStopped]].compactMap(\.self) {
             try await eventually { try await next.output(id).count == 3 }
         }
-        try await eventually { try await next.engine.record(waiting).restartCount ?? 0 > restarts }
+        try await eventually { try await next.engine.record(waiting).life.restarts.count > restarts }
         for id in [ids[.onFailure], ids[.no], stopped].compactMap(\.self) {
             #expect(try await next.engine.record(id).state == .exited)
         }

@@ -55,7 +55,7 @@ struct VolumePartTests {
     @Test("a container gets a directory or a file of a volume, again at each start", .enabled(if: canRunContainers))
     func containers() async throws {
         let node = try await TestNode.open(try TestFolder())
-        _ = try await node.engine.makeVolume(Volume(name: "data"))
+        _ = try await node.engine.containerVolumes.create(Volume(name: "data"))
         let volume = node.engine.volumes.local.data("data")
         try fill(volume)
         func create(_ script: String, _ parts: [String: String]) async throws -> String {

@@ -45,7 +45,7 @@ struct VolumePluginTests {
         #expect(try Files.readText(folder.path + "/volumes/far-away/file") == "kept\n")
         try await node.engine.remove(id, withVolumes: true)
         #expect(node.engine.volumes.volume("far-away")?.driver == "cloud")
-        try await node.engine.removeVolume("far-away")
+        try await node.engine.containerVolumes.remove("far-away")
         #expect(try Files.list(folder.path + "/volumes").isEmpty)
         await node.close()
     }
@@ -60,10 +60,14 @@ struct VolumePluginTests {
         var volume = Volume(name: "full")
         volume.driver = "cloud"
         volume.options = ["fail": "1"]
-        let refused = await #expect(throws: EngineError.self) { _ = try await node.engine.makeVolume(volume) }
+        let refused = await #expect(throws: EngineError.self) {
+            _ = try await node.engine.containerVolumes.create(volume)
+        }
         #expect(refused?.message == "create full: VolumeDriver.Create: no space in the cloud")
         volume.driver = "nothing"
-        let missing = await #expect(throws: EngineError.self) { _ = try await node.engine.makeVolume(volume) }
+        let missing = await #expect(throws: EngineError.self) {
+            _ = try await node.engine.containerVolumes.create(volume)
+        }
         #expect(missing?.code == .notFound)
         #expect(missing?.message.contains("plugin \"nothing\" not found") == true)
         await node.close()

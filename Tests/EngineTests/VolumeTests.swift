@@ -89,8 +89,8 @@ struct VolumeTests {
     func interruptedCopy() async throws {
         let node = try await TestNode.open(try TestFolder())
         let image = try await loadDataImage(node)
-        _ = try await node.engine.makeVolume(Volume(name: "half"))
-        _ = try await node.engine.makeVolume(Volume(name: "whole"))
+        _ = try await node.engine.containerVolumes.create(Volume(name: "half"))
+        _ = try await node.engine.containerVolumes.create(Volume(name: "whole"))
         let local = node.engine.volumes.local
         try Files.createDirectories(local.folder("half") + "/copying/many")
         try Files.createDirectories(local.folder("whole") + "/copied/rest")
@@ -114,7 +114,7 @@ struct VolumeTests {
         owner.mounts = [try mount("named:/n"), try mount("/own"), try mount("/shared")]
         let record = try await node.engine.create(owner)
         let names = record.specification.mounts.compactMap(\.source)
-        let used = await #expect(throws: EngineError.self) { try await node.engine.removeVolume("named") }
+        let used = await #expect(throws: EngineError.self) { try await node.engine.containerVolumes.remove("named") }
         #expect(used?.message == "remove named: volume is in use - [\(record.id)]")
         var other = node.specification("true")
         other.volumesFrom = ["owner:ro"]
@@ -124,7 +124,7 @@ struct VolumeTests {
         #expect(Set(node.engine.volumes.all.map(\.name)) == Set(names))
         try await node.engine.remove(heir.id, withVolumes: true)
         #expect(node.engine.volumes.all.map(\.name) == ["named"])
-        try await node.engine.removeVolume("named")
+        try await node.engine.containerVolumes.remove("named")
         #expect(try Files.list(node.engine.volumes.local.directory).isEmpty)
         await node.close()
     }
@@ -156,7 +156,7 @@ struct VolumeTests {
         guard node.engine.runtimes.usual.hasRecursiveReadOnly else { return await node.close() }
         let host = node.folder.path + "/mnt"
         try Files.createDirectories(host + "/usb")
-        _ = try await node.engine.makeVolume(
+        _ = try await node.engine.containerVolumes.create(
             {
                 var disk = Volume(name: "disk")
                 disk.options = ["type": "tmpfs", "device": "tmpfs", "o": "size=1m"]
@@ -200,7 +200,7 @@ struct VolumeTests {
         let node = try await TestNode.open(try TestFolder())
         var volume = Volume(name: "memory")
         volume.options = ["type": "tmpfs", "device": "tmpfs", "o": "size=1m,uid=7"]
-        _ = try await node.engine.makeVolume(volume)
+        _ = try await node.engine.containerVolumes.create(volume)
         var ids: [String] = []
         for _ in 0..<2 {
             var specification = node.specification("echo $(stat -c %u /m); sleep 1000")
@@ -224,7 +224,7 @@ struct VolumeTests {
         let node = try await TestNode.open(try TestFolder())
         var volume = Volume(name: "share")
         volume.options = ["type": "ext4", "device": node.folder.path + "/nothing"]
-        _ = try await node.engine.makeVolume(volume)
+        _ = try await node.engine.containerVolumes.create(volume)
         var specification = node.specification("touch /m/x")
         specification.mounts = [try mount("share:/m")]
         let id = try await node.engine.create(specification).id
@@ -237,17 +237,17 @@ struct VolumeTests {
     @Test("deleting stops where something is still mounted")
     func mountInside() async throws {
         let node = try await TestNode.open(try TestFolder())
-        _ = try await node.engine.makeVolume(Volume(name: "inner"))
+        _ = try await node.engine.containerVolumes.create(Volume(name: "inner"))
         let data = node.engine.volumes.local.data("inner")
         let host = node.folder.path + "/host"
         try Files.createDirectories(host)
         try Files.write(host + "/precious", Array("x".utf8))
         try Files.createDirectories(data + "/host")
         try LocalVolumeOptions(["type": "none", "device": host, "o": "bind"], volume: "x")?.mount(at: data + "/host")
-        await #expect(throws: EngineError.self) { try await node.engine.removeVolume("inner") }
+        await #expect(throws: EngineError.self) { try await node.engine.containerVolumes.remove("inner") }
         #expect(Files.exists(host + "/precious"))
         try Mounts.detach(data + "/host")
-        try await node.engine.removeVolume("inner")
+        try await node.engine.containerVolumes.remove("inner")
         #expect(Files.exists(host + "/precious"))
         await node.close()
     }

@@ -48,6 +48,31 @@ import Testing
         expectNone(wrong)
     }
 
+    /// These modules take a `TimeSource`, so that their tests move a clock and do not race one.
+    @Test func modulesWithAPassedClockUseNoOther() {
+        let modules = ["Agent", "Builder", "Daemon", "Engine", "Images", "Registry"].map { "Sources/\($0)/" }
+        let clocks = [
+            "Task.sleep", "ContinuousClock", "SuspendingClock", "WallClock", "MonotonicClock", "SystemTime(", "Date(",
+        ]
+        let exceptions = [
+            // They create the one clock of the program.
+            "Sources/Daemon/DaemonCommand.swift", "Sources/Daemon/Cleanup/CleanupCommand.swift",
+            // It blocks a thread for the milliseconds in which the kernel stops and reaps a process.
+            "Sources/Engine/Interaction/ProcessTree.swift",
+        ]
+        var wrong: [String] = []
+        for file in Repository.sources
+        where modules.contains(where: file.path.hasPrefix) && !exceptions.contains(file.path) {
+            for (index, line) in file.code.enumerated() {
+                for clock in clocks where contains(line, clock) {
+                    wrong.append(
+                        "\(file.path):\(index + 1): \(clock) is banned here; use the TimeSource that is passed in")
+                }
+            }
+        }
+        expectNone(wrong)
+    }
+
     /// The whole of Foundation would bring 40 MB of ICU into the programs.
     @Test func sourcesImportFoundationEssentialsOnly() {
         expectNone(Repository.sources.filter { $0.imports.contains { $0.module == "Foundation" } }.map(\.path))

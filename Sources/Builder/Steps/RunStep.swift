@@ -94,7 +94,7 @@ struct RunStep: Sendable {
             let reason = exit.wasOutOfMemory ? " (it ran out of memory)" : ""
             throw Failure(command: action.arguments.joined(separator: " ") + reason, exitCode: exit.code)
         }
-        await engine.settled(id)
+        await engine.released(id)
         let lower = try await node.images.mountableLayers(of: image)
         let (content, limit) = (node.images.content, node.images.uploadLimit)
         return try await runOnThread(named: "build") {

@@ -66,8 +66,9 @@ extension ContainerRoutes {
         return HTTPResponse(
             headers: headers,
             body: .stream { [engine] writer in
-                let files = try await engine.borrowFiles(of: id)
-                try await Self.send(writer, engine, id) { put in try files.open().archive(path, put) }
+                try await engine.withFileSystem(of: id) { files in
+                    try await Self.send(writer) { put in try files.open().archive(path, put) }
+                }
             })
     }
 
@@ -76,22 +77,17 @@ extension ContainerRoutes {
         return HTTPResponse(
             headers: ["Content-Type": "application/octet-stream"],
             body: .stream { [engine] writer in
-                let root = try await engine.borrowRoot(of: id)
-                try await Self.send(writer, engine, id) { put in try RootDirectory(path: root).archiveContent(put) }
+                try await engine.withRoot(of: id) { root in
+                    try await Self.send(writer) { put in try RootDirectory(path: root).archiveContent(put) }
+                }
             })
     }
 
-    /// Sends an archive as fast as the client takes it, and gives the container's files back.
+    /// Sends an archive as fast as the client takes it.
     private static nonisolated(nonsending) func send(
-        _ writer: HTTPBodyWriter, _ engine: ContainerEngine, _ id: String, _ produce: @escaping ThreadedPieces.Producer
+        _ writer: HTTPBodyWriter, _ produce: @escaping ThreadedPieces.Producer
     ) async throws {
-        do {
-            for try await piece in ThreadedPieces(named: "archive", produce) { try await writer.write(piece) }
-            await engine.returnFiles(of: id)
-        } catch {
-            await engine.returnFiles(of: id)
-            throw error
-        }
+        for try await piece in ThreadedPieces(named: "archive", produce) { try await writer.write(piece) }
     }
 
     private func unpack(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -105,22 +101,21 @@ extension ContainerRoutes {
         unpacking.keepsKinds = request.query.flag("noOverwriteDirNonDir")
         let wantsOwner = request.query.flag("copyUIDGID")
         let user = record.specification.user
-        let files = try await engine.borrowFiles(of: record.id)
         let settled = unpacking
         do {
-            try await ThreadFeed.run(named: "unpack", over: request.body) { next in
-                let root = try files.open()
-                var unpacking = settled
-                if wantsOwner, let user { unpacking.owner = try Self.owner(user, root) }
-                guard try root.status(of: path).isDirectory else {
-                    throw HTTPError(.badRequest, "extraction point is not a directory")
+            try await engine.withFileSystem(of: record.id) { files in
+                try await ThreadFeed.run(named: "unpack", over: request.body) { next in
+                    let root = try files.open()
+                    var unpacking = settled
+                    if wantsOwner, let user { unpacking.owner = try Self.owner(user, root) }
+                    guard try root.status(of: path).isDirectory else {
+                        throw HTTPError(.badRequest, "extraction point is not a directory")
+                    }
+                    try Self.refuseReadOnly(root, path)
+                    try root.unpack(into: path, unpacking, next)
                 }
-                try Self.refuseReadOnly(root, path)
-                try root.unpack(into: path, unpacking, next)
             }
-            await engine.returnFiles(of: record.id)
         } catch {
-            await engine.returnFiles(of: record.id)
             if let error = error as? SystemError {
                 if error.errno == ENOTDIR { throw HTTPError(.badRequest, "extraction point is not a directory") }
                 throw Self.failure(error, path, request)

@@ -67,7 +67,7 @@ extension ContainerRoutes {
         let promise = query.flag("stream") ? try await engine.streams(of: record.id) : nil
         let wantsLogs = query.flag("logs")
         // What is written from now on comes over the connection.
-        let now = WallClock.now()
+        let now = engine.time.wall
         await engine.tell("attach", record.id)
         return { [streams] stream in
             let client = ClientConnection(stream, isFramed: isFramed, loop: engine.loop)

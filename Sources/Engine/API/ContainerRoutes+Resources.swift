@@ -27,7 +27,7 @@ extension ContainerRoutes {
         if isStream, !isOneShot { return Self.stream(record.id, engine) }
         guard record.isAlive, !isOneShot else { return try .json(first) }
         // Shares of processors are those of a span of time.
-        try await Task.sleep(for: Self.interval)
+        try await engine.time.sleep(for: Self.interval)
         var second = try await engine.statistics(record.id)
         second.follow(first)
         return try .json(second)
@@ -43,7 +43,7 @@ extension ContainerRoutes {
                     if let former { sample.follow(former) }
                     former = sample
                     try await writer.write(Array(try JSONEncoder().encode(sample)) + [UInt8(ascii: "\n")])
-                    try await Task.sleep(for: interval)
+                    try await engine.time.sleep(for: interval)
                 }
             })
     }

@@ -46,7 +46,7 @@ public struct ContainerRoutes: Sendable {
             (all || record.isAlive || record.isRestarting) && filter.matches(record)
         }
         if limit > 0 { records = Array(records.prefix(limit)) }
-        let now = WallClock.now()
+        let now = engine.time.wall
         guard request.query.flag("size") else {
             return try .json(records.map { EngineContainerSummary($0, now: now) })
         }
@@ -94,7 +94,7 @@ public struct ContainerRoutes: Sendable {
         let record = try await find(request)
         let image = try? await node.images.image(named: record.image.description)
         var details = EngineContainerDetails(record, image, in: node)
-        details.execs.ids = await engine.openExecSessions(of: record.id)
+        details.execs.ids = engine.execSessions.open(in: record.id)
         if request.query.flag("size") { (details.writtenSize, details.wholeSize) = await sizes(record) }
         return try .json(details)
     }
@@ -108,27 +108,6 @@ public struct ContainerRoutes: Sendable {
             return true
         }
         return (Int(parts[0]) ?? 0, number) >= (1, minor)
-    }
-}
-
-extension ContainerEngine {
-    /// Whether a container writes no more, or has not begun to: its last start may have failed.
-    func isSilent(_ id: String) -> Bool {
-        guard let record = entries[id]?.record else { return true }
-        return record.state == .created || record.state == .exited && !record.isRestarting
-    }
-
-    /// Whether a run of a container is over, also if its restart policy has begun another. As in Docker, that is the end of a log that
-    /// somebody follows.
-    ///
-    /// - Parameter run: the run's first process; nil if it was being started.
-    func hasEnded(_ run: ProcessIdentity?, of id: String) -> Bool {
-        guard let record = entries[id]?.record else { return true }
-        return switch record.state {
-        case .created, .exited: true
-        case .starting: run != nil
-        case .running, .paused: run != nil && run != record.process
-        }
     }
 }
 

@@ -132,7 +132,7 @@ struct EngineContainerDetails: Encodable {
         hostsPath = paths.hosts
         logPath = paths.log
         name = "/" + record.name
-        restartCount = record.restartCount ?? 0
+        restartCount = record.life.restarts.count
         let runtime = (try? engine.runtimes.wanted(by: specification)) ?? engine.runtimes.usual
         hostConfiguration = HostSettings(specification, on: engine.cgroups, runtime: runtime.name)
         mounts = EngineMountPoint.all(of: specification)

@@ -14,50 +14,50 @@ extension ContainerRoutes {
             try await startExec($0)
         }
         routes.container.get("/exec/{exec}/json", .write(.container, .byLabels, reach: .never).unaudited) { request in
-            try .json(EngineExec(try await engine.execSession(request.capture("exec"))))
+            try .json(EngineExec(try engine.execSessions.find(request.capture("exec"))))
         }
         routes.container.post("/exec/{exec}/resize", .write(.container, .byLabels, reach: .never)) { request in
-            try await engine.execSession(request.capture("exec")).resize(Self.terminalSize(request))
+            try engine.execSessions.find(request.capture("exec")).resize(Self.terminalSize(request))
             return HTTPResponse(.ok)
         }
         // Docker has no such route.
         routes.container.change(.post, "/exec/{exec}/kill", .write(.container, .byLabels, reach: .never)) { request in
-            try await engine.execSession(request.capture("exec")).kill()
+            try await engine.execSessions.find(request.capture("exec")).kill()
             return HTTPResponse(.noContent)
         }
     }
 
     private func createExec(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(ExecRequest.self)
-        let record = try await enter(request, isPrivilegedCommand: wish.isPrivileged == true)
-        let command = wish.command?.words ?? []
+        let body = try await request.decode(ExecRequest.self)
+        let record = try await enter(request, isPrivilegedCommand: body.isPrivileged == true)
+        let command = body.command?.words ?? []
         guard let program = command.first, !program.isEmpty else {
             throw HTTPError(.badRequest, "No exec command specified")
         }
         var specification = ExecSpecification(command)
-        specification.environment = wish.environment ?? []
-        specification.workingDirectory = wish.workingDirectory.flatMap { $0.isEmpty ? nil : $0 }
-        specification.user = wish.user.flatMap { $0.isEmpty ? nil : $0 }
-        specification.hasTerminal = wish.hasTerminal ?? false
-        specification.isPrivileged = wish.isPrivileged ?? false
-        if wish.attachesInput == true { specification.streams.insert(.input) }
-        if wish.attachesOutput == true { specification.streams.insert(.output) }
-        if wish.attachesErrors == true { specification.streams.insert(.errors) }
+        specification.environment = body.environment ?? []
+        specification.workingDirectory = body.workingDirectory.flatMap { $0.isEmpty ? nil : $0 }
+        specification.user = body.user.flatMap { $0.isEmpty ? nil : $0 }
+        specification.hasTerminal = body.hasTerminal ?? false
+        specification.isPrivileged = body.isPrivileged ?? false
+        if body.attachesInput == true { specification.streams.insert(.input) }
+        if body.attachesOutput == true { specification.streams.insert(.output) }
+        if body.attachesErrors == true { specification.streams.insert(.errors) }
         let session = try await engine.createExec(
-            specification, in: record.id, keys: specification.hasTerminal ? Self.detachKeys(wish.detachKeys) : nil,
-            size: TerminalSize(wish.consoleSize))
+            specification, in: record.id, keys: specification.hasTerminal ? Self.detachKeys(body.detachKeys) : nil,
+            size: TerminalSize(body.consoleSize))
         return try .json(EngineIdentifier(id: session.id), status: .created)
     }
 
     private func startExec(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decodeIfPresent(ExecStartRequest.self)
-        let (engine, session) = (engine, try await engine.execSession(request.capture("exec")))
+        let body = try await request.decodeIfPresent(ExecStartRequest.self)
+        let (engine, session) = (engine, try engine.execSessions.find(request.capture("exec")))
         try await engine.refuseExec(session.containerID)
         // Another caller may have created the command.
         let container = try await engine.record(session.containerID).specification
         try ReachLimit(request).check(
             await engine.reach(of: container, isPrivilegedCommand: session.specification.isPrivileged))
-        if wish?.isDetached == true {
+        if body?.isDetached == true {
             try session.claim()
             let process = try await engine.start(session)
             for pipe in [process.output, process.errors].compactMap(\.self) {
@@ -66,7 +66,7 @@ extension ContainerRoutes {
             }
             return HTTPResponse(.ok)
         }
-        if let size = TerminalSize(wish?.consoleSize) { try session.resize(size) }
+        if let size = TerminalSize(body?.consoleSize) { try session.resize(size) }
         try session.claim()
         let isFramed = !session.specification.hasTerminal
         return .hijack(request, contentType: Self.streamType(request, isFramed: isFramed)) { stream in

@@ -68,7 +68,7 @@ public struct UsageRoutes: Sendable {
     }
 
     private func containers(_ records: [ContainerRecord]) async -> [EngineContainerSummary] {
-        let now = WallClock.now()
+        let now = node.time.wall
         var result: [EngineContainerSummary] = []
         for record in records {
             var shown = EngineContainerSummary(record, now: now)

@@ -24,7 +24,7 @@ public struct VolumeRoutes: Sendable {
         routes.node.change(.post, "/volumes/prune", .write(.volume, .all, reach: .never)) { try await prune($0) }
         routes.node.get("/volumes/{name...}", .read(.volume, .all)) { try await inspect($0) }
         routes.node.change(.delete, "/volumes/{name...}", .write(.volume, .all, reach: .never)) { request in
-            try await engine.removeVolume(request.capture("name"), force: request.query.flag("force"))
+            try await engine.containerVolumes.remove(request.capture("name"), force: request.query.flag("force"))
             return HTTPResponse(.noContent)
         }
     }
@@ -38,7 +38,7 @@ public struct VolumeRoutes: Sendable {
             guard filters["driver"]?.contains(volume.driver) ?? true,
                 names?.contains(where: { $0.matches(volume.name) }) ?? true, filters.matchLabels(volume.labels)
             else { continue }
-            if let isDangling, await engine.users(ofVolume: volume.name).isEmpty != isDangling { continue }
+            if let isDangling, engine.containerVolumes.users(of: volume.name).isEmpty != isDangling { continue }
             found.append(volume)
         }
         return try .json(EngineVolumeList(volumes: found))
@@ -73,14 +73,14 @@ public struct VolumeRoutes: Sendable {
     }
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decodeIfPresent(VolumeRequest.self)
-        guard wish?.clusterSpecification == nil else {
+        let body = try await request.decodeIfPresent(VolumeRequest.self)
+        guard body?.clusterSpecification == nil else {
             throw EngineError(.unsupported, "cluster volumes are not supported yet")
         }
-        var volume = Volume(name: wish?.name ?? "")
-        volume.driver = wish?.driver ?? ""
-        volume.options = wish?.options ?? [:]
-        volume.labels = wish?.labels ?? [:]
+        var volume = Volume(name: body?.name ?? "")
+        volume.driver = body?.driver ?? ""
+        volume.options = body?.options ?? [:]
+        volume.labels = body?.labels ?? [:]
         var outline = ContainerOutline()
         outline.mounts = [.volume(volume.name, hasDriverOptions: !volume.options.isEmpty)]
         try ReachLimit(request).check(outline.reach)
@@ -88,7 +88,7 @@ public struct VolumeRoutes: Sendable {
             volume.name = Identifier.randomHex(bytes: 32)
             volume.labels[Volume.anonymousLabel] = ""
         }
-        return try .json(await shown(try await engine.makeVolume(volume)), status: .created)
+        return try .json(await shown(try await engine.containerVolumes.create(volume)), status: .created)
     }
 
     private func shown(_ volume: Volume) async -> EngineVolume {
@@ -120,11 +120,11 @@ public struct VolumeRoutes: Sendable {
         for volume in volumes.all where volume.isLocal && (takesAll || volume.isAnonymous) {
             guard filters.matchLabels(volume.labels), !filters.excludeLabels(volume.labels),
                 volume.owner == nil || asksForAll == true,
-                await engine.users(ofVolume: volume.name).isEmpty
+                engine.containerVolumes.users(of: volume.name).isEmpty
             else { continue }
             let size = await volumes.size(volume) ?? 0
             do {
-                try await engine.removeVolume(volume.name)
+                try await engine.containerVolumes.remove(volume.name)
             } catch let error as EngineError where error.code == .conflict || error.code == .notFound {
                 // A container has taken it meanwhile, or somebody else was faster.
                 continue

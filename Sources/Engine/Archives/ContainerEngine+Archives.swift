@@ -2,85 +2,79 @@ import Glibc
 import Images
 import Platform
 
-/// Files of containers, whether they run or not.
+/// Access to the files of containers, whether they run or not.
 extension ContainerEngine {
     /// Runs blocking work on a container's files with all that is mounted in it.
     nonisolated func withFiles<T: Sendable>(
         of id: String, _ body: @escaping @Sendable (borrowing RootDirectory) throws -> T
     ) async throws -> T {
-        let files = try await borrowFiles(of: id)
-        do {
-            let result = try await runOnThread(named: "files") { try body(try files.open()) }
-            await returnFiles(of: id)
-            return result
-        } catch {
-            await returnFiles(of: id)
-            throw error
+        try await withFileSystem(of: id) { files in try await runOnThread(named: "files") { try body(try files.open()) }
         }
     }
 
-    /// A container's files; `returnFiles` gives them back.
-    func borrowFiles(of id: String) async throws -> ContainerFileSystem {
-        let record = try record(id)
-        if record.isAlive, let process = record.process {
-            entries[id]?.borrowers += 1
-            return ContainerFileSystem(place: .running(process))
-        }
-        let root = try await borrowRoot(of: id)
-        var binds: [ContainerFileSystem.Bind] = []
-        do {
-            for mount in record.specification.mounts {
-                var source = mount.type == "bind" ? mount.source : nil
-                if let name = mount.volumeName {
-                    await volumes.locks.enter(name)
-                    defer { volumes.locks.leave(name) }
-                    source = try await volumes.mount(name, for: id)
-                }
-                guard let source else { continue }
-                binds.append(
-                    .init(
-                        source: source, subpath: mount.volume?.subpath, target: mount.target,
-                        isReadOnly: mount.isReadOnly))
+    /// Lends a container's root file system with all that is mounted in it. Its volumes stay mounted until `body` returns.
+    nonisolated(nonsending) func withFileSystem<T>(
+        of id: String, _ body: nonisolated(nonsending) (ContainerFileSystem) async throws -> T
+    ) async throws -> T {
+        try await withRoot(of: id) { root in
+            let record = try await record(id)
+            if let process = record.process { return try await body(ContainerFileSystem(place: .running(process))) }
+            let (mounts, isReadOnly) = (record.specification.mounts, record.specification.isRootReadOnly)
+            let holder = ContainerVolumes.Holder(container: id, copy: Identifier.random())
+            return try await withCleanup {
+                let binds = Self.binds(try await containerVolumes.mount(mounts, for: holder))
+                return try await body(
+                    ContainerFileSystem(place: .stopped(root: root, binds: binds, isReadOnly: isReadOnly)))
+            } cleanup: {
+                await containerVolumes.unmount(mounts, for: holder)
             }
-        } catch {
-            await returnFiles(of: id)
-            throw error
+        }
+    }
+
+    /// Lends the path of a container's root file system on the host, without what is mounted in it.
+    nonisolated(nonsending) func withRoot<T>(of id: String, _ body: nonisolated(nonsending) (String) async throws -> T)
+        async throws -> T
+    {
+        roots.borrow(id)
+        return try await withCleanup {
+            try await mountRoot(id)
+            return try await body(paths(id).root)
+        } cleanup: {
+            roots.giveBack(id)
+            await unmountRootIfExited(id)
+        }
+    }
+
+    private func mountRoot(_ id: String) async throws {
+        let record = try record(id)
+        guard !record.isAlive else { return }
+        let bundle = try await bundle(record.specification, images.image(named: record.image.description))
+        try await roots.mount(bundle, withFiles: false)
+    }
+
+    private func unmountRootIfExited(_ id: String) async {
+        try? await roots.unmount(id, at: paths(id).root) { table[id]?.state == .exited }
+    }
+
+    /// The binds and volumes among the mounts, those with the shortest targets first.
+    private static func binds(_ mounts: [ContainerMount]) -> [ContainerFileSystem.Bind] {
+        let binds = mounts.compactMap { mount in
+            (mount.type == "bind" ? mount.source : mount.volume?.path).map {
+                ContainerFileSystem.Bind(
+                    source: $0, subpath: mount.volume?.subpath, target: mount.target, isReadOnly: mount.isReadOnly)
+            }
         }
         let depth = { (bind: ContainerFileSystem.Bind) in bind.target.utf8.count { $0 == UInt8(ascii: "/") } }
-        return ContainerFileSystem(
-            place: .stopped(
-                root: root, binds: binds.sorted { depth($0) < depth($1) },
-                isReadOnly: record.specification.isRootReadOnly))
+        return binds.sorted { depth($0) < depth($1) }
     }
+}
 
-    /// Where a container's root file system is on the host, without what is mounted in it; `returnFiles` gives it back.
-    func borrowRoot(of id: String) async throws -> String {
-        if let settling = entries[id]?.settling { await settling.value }
-        let record = try record(id)
-        let root = paths(id).root
-        entries[id]?.borrowers += 1
-        guard !record.isAlive else { return root }
-        await roots.enter(id)
-        defer { roots.leave(id) }
-        do {
-            let bundle = try await bundle(record.specification, images.image(named: record.image.description))
-            try await runOnThread(named: "bundle") { try bundle.renew(withFiles: false) }
-        } catch {
-            entries[id]?.borrowers -= 1
-            throw error
-        }
-        return root
-    }
-
-    func returnFiles(of id: String) async {
-        guard let entry = entries[id] else { return }
-        entries[id]?.borrowers = entry.borrowers - 1
-        guard entry.borrowers == 1, entry.record.state == .exited || entry.record.state == .created else { return }
-        await closeVolumes(id)
-        await roots.enter(id)
-        defer { roots.leave(id) }
-        guard let entry = entries[id], entry.borrowers == 0, entry.record.state == .exited else { return }
-        let root = paths(id).root
-        try? await runOnThread(named: "bundle") { try Mounts.detach(root) }
-    }
+/// A `defer` that can await.
+private nonisolated(nonsending) func withCleanup<T>(
+    _ body: nonisolated(nonsending) () async throws -> T, cleanup: nonisolated(nonsending) () async -> Void
+) async throws -> T {
+    let result: Result<T, any Error>
+    do { result = .success(try await body()) } catch { result = .failure(error) }
+    await cleanup()
+    return try result.get()
 }

@@ -25,13 +25,13 @@ extension Conmon {
             let console = hasTerminal ? try ConsoleSocket(path: files.console) : nil
             return (console, try spawnExec(id, runtime, paths, wanted, mergesErrors, files, cgroup, openFiles))
         }
-        let beginning = ContinuousClock.now
+        let beginning = loop.time.monotonic
         let timer = loop.schedule(after: Self.creationTimeout) { try? child.monitor.signal(SIGKILL) }
         defer { timer.cancel() }
         guard let report = try? await child.reports.next(), report.data > 0 else {
             try? child.monitor.signal(SIGKILL)
             _ = await child.monitor.wait()
-            let isLate = ContinuousClock.now - beginning >= Self.creationTimeout
+            let isLate = loop.time.monotonic - beginning >= Self.creationTimeout
             let reason = isLate ? "the process did not start within \(Self.creationTimeout)" : files.failure
             throw EngineError(.runtime, "OCI runtime exec failed: \(reason)")
         }

@@ -60,7 +60,7 @@ struct Conmon: Sendable {
         // On a thread of its own: the kernel takes some 10 ms to put the monitor into its control groups.
         let (child, report) = try await runOnThread(named: "conmon") {
             let (child, reader) = try spawn(record, runtime, paths: paths, cgroup: cgroup)
-            return (child, Result { try Self.report(from: reader) })
+            return (child, Result { try Self.report(from: reader, loop.time) })
         }
         do {
             let pid = try report.get()
@@ -122,13 +122,13 @@ struct Conmon: Sendable {
     }
 
     /// Waits for conmon's line. Takes the descriptor over.
-    private static func report(from descriptor: Int32) throws -> Int32 {
+    private static func report(from descriptor: Int32, _ time: any TimeSource) throws -> Int32 {
         let pipe = Descriptor(owning: descriptor)
         var poll = pollfd(fd: pipe.rawValue, events: Int16(POLLIN), revents: 0)
         var bytes: [UInt8] = []
-        let deadline = MonotonicClock.nanoseconds() + creationTimeout.nanoseconds
+        let deadline = time.nanoseconds + creationTimeout.nanoseconds
         while !bytes.contains(UInt8(ascii: "\n")), bytes.count < 64 * 1024 {
-            let left = (deadline - MonotonicClock.nanoseconds()) / 1_000_000
+            let left = (deadline - time.nanoseconds) / 1_000_000
             guard left > 0 else { throw EngineError(.runtime, "the runtime did not create the container in time") }
             if Glibc.poll(&poll, 1, Int32(min(left, 60_000))) <= 0 { continue }
             let part = try Files.read(pipe.rawValue, upTo: 4096, "conmon's report")

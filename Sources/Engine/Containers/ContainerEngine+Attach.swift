@@ -16,23 +16,16 @@ extension ContainerEngine {
         case .paused:
             throw EngineError(.conflict, "Container \(id) is paused, unpause the container before attach")
         case .created, .starting, .exited:
-            let waiting = (awaitedStreams[id] ?? []).filter { $0.promise != nil }
-            guard waiting.count < Self.waitingClients else {
-                throw EngineError(.conflict, "\(waiting.count) clients wait for container \(id) already")
-            }
-            awaitedStreams[id] = waiting + [WeakPromise(promise: promise)]
+            try awaitedStreams.add(promise, for: id)
         }
         return promise
     }
 
-    /// Below the backlog of conmon's socket.
-    private static var waitingClients: Int { 8 }
-
-    /// Connects who waits for a container whose monitor is there; also gives its terminal the size that was asked for meanwhile.
+    /// Connects the waiting clients to a container's new monitor, and sets the size of its terminal.
     func connectClients(_ id: String, _ process: ProcessIdentity?) {
-        if let size = entries[id]?.record.specification.terminalSize { try? tellSize(size, id) }
+        if let size = table[id]?.specification.terminalSize { try? tellSize(size, id) }
         let bundle = paths(id).bundle
-        for promise in (awaitedStreams.removeValue(forKey: id) ?? []).compactMap(\.promise) {
+        for promise in awaitedStreams.take(id) {
             do {
                 promise.resolve(try MonitorConnection(bundle: bundle, process: process, loop: loop))
             } catch {
@@ -42,21 +35,10 @@ extension ContainerEngine {
         }
     }
 
-    /// Sends away who waits for a container that does not start.
-    func dismissClients(_ id: String) {
-        for waiting in awaitedStreams.removeValue(forKey: id) ?? [] { waiting.promise?.resolve(nil) }
-    }
-
-    /// Forgets the clients of a removed container.
-    func forgetClients(_ id: String) {
-        dismissClients(id)
-        execSessions = execSessions.filter { $0.value.containerID != id }
-    }
-
     /// Sets the size of a container's terminal, now or at its next start.
     func resize(_ id: String, to size: TerminalSize) throws {
         let record = try record(id)
-        if record.specification.terminalSize != size { try update(id) { $0.specification.terminalSize = size } }
+        if record.specification.terminalSize != size { try update(id) { $0.terminalSize = size } }
         if record.isAlive, record.specification.hasTerminal { try tellSize(size, id) }
         tell("resize", id, ["height": "\(size.rows)", "width": "\(size.columns)"])
     }

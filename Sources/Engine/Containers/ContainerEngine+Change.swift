@@ -5,20 +5,19 @@ extension ContainerEngine {
     ///
     /// - Parameter signal: instead of its own stop signal.
     public func restart(_ id: String, grace: Duration? = nil, signal: Int32? = nil) async throws {
-        guard entries[id] != nil else { throw Self.missing(id) }
-        entries[id]?.userRestarts += 1
-        defer { entries[id]?.userRestarts -= 1 }
+        send(.userRestartBegan, to: id)
+        defer { send(.userRestartEnded, to: id) }
         try await stop(id, grace: grace, signal: signal)
         do { try await start(id) } catch let error as EngineError where error.code == .conflict {
             // Another client may have started it meanwhile.
-            guard entries[id]?.record.isAlive == true else { throw error }
+            guard table[id]?.isAlive == true else { throw error }
         }
         tell("restart", id)
     }
 
     /// Gives a container another name.
     public func rename(_ id: String, to name: String) async throws {
-        guard let former = entries[id]?.record else { throw Self.missing(id) }
+        let former = try record(id)
         let name = name.hasPrefix("/") ? String(name.dropFirst()) : name
         try ContainerName.check(name)
         guard name != former.name else {
@@ -26,16 +25,16 @@ extension ContainerEngine {
                 .invalid, "Renaming a container with the same name as its current name: rename from \(name) to \(name)")
         }
         try refuseTaken(name)
-        try update(id) { $0.specification.name = name }
+        try update(id) { $0.name = name }
         tell("rename", id, ["oldName": "/" + former.name])
         await networking.rename(id, to: name)
     }
 
     func refuseTaken(_ name: String) throws {
-        guard let other = entries.values.first(where: { $0.record.name == name }) else { return }
+        guard let other = table.all.first(where: { $0.name == name }) else { return }
         throw EngineError(
             .conflict,
-            "Conflict. The container name \"/\(name)\" is already in use by container \"\(other.record.id)\". "
+            "Conflict. The container name \"/\(name)\" is already in use by container \"\(other.id)\". "
                 + "You have to remove (or rename) that container to be able to reuse that name.")
     }
 }

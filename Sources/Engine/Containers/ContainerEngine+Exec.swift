@@ -64,6 +64,37 @@ extension ContainerEngine {
         }
     }
 
+    /// Creates an exec session, which a client starts later.
+    func createExec(
+        _ specification: ExecSpecification, in id: String, keys: DetachKeys?, size: TerminalSize?
+    ) throws -> ExecSession {
+        try refuseExec(id)
+        let session = try execSessions.create(specification, in: id, keys: keys, size: size)
+        tell("exec_create: " + specification.arguments.joined(separator: " "), id, ["execID": session.id])
+        return session
+    }
+
+    /// Starts the process of a session that was claimed.
+    func start(_ session: ExecSession) async throws -> ExecProcess {
+        let (id, arguments) = (session.containerID, session.specification.arguments)
+        do {
+            let process = try await exec(session.specification, in: id, size: await session.size(loop: loop))
+            session.began(process)
+            if session.isKilled { await process.kill() }
+            tell("exec_start: " + arguments.joined(separator: " "), id, ["execID": session.id])
+            // Ends with the process.
+            Task {
+                let code = await process.end.value
+                session.ended(code)
+                tell("exec_die", id, ["execID": session.id, "exitCode": "\(code)"])
+            }
+            return process
+        } catch {
+            session.ended(StartFailure.exitCode(String(describing: error)))
+            throw error
+        }
+    }
+
     /// Starts a process in a container that runs.
     ///
     /// - Parameter mergesErrors: has it write errors to its output.
@@ -96,8 +127,7 @@ extension ContainerEngine {
 
     /// Throws where a container takes no further process now.
     func refuseExec(_ id: String) throws {
-        guard let entry = entries[id] else { throw Self.missing(id) }
-        switch entry.record.state {
+        switch try record(id).state {
         case .running: return
         case .paused:
             throw EngineError(.conflict, "Container \(id) is paused, unpause the container before exec")

@@ -1,5 +1,10 @@
 /// Abilities of the host, as in `GET /info`.
 extension ContainerEngine {
+    /// The OCI runtimes of this node, with their path and version. The default is the first.
+    public nonisolated var runtimeDescriptions: [(name: String, description: String)] {
+        runtimes.all.map { ($0.name, "\($0.path) (\($0.version))") }
+    }
+
     /// Whether the kernel limits the swap that a container uses.
     public nonisolated var limitsSwap: Bool { cgroups.limitsSwap }
 

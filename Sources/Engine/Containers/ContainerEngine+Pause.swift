@@ -4,46 +4,37 @@ extension ContainerEngine {
     /// Freezes all processes of a container.
     public func pause(_ id: String) async throws {
         await startIsOver(id)
-        guard let record = entries[id]?.record else { throw Self.missing(id) }
-        switch record.state {
+        switch try record(id).state {
         case .running: break
         case .paused: throw EngineError(.conflict, "Container \(id) is already paused")
         default: throw EngineError(.conflict, "Container \(id) is not running")
         }
         try await freeze(id)
-        // It may have ended meanwhile.
-        guard entries[id]?.record.state == .running else { return }
-        endChecks(id)
-        try update(id) { $0.state = .paused }
-        tell("pause", id)
+        send(.paused, to: id)
     }
 
     /// In a control group of version 1, the kernel may not catch up with processes that start others. runc then gives up after a
     /// fraction of a second and lets all go on; on a busy machine, the next attempt or the one after it succeeds. An attempt may take
     /// seconds there: ten are made in any case.
     private func freeze(_ id: String) async throws {
-        let end = ContinuousClock.now + .seconds(10)
+        let end = time.monotonic + .seconds(10)
         var attempts = 0
         while true {
             attempts += 1
             do { return try await runtimes.maker(of: id).pause(id) } catch {
-                guard attempts < 10 || ContinuousClock.now < end, entries[id]?.record.state == .running else {
+                guard attempts < 10 || time.monotonic < end, table[id]?.state == .running else {
                     throw error
                 }
                 log.info("cannot pause a container yet", ["container": id, "error": "\(error)"])
             }
-            try await loop.sleep(for: .milliseconds(100))
+            try await time.pause(for: .milliseconds(100))
         }
     }
 
-    /// Has the processes of a paused container go on.
+    /// Resumes the processes of a paused container.
     public func unpause(_ id: String) async throws {
-        guard let record = entries[id]?.record else { throw Self.missing(id) }
-        guard record.state == .paused else { throw EngineError(.conflict, "Container \(id) is not paused") }
+        guard try record(id).state == .paused else { throw EngineError(.conflict, "Container \(id) is not paused") }
         try await runtimes.maker(of: id).resume(id)
-        guard entries[id]?.record.state == .paused else { return }
-        try update(id) { $0.state = .running }
-        beginChecks(id)
-        tell("unpause", id)
+        send(.resumed, to: id)
     }
 }

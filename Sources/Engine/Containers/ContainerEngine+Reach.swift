@@ -13,7 +13,7 @@ extension ContainerEngine {
         var owner = specification.networkOwner
         // Only IDs are followed: a name may mean another container at the start. An ID names an older container, so the chain ends.
         while let id = owner {
-            let other = entries[id]?.record.specification
+            let other = table[id]?.specification
             result.joined += other.map { outline(of: $0).reach } ?? [.network(ofContainer: id)]
             owner = other?.networkOwner
         }

@@ -3,87 +3,91 @@ import Glibc
 import Images
 import Platform
 
-/// Start of the engine: brings records, conmon's files and the runtime's list into agreement. Running containers are
-/// left alone.
+/// The start of the engine: brings the records, conmon's files and the runtime's list into agreement. Running containers are left alone.
 extension ContainerEngine {
-    func reconcile() async throws {
-        for record in try store.all() { entries[record.id] = Entry(record: record) }
+    func adoptContainers() async throws {
         let known = try await runtimes.list()
-        for status in known where entries[status.id] == nil {
-            // Its root is ours alone: nobody else knows of it.
+        for status in known where table[status.id] == nil {
+            // The runtime's root belongs to this engine alone.
             log.warning("removing a container without a record", ["container": status.id])
             try? await runtimes.maker(of: status.id).delete(status.id, force: true)
         }
         let statuses = Dictionary(known.map { ($0.id, $0) }) { first, _ in first }
-        for id in entries.keys.sorted() { try await takeUp(id, statuses[id]) }
+        let records = table.all.sorted { $0.id < $1.id }
+        for record in records {
+            let isIdle = record.state == .created || record.state == .exited && statuses[record.id] == nil
+            containerVolumes.register(record.specification, isRunning: !isIdle)
+        }
+        for record in records { await adopt(record, statuses[record.id]) }
         do {
-            try await networking.adopt(entries.values.map(\.record).filter { $0.isStandalone && $0.isAlive })
+            try await networking.adopt(table.all.filter { $0.isStandalone && $0.isAlive })
         } catch {
             log.error("cannot restore the networks of containers", ["error": String(describing: error)])
         }
         try await sweep()
+        await containerVolumes.unmountUnused()
+        stage = .serving
+        for record in records {
+            send(.engineOpened, to: record.id)
+            forwardLog(of: record)
+        }
+        rotateLogs()
     }
 
-    private func takeUp(_ id: String, _ status: OCIRuntime.Status?) async throws {
-        guard let record = entries[id]?.record else { return }
-        switch record.state {
-        case .exited: if status != nil { settle(id) }
-        case .created: try await remount(id)
-        case .starting: try await takeUpStarting(id, status)
-        case .running, .paused:
-            if let code = readExitFile(id) {
-                finish(id, code: code, error: nil)
-            } else if record.process?.isAlive == true {
+    private func adopt(_ record: ContainerRecord, _ status: OCIRuntime.Status?) async {
+        let id = record.id
+        switch record.life.phase {
+        case .created: await remount(record)
+        case .starting: await adoptStart(of: record, status)
+        case .exited, .restarting: if status != nil { send(.leftoversFound, to: id) }
+        case .running(let run), .paused(let run):
+            if let code = exits.code(of: id) {
+                send(.ended(exit(of: record, code: code)), to: id)
+            } else if run.process?.isAlive == true || run.monitor?.isAlive == true {
+                // A monitor without its process is about to write the exit file.
                 log.info("container adopted", ["container": id, "name": record.name])
-                watchProcess(id)
-            } else if record.monitor?.isAlive == true {
-                // It is about to say the code.
-                watchProcess(id)
-            } else if record.process?.isOfFormerBoot == true || !Files.exists(paths(id).persistDirectory) {
-                finish(id, code: 137, error: LostContainer.byReboot, byReboot: true)
+                send(.adopted, to: id)
+            } else if run.process?.isOfFormerBoot == true || !Files.exists(paths(id).persistDirectory) {
+                send(.endedByReboot(exit(of: record, code: 137, error: LostContainer.byReboot)), to: id)
             } else {
-                finish(id, code: 137, error: LostContainer.whileStopped)
+                send(.ended(exit(of: record, code: 137, error: LostContainer.whileStopped)), to: id)
             }
         }
     }
 
-    /// The daemon ended between asking for a start and hearing of it.
-    private func takeUpStarting(_ id: String, _ status: OCIRuntime.Status?) async throws {
+    /// Finds the outcome of a start that the former daemon did not see.
+    private func adoptStart(of record: ContainerRecord, _ status: OCIRuntime.Status?) async {
+        let id = record.id
         if let status, status.status == "running", let pid = status.pid, let process = ProcessIdentity(pid: pid) {
             let monitorText = (try? Files.readText(paths(id).monitorPidFile, limit: 64))?.trimmed
-            try update(id) { record in
-                record.state = .running
-                record.startedAt = WallClock.now()
-                record.process = process
-                record.monitor = monitorText.flatMap { Int32($0) }.flatMap { ProcessIdentity(pid: $0) }
-            }
-            return watchProcess(id)
+            let monitor = monitorText.flatMap { Int32($0) }.flatMap { ProcessIdentity(pid: $0) }
+            return send(.started(.init(startedAt: time.wall, process: process, monitor: monitor)), to: id)
         }
-        if let code = readExitFile(id), status?.status != "created" { return finish(id, code: code, error: nil) }
+        if let code = exits.code(of: id), status?.status != "created" {
+            return send(.ended(exit(of: record, code: code)), to: id)
+        }
         try? await runtimes.maker(of: id).delete(id, force: true)
         unlink(paths(id).exitFile)
-        try update(id) { $0.state = .created }
-        try await remount(id)
+        await containerVolumes.unmountAfterRun(of: record.specification)
+        send(.startWasInterrupted, to: id)
+        if table[id]?.state == .created { await remount(record) }
     }
 
-    /// After a reboot the records are there and the mounts are not.
-    private func remount(_ id: String) async throws {
-        guard let record = entries[id]?.record else { return }
-        let paths = paths(id)
-        guard try !Mounts.below(directories.containers).contains(paths.root) else { return }
+    /// Mounts the root of a created container again. A reboot keeps the records and drops the mounts.
+    private func remount(_ record: ContainerRecord) async {
         do {
-            let bundle = try await bundle(
-                record.specification, images.image(named: record.image.description))
-            let withFiles = !record.isStandalone
-            try await runOnThread(named: "bundle") { try bundle.renew(withFiles: withFiles) }
+            guard try !Mounts.below(directories.containers).contains(paths(record.id).root) else { return }
+            let bundle = try await bundle(record.specification, images.image(named: record.image.description))
+            try await roots.mount(bundle, withFiles: !record.isStandalone)
         } catch {
-            finish(id, code: 128, error: "its root file system could not be mounted after a restart: \(error)")
+            let reason = "its root file system could not be mounted after a restart: \(error)"
+            send(.ended(exit(of: record, code: 128, error: reason)), to: record.id)
         }
     }
 
     /// Removes what has no record: bundles, mounts, exit files, links. Only in this node's own folders.
     private func sweep() async throws {
-        for name in try Files.list(directories.containers) where entries[name] == nil {
+        for name in try Files.list(directories.containers) where table[name] == nil {
             log.warning("removing files of a container without a record", ["container": name])
             do {
                 try await clear(name)
@@ -92,16 +96,16 @@ extension ContainerEngine {
                     "cannot remove files of a container", ["container": name, "error": String(describing: error)])
             }
         }
-        for name in try Files.list(directories.files) where entries[name].map({ $0.record.state == .exited }) ?? true {
+        for name in try Files.list(directories.files) where table[name].map({ $0.state == .exited }) ?? true {
             try ContainerFiles(path: "\(directories.files)/\(name)").remove()
         }
-        for name in try Files.list(directories.exits) where entries[name] == nil {
+        for name in try Files.list(directories.exits) where table[name] == nil {
             unlink("\(directories.exits)/\(name)")
         }
-        for name in try Files.list(directories.sockets) where entries[name] == nil {
+        for name in try Files.list(directories.sockets) where table[name] == nil {
             unlink("\(directories.sockets)/\(name)")
         }
-        for name in try Files.list(directories.persist) where entries[name] == nil {
+        for name in try Files.list(directories.persist) where table[name] == nil {
             try removeTree("\(directories.persist)/\(name)")
         }
     }

@@ -4,82 +4,74 @@ import Images
 import Platform
 
 extension ContainerEngine {
-    /// Starts a container that was created or has ended; answers the process id of its first process.
+    /// Starts a container that was created or has ended, and returns the ID of its first process.
     ///
-    /// - Parameter contents: the data of its secrets and configs, by their ids: kept in memory until it ends, and nowhere else.
+    /// - Parameter contents: the data of its secrets and configs, by their IDs. They stay in memory until it ends, and nowhere else.
     @discardableResult
     public func start(_ id: String, contents: [String: [UInt8]] = [:]) async throws -> Int32 {
-        try await start(id, contents: contents, isRestart: false)
+        // Another start may begin between the change and this task's next turn.
+        while let life = table[id]?.life, life.isStarting || life.isReleasing {
+            await wait(for: id) { !$0.life.isStarting && !$0.life.isReleasing }
+        }
+        if let refusal = try record(id).life.refusalToStart {
+            throw EngineError(.conflict, "container \(id) is \(refusal)")
+        }
+        send(.startRequested, to: id)
+        return try await launch(try record(id), contents)
     }
 
-    /// - Parameter isRestart: whether its restart policy starts it, and not its user.
+    /// Takes a container out of the phase `starting`: it runs afterwards, or all that this start made is removed.
     @discardableResult
-    func start(_ id: String, contents: [String: [UInt8]] = [:], isRestart: Bool) async throws -> Int32 {
-        repeat {
-            await startIsOver(id)
-            // Its root is being unmounted.
-            if let settling = entries[id]?.settling { await settling.value }
-            // Another start may have begun meanwhile.
-        } while entries[id]?.isBeingStarted == true
-        guard var entry = entries[id] else { throw Self.missing(id) }
-        let former = entry.record
-        guard former.state == .created || former.state == .exited, !entry.isBeingRemoved else {
-            throw EngineError(
-                .conflict, "container \(id) is \(entry.isBeingRemoved ? "being removed" : former.state.rawValue)")
-        }
-        entry.record.state = .starting
-        entry.record.exit = nil
-        entry.record.startError = nil
-        if !isRestart {
-            entry.restart?.cancel()
-            entry.restart = nil
-            entry.record.wasStoppedByUser = nil
-            entry.record.restartCount = nil
-            entry.record.restartDelay = nil
-            entry.record.restartsAt = nil
-        }
-        entry.settling = nil
-        entry.isBeingStarted = true
-        entries[id] = entry
-        defer { endStart(id) }
+    func launch(_ record: ContainerRecord, _ contents: [String: [UInt8]] = [:]) async throws -> Int32 {
+        let (id, isFirst) = (record.id, record.life.phase == .starting(.requested(after: nil)))
         do {
-            try store.save(entry.record)
-            // A network file system may take long: other containers need not wait for it.
-            let hasVolumes = try await openVolumes(id)
+            // A network file system may take long, and other containers need not wait for it.
+            try await mountVolumes(of: record)
             await starts.enter()
             defer { starts.leave() }
-            if former.isStandalone || former.state == .exited || hasVolumes { try await renew(id) }
-            if former.startedAt == nil { try await fillVolumes(id, isStarting: true) }
-            return try await launch(id, contents)
+            if record.isStandalone || !isFirst || record.specification.mounts.contains(where: { $0.type == "volume" }) {
+                try await renewBundle(id)
+            }
+            if record.startedAt == nil {
+                try await containerVolumes.fill(for: try self.record(id).specification, areMounted: true)
+            }
+            return try await spawn(id, contents)
         } catch {
-            await withdraw(id, to: former, after: error)
+            await undoStart(of: record)
+            send(.startFailed("\(error)"), to: id)
             throw error
         }
     }
 
-    /// Connects a standalone container to its networks and writes its bundle anew.
-    private func renew(_ id: String) async throws {
+    private func mountVolumes(of record: ContainerRecord) async throws {
+        try await checkBindSources(of: record.specification, createsMissing: true)
+        // The daemon may have ended before it created them.
+        if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
+        let mounts = try await containerVolumes.mountForRun(of: record.specification)
+        if mounts != record.specification.mounts { try update(record.id) { $0.mounts = mounts } }
+    }
+
+    /// Connects a standalone container to its networks, and writes the bundle again.
+    private func renewBundle(_ id: String) async throws {
         var record = try record(id)
         let linkVariables = try await linkVariables(of: record)
         if record.isStandalone {
             record = try await connected(record)
             let network = record.specification.network
             try update(id) {
-                $0.specification.network = network
-                $0.specification.nameNetworks()
+                $0.network = network
+                $0.nameNetworks()
             }
         }
         let bundle = try await bundle(
             record.specification, images.image(named: record.image.description), linkVariables: linkVariables)
-        await roots.enter(id)
-        defer { roots.leave(id) }
-        try await runOnThread(named: "bundle") { try Phase.mount.measure { try bundle.renew() } }
+        try await roots.mount(bundle, withFiles: true)
     }
 
-    /// Has the monitor make the container, and the runtime start it.
-    private func launch(_ id: String, _ contents: [String: [UInt8]]) async throws -> Int32 {
+    /// Has the monitor create the container, and the runtime start it.
+    private func spawn(_ id: String, _ contents: [String: [UInt8]]) async throws -> Int32 {
         let (paths, record) = (paths(id), try record(id))
-        // What an attempt that failed, or the run before, may have left.
+        // A failed start or the last run may have left these.
         unlink(paths.exitFile)
         unlink(paths.outOfMemoryFile)
         let wanted = record.specification.files
@@ -93,15 +85,15 @@ extension ContainerEngine {
         let made = try await Phase.create.measure {
             try await conmon.create(record, by: runtime, paths: paths, cgroup: cgroup)
         }
-        try await unmountParts(id, isMade: true)
-        forwardLog(id)
+        try await containerVolumes.unmountParts(of: record.specification)
+        forwardLog(of: record)
         // Identified before it runs: a process that ends at once is still known by then.
         let process = ProcessIdentity(pid: made.container)
         let monitor = ProcessIdentity(pid: made.monitor)
         connectClients(id, process)
         try await Phase.start.measure { try await runtime.start(id) }
-        try nowRunning(id, process, monitor)
-        // Those who came meanwhile.
+        send(.started(.init(startedAt: time.wall, process: process, monitor: monitor)), to: id)
+        // More clients may have attached during the start.
         connectClients(id, process)
         return made.container
     }
@@ -116,41 +108,18 @@ extension ContainerEngine {
         _ = await AppArmor.load(loop: loop)
     }
 
-    /// Takes back what a start that failed has made.
-    private func withdraw(_ id: String, to former: ContainerRecord, after error: any Error) async {
-        // It may run, and only its record could not be written. Its end is the start's that failed, not its own.
-        if entries[id]?.record.isAlive == true { entries[id]?.record.state = .starting }
-        dismissClients(id)
+    /// Removes what a failed start has made.
+    private func undoStart(of record: ContainerRecord) async {
+        let id = record.id
         try? await runtimes.maker(of: id).delete(id, force: true)
         cgroups.remove(monitorCgroupPath(id))
         unlink(paths(id).exitFile)
-        if !former.specification.files.isEmpty {
+        if !record.specification.files.isEmpty {
             let files = ContainerFiles(path: paths(id).files)
             try? await runOnThread(named: "files") { try files.remove() }
         }
-        if former.isStandalone { try? await networking.detach(id) }
-        guard entries[id]?.record.state == .starting else { return }
-        try? update(id) { record in
-            record.state = former.state
-            record.exit = former.exit
-            record.startError = String(describing: error)
-        }
-        await closeVolumes(id)
-        if former.state == .exited { settle(id) }
-        if former.specification.standalone?.removesItself == true { removeEnded(id) }
-    }
-
-    private func nowRunning(_ id: String, _ process: ProcessIdentity?, _ monitor: ProcessIdentity?) throws {
-        try update(id) { record in
-            record.state = .running
-            record.restartsAt = nil
-            record.startedAt = WallClock.now()
-            record.health = record.healthCheck?.isActive == true ? ContainerHealth(after: record.health) : nil
-            record.process = process
-            record.monitor = monitor
-        }
-        // First, because a container of a moment is found ended right away.
-        tell("start", id)
-        watchProcess(id)
+        if record.isStandalone { try? await networking.detach(id) }
+        await containerVolumes.unmountAfterRun(of: record.specification)
+        awaitedStreams.dismiss(id)
     }
 }

@@ -2,66 +2,69 @@ public import DockerAPI
 public import Images
 public import Platform
 
-/// A container of this node as it is persisted.
-public struct ContainerRecord: Codable, Sendable, Identifiable {
-    /// As Docker's clients know it.
+/// A container of this node: what it was created from, and where it is in its life cycle.
+public struct ContainerRecord: Sendable, Identifiable {
+    /// The phase of the life cycle as records on disk name it. A container that waits for its restart has `exited`.
     public enum State: String, Codable, Sendable {
-        /// Its root file system is mounted, nothing runs.
-        case created
-        /// Its monitor is being started: what came of it is not known yet.
-        case starting
-        case running
-        /// Its processes are frozen.
-        case paused
-        case exited
+        case created, starting, running, paused, exited
     }
 
     public var specification: ContainerSpecification
     public var image: ContentDigest
-    public var state: State
     /// The arguments of its first process, entrypoint included.
     public var arguments: [String]
     public var stopSignal: Int32
     public var createdAt: Timestamp
-    public var startedAt: Timestamp?
-    public var exit: ContainerExit?
-    public var process: ProcessIdentity?
-    public var monitor: ProcessIdentity?
-    /// Why the last attempt to start it failed.
-    public var startError: String?
     /// Its own health check, completed by the image's.
     public var healthCheck: HealthCheck?
-    /// How well it is; nil if nothing is checked.
+    /// The results of its health checks, which stay after an exit; nil if nothing is checked.
     public var health: ContainerHealth?
-    /// How often its restart policy has started it again.
-    public var restartCount: Int?
-    /// How long the last of these starts waited.
-    public var restartDelay: Duration?
-    /// When its restart policy starts it again; nil if it does not.
-    public var restartsAt: Timestamp?
-    /// Its user has stopped it, so that its restart policy rests until the next start.
-    public var wasStoppedByUser: Bool?
-
-    /// Whether it has a process.
-    public var isAlive: Bool { state == .running || state == .paused }
-    /// Whether it has ended and waits to be started again by its restart policy.
-    public var isRestarting: Bool { !isAlive && restartsAt != nil }
-    /// The exit code that stands for a start that failed; nil if the last one succeeded.
-    private var startFailure: Int32? { startError.map { StartFailure.containerExitCode($0) } }
-    /// How its last start failed, or else its last run ended: 0 if neither has happened yet.
-    var exitCode: Int32 { startFailure ?? exit?.code ?? 0 }
-    /// Whether it is no task's: its network and its restarts are this node's business.
-    public var isStandalone: Bool { specification.standalone != nil }
+    var life = ContainerLife()
 
     public var id: String { specification.id }
     public var name: String { specification.name }
+    /// Whether it belongs to no task, so that this node connects and restarts it.
+    public var isStandalone: Bool { specification.standalone != nil }
+
+    public var state: State {
+        switch life.phase {
+        case .created: .created
+        case .starting: .starting
+        case .running: .running
+        case .paused: .paused
+        case .exited, .restarting: .exited
+        }
+    }
+
+    /// Whether it is running or paused.
+    public var isAlive: Bool { life.run != nil }
+    /// Whether its restart policy is about to start it again.
+    public var isRestarting: Bool { life.restartsAt != nil }
+    /// The first process, while it is alive.
+    public var process: ProcessIdentity? { life.run?.process }
+    /// How its last run ended; nil again from the next start.
+    public var exit: ContainerExit? { life.end?.exit }
+
+    /// The beginning of its present or last run.
+    public var startedAt: Timestamp? {
+        if case .starting(let start) = life.phase { return start.former?.startedAt }
+        return life.run?.startedAt ?? life.end?.startedAt
+    }
+
+    /// Why the last attempt to start it failed.
+    var startError: String? {
+        if case .created(let error) = life.phase { error } else { life.end?.startError }
+    }
+
+    /// How its last start failed, or else its last run ended: 0 if neither has happened yet.
+    var exitCode: Int32 { startError.map { StartFailure.containerExitCode($0) } ?? exit?.code ?? 0 }
 }
 
 /// How a container ended.
 public struct ContainerExit: Codable, Sendable, Equatable {
     /// The exit code of its first process; 128 + N after signal N.
     public var code: Int32
-    /// Whether the kernel killed one of its processes for want of memory.
+    /// Whether the kernel killed one of its processes because it was out of memory.
     public var wasOutOfMemory: Bool
     public var at: Timestamp
     /// Why the code does not tell how its work ended, if so.

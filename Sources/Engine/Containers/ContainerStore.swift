@@ -58,7 +58,7 @@ final class ContainerStore {
     func all() throws -> [ContainerRecord] {
         try database.prepare("SELECT id, record FROM containers ORDER BY id").rows { row -> ContainerRecord? in
             do {
-                return try JSONDecoder().decode(ContainerRecord.self, from: Data(row.blob(1)))
+                return try JSONDecoder().decode(StoredContainer.self, from: Data(row.blob(1))).record
             } catch {
                 log.error(
                     "the record of a container is damaged, removing the container",
@@ -91,7 +91,7 @@ final class ContainerStore {
 
     private func write(_ record: ContainerRecord?, of id: String) throws {
         if let record {
-            try put.run([.text(id), .blob(Array(try JSONEncoder().encode(record)))])
+            try put.run([.text(id), .blob(Array(try JSONEncoder().encode(StoredContainer(record))))])
         } else {
             try drop.run([.text(id)])
         }

@@ -50,7 +50,7 @@ extension ContainerEngine {
         for mode in [specification.options?.ipcMode, specification.options?.pidMode].compactMap(\.self)
         where mode.hasPrefix("container:") {
             let id = String(mode.dropFirst("container:".count))
-            guard let record = entries[id]?.record else { continue }
+            guard let record = table[id] else { continue }
             result.neighbours[id] = .init(
                 process: record.isAlive ? record.process?.pid : nil, ipcMode: record.specification.options?.ipcMode,
                 sharedMemory: paths(id).sharedMemory)

@@ -170,10 +170,11 @@ struct FirstContainerRecord: Decodable {
 
     /// The same container in today's schema.
     var current: ContainerRecord {
-        ContainerRecord(
+        StoredContainer(
             specification: specification.current, image: image, state: state, arguments: arguments,
             stopSignal: stopSignal, createdAt: createdAt, startedAt: startedAt, exit: exit, process: process,
-            monitor: monitor)
+            monitor: monitor
+        ).record
     }
 }
 

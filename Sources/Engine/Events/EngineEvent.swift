@@ -22,7 +22,7 @@ public struct EngineEvent: Sendable, Equatable {
 
     public init(
         _ type: String, _ action: String, id: String, attributes: [String: String] = [:],
-        scope: Scope = .local, at: Timestamp = WallClock.now()
+        scope: Scope = .local, at: Timestamp
     ) {
         self.type = type
         self.action = action

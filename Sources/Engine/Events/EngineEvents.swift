@@ -1,4 +1,5 @@
 public import Images
+public import Platform
 import Synchronization
 
 /// The node's recent events, and those who listen for more.
@@ -20,9 +21,16 @@ public final class EngineEvents: Sendable {
     /// `state` must not be held then: the runtime locks a task both to wake and to cancel it, and a cancelled listener needs `state`.
     private let order = Mutex(())
 
-    public init() {}
+    let time: any TimeSource
 
-    /// Tells everybody who listens.
+    public init(time: any TimeSource) { self.time = time }
+
+    /// Posts an event of this node that happens now.
+    public func post(_ type: String, _ action: String, id: String, attributes: [String: String] = [:]) {
+        post(EngineEvent(type, action, id: id, attributes: attributes, at: time.wall))
+    }
+
+    /// Sends an event to all listeners.
     public func post(_ event: EngineEvent) {
         let late = order.withLock { _ in
             let listeners = state.withLock { state in
@@ -61,17 +69,17 @@ extension NodeEngine {
     public func tell(_ action: String, _ image: Image, name: String? = nil) {
         var attributes = image.configuration.execution?.labels ?? [:]
         attributes["name"] = name ?? image.id.description
-        containers.events.post(EngineEvent("image", action, id: image.id.description, attributes: attributes))
+        containers.events.post("image", action, id: image.id.description, attributes: attributes)
     }
 }
 
 extension ContainerEngine {
     /// Posts what happened to a container, with its name, image and labels.
     package func tell(_ action: String, _ id: String, _ more: [String: String] = [:]) {
-        guard let record = entries[id]?.record else { return }
+        guard let record = table[id] else { return }
         var attributes = record.specification.labels
         attributes["image"] = record.specification.image
         attributes["name"] = record.name
-        events.post(EngineEvent("container", action, id: id, attributes: attributes.merging(more) { $1 }))
+        events.post("container", action, id: id, attributes: attributes.merging(more) { $1 })
     }
 }

@@ -35,15 +35,16 @@ public struct EventRoutes: Sendable {
                         if filter.includes(event) { try await writer.write(json: EventMessage(event)) }
                     }
                 }
-                let left = until.map { $0 - WallClock.now() }
+                let left = until.map { $0 - events.time.wall }
                 if let left, left <= .zero { return }
-                try await Self.send(following, filter, to: writer, atMost: left)
+                try await Self.send(following, filter, to: writer, atMost: left, events.time)
             })
     }
 
     /// Sends what happens until the client leaves, or for so long.
     private static func send(
-        _ events: AsyncStream<EngineEvent>, _ filter: EventFilter, to writer: HTTPBodyWriter, atMost time: Duration?
+        _ events: AsyncStream<EngineEvent>, _ filter: EventFilter, to writer: HTTPBodyWriter, atMost limit: Duration?,
+        _ time: any TimeSource
     ) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -51,7 +52,7 @@ public struct EventRoutes: Sendable {
                     try await writer.write(json: EventMessage(event))
                 }
             }
-            if let time { group.addTask { try await Task.sleep(for: time) } }
+            if let limit { group.addTask { try await time.sleep(for: limit) } }
             defer { group.cancelAll() }
             try await group.next()
         }

@@ -2,9 +2,8 @@ import DockerAPI
 import Platform
 import Synchronization
 
-/// A process that a client wants in a container: known from the wish until some minutes after its end.
+/// A client's command in a container, from its creation until some minutes after its end.
 final class ExecSession: Sendable {
-    /// How far it is.
     enum Phase: Sendable {
         case created
         case starting
@@ -15,7 +14,7 @@ final class ExecSession: Sendable {
     private struct State {
         var phase = Phase.created
         var size: TerminalSize?
-        var endedAt: ContinuousClock.Instant?
+        var endedAt: Duration?
         var isKilled = false
     }
 
@@ -23,10 +22,15 @@ final class ExecSession: Sendable {
     let containerID: String
     let specification: ExecSpecification
     let keys: DetachKeys?
+    private let time: any TimeSource
     private let state: Mutex<State>
     private let hasSize = Promise<Void>()
 
-    init(_ specification: ExecSpecification, in containerID: String, keys: DetachKeys?, size: TerminalSize?) {
+    init(
+        _ specification: ExecSpecification, in containerID: String, keys: DetachKeys?, size: TerminalSize?,
+        time: any TimeSource
+    ) {
+        self.time = time
         self.specification = specification
         id = ExecIdentifier.random(in: containerID)
         self.containerID = containerID
@@ -37,9 +41,9 @@ final class ExecSession: Sendable {
 
     var phase: Phase { state.withLock { $0.phase } }
 
-    /// Whether it ended before then.
-    func hasEnded(before instant: ContinuousClock.Instant) -> Bool {
-        state.withLock { $0.endedAt.map { $0 < instant } ?? false }
+    /// Whether it had ended at that monotonic time.
+    func hadEnded(at instant: Duration) -> Bool {
+        state.withLock { $0.endedAt.map { $0 <= instant } ?? false }
     }
 
     /// Takes the right to start it, which is given once.
@@ -79,7 +83,7 @@ final class ExecSession: Sendable {
         state.withLock { state in
             if case .ended = state.phase { return }
             state.phase = .ended(code)
-            state.endedAt = .now
+            state.endedAt = time.monotonic
         }
     }
 
@@ -105,66 +109,5 @@ final class ExecSession: Sendable {
             timer.cancel()
         }
         return state.withLock { $0.size }
-    }
-}
-
-extension ContainerEngine {
-    /// As long as Docker keeps a session whose process has ended.
-    private static let sessionMemory: Duration = .seconds(300)
-    private static let sessionLimit = 4096
-
-    func createExec(
-        _ specification: ExecSpecification, in id: String, keys: DetachKeys?, size: TerminalSize?
-    ) throws -> ExecSession {
-        try refuseExec(id)
-        if execSessions.count >= Self.sessionLimit / 4 {
-            let limit = ContinuousClock.now - Self.sessionMemory
-            execSessions = execSessions.filter { !$0.value.hasEnded(before: limit) }
-        }
-        if execSessions.count >= Self.sessionLimit {
-            execSessions = execSessions.filter { !$0.value.hasEnded(before: .now) }
-        }
-        guard execSessions.count < Self.sessionLimit else {
-            throw EngineError(.conflict, "\(execSessions.count) exec sessions are open already")
-        }
-        let session = ExecSession(specification, in: id, keys: keys, size: size)
-        execSessions[session.id] = session
-        tell("exec_create: " + specification.arguments.joined(separator: " "), id, ["execID": session.id])
-        return session
-    }
-
-    /// Commands in a container that have not ended.
-    func openExecSessions(of id: String) -> [String] {
-        execSessions.values.filter { session in
-            if case .ended = session.phase { false } else { session.containerID == id }
-        }.map(\.id).sorted()
-    }
-
-    func execSession(_ id: String) throws -> ExecSession {
-        guard let session = execSessions[id] else {
-            throw EngineError(.notFound, "No such exec instance: \(id.prefix(200))")
-        }
-        return session
-    }
-
-    /// Starts the process of a session that was claimed.
-    func start(_ session: ExecSession) async throws -> ExecProcess {
-        let (id, arguments) = (session.containerID, session.specification.arguments)
-        do {
-            let process = try await exec(session.specification, in: id, size: await session.size(loop: loop))
-            session.began(process)
-            if session.isKilled { await process.kill() }
-            tell("exec_start: " + arguments.joined(separator: " "), id, ["execID": session.id])
-            // Ends with the process.
-            Task {
-                let code = await process.end.value
-                session.ended(code)
-                tell("exec_die", id, ["execID": session.id, "exitCode": "\(code)"])
-            }
-            return process
-        } catch {
-            session.ended(StartFailure.exitCode(String(describing: error)))
-            throw error
-        }
     }
 }

@@ -34,8 +34,3 @@ package final class Promise<Value: Sendable>: Sendable {
         }
     }
 }
-
-/// Does not keep the promise alive: nobody waits for one that nobody else holds.
-struct WeakPromise<Value: Sendable> {
-    weak var promise: Promise<Value>?
-}

@@ -3,38 +3,61 @@ import Platform
 
 extension ContainerEngine {
     /// Where a container's output is kept.
-    public nonisolated func logReader(_ id: String) -> ContainerLog { ContainerLog(path: paths(id).log) }
+    public nonisolated func logReader(_ id: String) -> ContainerLog { ContainerLog(path: paths(id).log, time: time) }
 
-    /// Keeps the logs of running containers within their limits, from now on and for as long as the engine lives.
-    func keepLogsShort(after pause: Duration = .zero) {
-        loop.schedule(after: pause) { [weak self] in
-            self?.assumeIsolated { $0.keepLogsShort(after: $0.lookAtLogs()) }
-        }
+    func forwardLog(of record: ContainerRecord) {
+        logForwarders.begin(record, log: logReader(record.id)) { await self.isSilent(record.id) }
     }
 
-    /// Answers how long the next look can wait.
-    private func lookAtLogs() -> Duration {
+    /// Keeps the logs of running containers within their limits, for as long as the engine lives.
+    ///
+    /// - Parameter rotations: by container ID, as the last round left them.
+    func rotateLogs(_ rotations: [String: LogRotation] = [:]) {
         var pause = LogRotation.longestPause
         var running: [String: LogRotation] = [:]
-        for (id, entry) in entries where entry.record.state == .running {
+        for record in table.all where record.state == .running {
+            let id = record.id
             var rotation =
-                logRotations[id]
+                rotations[id]
                 ?? LogRotation(
-                    log: logReader(id), limits: entry.record.specification.logSettings.limits,
-                    control: paths(id).control)
+                    log: logReader(id), limits: record.specification.logSettings.limits, control: paths(id).control)
             do {
-                pause = min(pause, try rotation.look(at: MonotonicClock.nanoseconds()))
+                pause = min(pause, try rotation.look(at: time.nanoseconds))
                 rotation.hasFailed = false
             } catch {
                 if !rotation.hasFailed {
-                    log.warning(
-                        "cannot rotate the log of a container", ["container": id, "error": String(describing: error)])
+                    log.warning("cannot rotate the log of a container", ["container": id, "error": "\(error)"])
                 }
                 rotation.hasFailed = true
             }
             running[id] = rotation
         }
-        logRotations = running
-        return pause
+        loop.schedule(after: pause) { [weak self, running] in self?.assumeIsolated { $0.rotateLogs(running) } }
+    }
+
+    /// Whether a container's output has ended or has not begun. Its last start may have failed.
+    func isSilent(_ id: String) -> Bool {
+        guard let record = table[id] else { return true }
+        return record.state == .created || record.state == .exited && !record.isRestarting
+    }
+
+    /// Whether a run of a container is over, also if its restart policy has begun another. As in Docker, that is the end of a log that
+    /// somebody follows.
+    ///
+    /// - Parameter run: the run's first process; nil if it was being started.
+    func hasEnded(_ run: ProcessIdentity?, of id: String) -> Bool {
+        guard let record = table[id] else { return true }
+        return switch record.state {
+        case .created, .exited: true
+        case .starting: run != nil
+        case .running, .paused: run != nil && run != record.process
+        }
+    }
+}
+
+extension ContainerSpecification {
+    /// Where the output goes. Settings that this version does not know count as the default.
+    var logSettings: LogSettings {
+        (try? LogSettings(driver: logDriver, options: logOptions ?? logLimits?.options ?? [:])) ?? .standard
     }
 }

@@ -7,6 +7,7 @@ import Platform
 /// number behind the name, 1 for the newest of them.
 public struct ContainerLog: Sendable {
     let path: String
+    let time: any TimeSource
 
     /// Reads the wanted lines, oldest first.
     ///

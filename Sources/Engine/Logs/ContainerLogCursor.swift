@@ -30,7 +30,7 @@ public struct ContainerLogCursor: Sendable {
             if bytes.isEmpty, wasOver { all += parser.end() }
             if bytes.isEmpty, all.isEmpty {
                 if wasOver { break }
-                try await Task.sleep(for: Self.pollInterval)
+                try await log.time.pause(for: Self.pollInterval)
                 continue
             }
             if wantsAll {

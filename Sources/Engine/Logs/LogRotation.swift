@@ -35,7 +35,7 @@ struct LogRotation: Sendable {
 
     /// Looks once, and has a new file begun where this one is full.
     ///
-    /// - Parameter now: `MonotonicClock.nanoseconds()`.
+    /// - Parameter now: monotonic time in nanoseconds.
     /// - Returns: how long the next look can wait: until the file is full, if as much is written as lately.
     mutating func look(at now: Int64) throws(SystemError) -> Duration {
         guard let file = try LogFile(log.path) else { return Self.longestPause }

@@ -148,15 +148,15 @@ extension ContainerEngine {
         var options = record.specification.standalone?.networkOptions ?? ContainerNetworkOptions()
         options.endpoints = endpoints
         guard record.isAlive else {
-            return try update(record.id) { $0.specification.standalone?.network = options }
+            return try update(record.id) { $0.standalone?.network = options }
         }
         var changed = record
         changed.specification.standalone?.network = options
         let network = try await networking.attach(changed)
         try update(record.id) {
-            $0.specification.standalone?.network = options
-            $0.specification.network = network
-            $0.specification.nameNetworks()
+            $0.standalone?.network = options
+            $0.network = network
+            $0.nameNetworks()
         }
         let lines =
             network.gateway.map { Self.hosts(record.specification.hosts, gateway: $0) }

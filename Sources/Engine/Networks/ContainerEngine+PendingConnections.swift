@@ -6,13 +6,13 @@ extension ContainerEngine {
     /// Waits until the programs of a container that runs have accepted their connections, or have had a few seconds for it: the kernel
     /// resets those that wait when a program ends its listening. One that is unhealthy gets no time.
     public func connectionsAreAccepted(by id: String) async {
-        let end = ContinuousClock.now + Self.patienceWithPrograms
-        while ContinuousClock.now < end, let record = entries[id]?.record, record.health?.status != .unhealthy,
-            let pid = record.process?.pid, record.isAlive
+        let end = time.monotonic + Self.patienceWithPrograms
+        while time.monotonic < end, let record = table[id], record.health?.status != .unhealthy,
+            let pid = record.process?.pid
         {
             let sockets = try? await runOnThread(named: "accept") { try ListeningSocket.all(in: "/proc/\(pid)/net") }
             guard let sockets, sockets.contains(where: { $0.pending > 0 }) else { return }
-            do { try await loop.sleep(for: .milliseconds(50)) } catch { return }
+            do { try await time.pause(for: .milliseconds(50)) } catch { return }
         }
     }
 }

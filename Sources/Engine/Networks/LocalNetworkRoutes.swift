@@ -92,7 +92,7 @@ public struct LocalNetworkRoutes: Sendable {
         if LocalNetwork.isPredefined(wish.name) {
             throw HTTPError(.forbidden, "operation is not permitted on predefined \(wish.name) network")
         }
-        let network = try await networks.create(try wish.network(at: WallClock.now()))
+        let network = try await networks.create(try wish.network(at: node.time.wall))
         return try .json(Created(id: network.id), status: .created)
     }
 

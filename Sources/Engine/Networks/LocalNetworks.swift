@@ -62,7 +62,7 @@ public actor LocalNetworks: StandaloneNetworking {
         resolverLaunch = launch
         self.loop = loop
         let known = try store.load()
-        let list = known ?? LocalNetwork.predefined(at: WallClock.now())
+        let list = known ?? LocalNetwork.predefined(at: loop.time.wall)
         networks = Dictionary(list.map { ($0.id, $0) }) { first, _ in first }
         if known == nil { try store.save(list) }
     }
@@ -73,7 +73,7 @@ public actor LocalNetworks: StandaloneNetworking {
     func tell(_ action: String, _ network: LocalNetwork, container: String? = nil) {
         var attributes = ["name": network.name, "type": network.driver.rawValue]
         attributes["container"] = container
-        events?.post(EngineEvent("network", action, id: network.id, attributes: attributes))
+        events?.post("network", action, id: network.id, attributes: attributes)
     }
 
     // MARK: Networks

@@ -30,7 +30,7 @@ public struct Consumption: Sendable, Equatable {
 extension ContainerEngine {
     /// Consumption of running containers among these, by ID.
     public func consumption(of ids: [String]) async -> [String: Consumption] {
-        let running = ids.compactMap { entries[$0]?.record }.filter(\.isAlive)
+        let running = ids.compactMap { table[$0] }.filter(\.isAlive)
         let (cgroups, paths) = (cgroups, running.map { ($0.id, cgroupPath($0.id, $0.specification.options)) })
         let found = try? await runOnThread(named: "usage") {
             paths.compactMap { id, path in cgroups.consumption(path).map { (id, $0) } }

@@ -27,10 +27,10 @@ extension ContainerEngine {
             try await runtimes.maker(of: id).update(id, resources: path)
         }
         // Only what was changed: the container may have got another name or network meanwhile.
-        try update(id) { record in
-            record.specification.limits = specification.limits
-            record.specification.options = specification.options
-            if let restart = specification.standalone?.restart { record.specification.standalone?.restart = restart }
+        try update(id) {
+            $0.limits = specification.limits
+            $0.options = specification.options
+            if let restart = specification.standalone?.restart { $0.standalone?.restart = restart }
         }
         tell("update", id)
     }

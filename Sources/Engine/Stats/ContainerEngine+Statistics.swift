@@ -9,13 +9,13 @@ extension ContainerEngine {
         return try await runOnThread(named: "stats") {
             EngineStatistics(
                 record, cgroups.usage(path), host: .now(),
-                networks: record.sharesHostNetwork ? nil : NetworkCounters.of(process), at: WallClock.now())
+                networks: record.sharesHostNetwork ? nil : NetworkCounters.of(process), at: self.time.wall)
         }
     }
 
     /// The same of all running containers, for Prometheus.
     func metrics() async -> [MetricFamily] {
-        let running = entries.values.map(\.record).filter(\.isAlive)
+        let running = table.all.filter(\.isAlive)
         let (cgroups, paths) = (cgroups, running.map { cgroupPath($0.id, $0.specification.options) })
         let samples = try? await runOnThread(named: "metrics") {
             zip(running, paths).map { record, path in

@@ -19,11 +19,6 @@ extension ContainerEngine {
         }
     }
 
-    /// Waits until the runtime and the kernel have released a container that has ended.
-    package func settled(_ id: String) async {
-        if let settling = entries[id]?.settling { await settling.value }
-    }
-
     /// Removes the temporary containers of an earlier daemon.
     func removeTemporaryContainers() async {
         for record in list() where record.specification.standalone?.isTemporary == true {

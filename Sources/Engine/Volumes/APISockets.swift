@@ -64,7 +64,7 @@ extension ContainerEngine {
             for mount in record.specification.mounts where sockets.mayBeSource(of: mount) {
                 // A start that is under way may have mounted the socket that a killed daemon left.
                 await startIsOver(record.id)
-                guard let now = entries[record.id]?.record, now.isAlive, let process = now.process,
+                guard let now = table[record.id], now.isAlive, let process = now.process,
                     runtimes.maker(of: record.id).sharesKernel
                 else { continue }
                 do {

@@ -1,20 +1,18 @@
 import Platform
 
 /// Anonymous volumes that pass from one container to the next of the same owner (`ContainerSpecification.volumeOwner`).
-extension ContainerEngine {
-    /// Lets the anonymous volumes of a container that was created without an owner pass to the owner's next one.
-    public func passAnonymousVolumes(of id: String, to owner: String) async throws {
-        for mount in try record(id).specification.mounts where mount.volume?.isAnonymous == true {
-            guard let name = mount.volumeName, volumes.volume(ownedBy: owner, at: mount.target) == nil else { continue }
-            await volumes.locks.enter(name)
-            defer { volumes.locks.leave(name) }
-            try await volumes.add(Volume.labels(ownedBy: owner, at: mount.target), to: name)
+extension VolumeStore {
+    /// Gives the anonymous volumes among these mounts to an owner that has none for their targets.
+    func pass(_ mounts: [ContainerMount], to owner: String) async throws {
+        for mount in mounts where mount.volume?.isAnonymous == true {
+            guard let name = mount.volumeName, volume(ownedBy: owner, at: mount.target) == nil else { continue }
+            await locks.enter(name)
+            defer { locks.leave(name) }
+            try await add(Volume.labels(ownedBy: owner, at: mount.target), to: name)
         }
     }
-}
 
-extension VolumeStore {
-    fileprivate func volume(ownedBy owner: String, at target: String) -> Volume? {
+    private func volume(ownedBy owner: String, at target: String) -> Volume? {
         all.first { $0.owner == owner && $0.labels[Volume.targetLabel]?.hasSameBytes(as: target) == true }
     }
 

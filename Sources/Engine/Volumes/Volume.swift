@@ -15,9 +15,10 @@ public struct Volume: Codable, Sendable, Equatable {
     public var driver = "local"
     public var options: [String: String] = [:]
     public var labels: [String: String] = [:]
+    /// Set by `VolumeStore`; zero if it is not known.
     public var createdAt: Timestamp
 
-    public init(name: String, createdAt: Timestamp = WallClock.now()) {
+    public init(name: String, createdAt: Timestamp = .zero) {
         self.name = name
         self.createdAt = createdAt
     }

@@ -11,10 +11,10 @@ struct VolumeFilling {
     /// Where the volume is.
     let volume: String
     /// Where copies are made, on the same file system; nil copies into the volume itself.
-    let workshop: String?
+    let scratchDirectory: String?
 
-    private var incomplete: String? { workshop.map { $0 + "/copying" } }
-    private var complete: String? { workshop.map { $0 + "/copied" } }
+    private var incomplete: String? { scratchDirectory.map { $0 + "/copying" } }
+    private var complete: String? { scratchDirectory.map { $0 + "/copied" } }
 
     /// - Parameter path: the volume's place in the container whose root directory that is.
     func fill(from root: borrowing RootDirectory, _ path: String) throws {

@@ -56,7 +56,7 @@ struct VolumePart: Sendable {
         guard let found = try? open() else { return }
         let path = "/proc/self/fd/\(found.rawValue)"
         guard Files.isDirectory(path) else { return }
-        try VolumeFilling(volume: path, workshop: nil).fill(from: root, target)
+        try VolumeFilling(volume: path, scratchDirectory: nil).fill(from: root, target)
     }
 
     /// Unmounts all parts that were mounted in a folder, and removes it. Never deletes what is in a volume.

@@ -3,17 +3,19 @@ import Images
 public import Platform
 import Synchronization
 
-/// The node's volumes, whoever keeps their data. It knows nothing of containers: `ContainerEngine` says which volumes are used.
+/// The node's volumes, whoever keeps their data. It knows nothing of containers: `ContainerVolumes` says which volumes are used.
 public final class VolumeStore: Sendable {
     let local: LocalVolumes
     let plugins: VolumePlugins
+    private let time: any TimeSource
     private let known: Mutex<[String: Volume]>
     /// Held while a volume is made, mounted, filled or removed.
     let locks = NameLocks()
     private let listener = Mutex<Signal?>(nil)
     private let log = Logger("volumes")
 
-    init(local: LocalVolumes, plugins: VolumePlugins) throws {
+    init(local: LocalVolumes, plugins: VolumePlugins, time: any TimeSource) throws {
+        self.time = time
         self.local = local
         self.plugins = plugins
         known = Mutex(Dictionary(try local.load().map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first }))
@@ -58,6 +60,7 @@ public final class VolumeStore: Sendable {
             return (volume, false)
         }
         var volume = wanted
+        volume.createdAt = time.wall
         if volume.driver.isEmpty { volume.driver = "local" }
         if volume.isLocal {
             try Volume.check(name: volume.name)

@@ -1,6 +1,6 @@
 import Platform
 
-/// The way to a log server, opened anew whenever it was lost.
+/// The connection to a log server. It is opened again whenever it was lost.
 struct LogConnection: Sendable {
     private static let firstPause: Duration = .milliseconds(100)
     private static let longestPause: Duration = .seconds(10)
@@ -30,7 +30,7 @@ struct LogConnection: Sendable {
             do {
                 let open = try await reuse()
                 sink = open
-                try await open.send(message)
+                try await open.send(message, loop.time)
                 if isSaid { logger.info("the log server takes lines again", ["of": sender]) }
                 return
             } catch let error where !(error is CancellationError) {
@@ -43,7 +43,7 @@ struct LogConnection: Sendable {
                         ["of": sender, "error": "\(error)"])
                 }
                 isSaid = true
-                try await Task.sleep(for: pause)
+                try await loop.time.sleep(for: pause)
                 pause = min(pause * 2, Self.longestPause)
             }
         }

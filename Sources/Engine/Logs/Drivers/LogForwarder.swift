@@ -49,7 +49,7 @@ struct LogForwarder: Sendable {
         var position = saved ?? Position(time: .zero)
         // Lines of the position's own time that were sent already.
         var skipped = saved?.count ?? 0
-        var savedAt = ContinuousClock.now
+        var savedAt = loop.time.monotonic
         var server = LogConnection(to: destination, for: source.id, loop: loop)
         var cursor = log.cursor(LogOptions(follow: true, since: saved?.time), hasEnded: hasEnded)
         defer {
@@ -66,9 +66,9 @@ struct LogForwarder: Sendable {
                     for message in destination.encode(line, from: source) { try await server.send(message) }
                     position.advance(to: line.timestamp)
                 }
-                if ContinuousClock.now - savedAt > Self.savePause {
+                if loop.time.monotonic - savedAt > Self.savePause {
                     save(position)
-                    savedAt = .now
+                    savedAt = loop.time.monotonic
                 }
             }
         } catch is CancellationError {

@@ -59,13 +59,13 @@ enum LogSink: Sendable {
         }
     }
 
-    func send(_ message: [UInt8]) async throws {
+    func send(_ message: [UInt8], _ time: any TimeSource) async throws {
         switch self {
         case .stream(let stream): try await stream.write(message)
         case .datagrams(let socket):
             for _ in 0..<Self.patience {
                 if try socket.send(message) { return }
-                try await Task.sleep(for: Self.pause)
+                try await time.pause(for: Self.pause)
             }
             throw SystemError(errno: ETIMEDOUT, call: "send")
         }

@@ -46,10 +46,10 @@ struct LogSource: Sendable, Equatable {
     }
 
     /// A program of this host instead of a container.
-    init(program: String, process: String, host: String) {
+    init(program: String, process: String, host: String, createdAt: Timestamp) {
         (id, name, command, tag) = (process, program, program, program)
         (image, imageID, extra) = ("", "", [:])
-        createdAt = WallClock.now()
+        self.createdAt = createdAt
         self.host = host
     }
 

@@ -4,7 +4,8 @@ public import Platform
 
 /// Lines of this program for a log server: the drivers that send the output of containers send them, too.
 public struct ProgramLog: Sendable {
-    private let source: LogSource
+    private let program: String
+    private let host: String
     private let destination: LogDestination
 
     /// - Parameters:
@@ -16,7 +17,8 @@ public struct ProgramLog: Sendable {
             throw EngineError(.invalid, "the log driver \(settings.driver.rawValue) does not send logs to a server")
         }
         self.destination = destination
-        source = LogSource(program: settings.options["tag"] ?? program, process: "\(getpid())", host: host)
+        self.program = settings.options["tag"] ?? program
+        self.host = host
     }
 
     /// Sends lines as they are asked for, however long the server is away. Returns when there are no more, or when the task is cancelled.
@@ -25,6 +27,7 @@ public struct ProgramLog: Sendable {
     public func send(
         on loop: EventLoop, _ next: () async throws -> [(time: Timestamp, text: [UInt8])]?
     ) async throws {
+        let source = LogSource(program: program, process: "\(getpid())", host: host, createdAt: loop.time.wall)
         var server = LogConnection(to: destination, for: source.tag, loop: loop)
         defer { server.close() }
         while let lines = try await next() {

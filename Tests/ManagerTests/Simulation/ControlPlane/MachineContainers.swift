@@ -81,8 +81,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
     private func end(_ id: String, code: Int32, error: String? = nil) {
         guard var container = containers[id], container.record.isAlive else { return }
         let exit = ContainerExit(code: code, wasOutOfMemory: false, at: clock.wall, error: error)
-        container.record.state = .exited
-        container.record.exit = exit
+        container.record.life.phase = .exited(.init(exit: exit))
         let waiters = container.waiters
         container.waiters = []
         containers[id] = container
@@ -120,7 +119,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         try await work(300)
         guard containers[specification.id] == nil else { throw EngineError(.conflict, "the name is taken") }
         let record = ContainerRecord(
-            specification: specification, image: ContentDigest(of: []), state: .created, arguments: [],
+            specification: specification, image: ContentDigest(of: []), arguments: [],
             stopSignal: 15, createdAt: clock.wall)
         containers[specification.id] = Container(record: record)
         for volume in Self.volumes(of: specification) where volumes.updateValue(volume, forKey: volume.name) == nil {
@@ -135,7 +134,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         let image = PretendImage(container.record.specification.image)
         if image == .broken { throw EngineError(.runtime, "exec: no such file") }
         nextProcess += 1
-        container.record.state = .running
+        container.record.life.phase = .running(.init(startedAt: clock.wall))
         containers[id] = container
         simulation.containers.began(Self.task(of: container.record), on: nodeID)
         simulation.volumes.began(
@@ -192,7 +191,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
 
     func connectionsAreAccepted(by id: String) async {}
     func health(of id: String, besides known: ContainerHealth.Status?) async -> ContainerHealth.Status? { nil }
-    func logReader(_ id: String) -> ContainerLog { ContainerLog(path: "/dev/null") }
+    func logReader(_ id: String) -> ContainerLog { ContainerLog(path: "/dev/null", time: SystemTime()) }
     func consumption(of ids: [String]) async -> [String: Consumption] { [:] }
     func hostConsumption() async -> Consumption? { nil }
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8] { [] }

@@ -6,7 +6,7 @@ import Platform
 struct RestartDecision: Equatable {
     static let firstDelay: Duration = .milliseconds(100)
     static let longestDelay: Duration = .seconds(60)
-    /// After a run of so long the delays begin anew.
+    /// After a run of so long the delay is short again.
     static let steadyRun: Duration = .seconds(10)
 
     var policy: RestartPolicy
@@ -40,15 +40,5 @@ struct RestartDecision: Equatable {
         case .always: true
         case .unlessStopped: !wasStoppedByUser
         }
-    }
-}
-
-extension RestartDecision {
-    /// How the restarts of a container stand; nil for a task's, which the managers replace.
-    init?(_ record: ContainerRecord) {
-        guard let policy = record.specification.standalone?.restart else { return nil }
-        self.init(
-            policy: policy, restarts: record.restartCount ?? 0, formerDelay: record.restartDelay,
-            wasStoppedByUser: record.wasStoppedByUser ?? false)
     }
 }

@@ -1,0 +1,54 @@
+import Glibc
+import Platform
+
+extension ContainerEngine {
+    /// Removes a container and all that was made for it. One that runs, or is about to, needs `force`, which kills it.
+    ///
+    /// - Parameter withVolumes: also removes its anonymous volumes that no other container has.
+    public func remove(_ id: String, force: Bool = false, withVolumes: Bool = false) async throws {
+        let record = try record(id)
+        guard !record.life.isBeingRemoved else {
+            throw EngineError(.conflict, "removal of container \(id) is already in progress")
+        }
+        if !force, let state = record.life.refusalToRemove {
+            throw EngineError(
+                .conflict,
+                "You cannot remove a \(state) container \(id). Stop the container before attempting removal or force remove"
+            )
+        }
+        send(.removalBegan, to: id)
+        do {
+            await startIsOver(id)
+            if table[id]?.isAlive == true { _ = try await forceEnd(id) }
+            await released(id)
+            if record.isStandalone { try await networking.detach(id) }
+            await logForwarders.finish(id)
+            try await clear(id)
+        } catch {
+            send(.removalFailed, to: id)
+            throw error
+        }
+        await containerVolumes.forget(record.specification, removesAnonymous: withVolumes)
+        tell("destroy", id)
+        awaitedStreams.dismiss(id)
+        execSessions.forget(container: id)
+        table.remove(id)
+    }
+
+    /// Unmounts a container's root and removes its files and groups, as far as they exist.
+    func clear(_ id: String) async throws {
+        let (paths, cgroups, group) = (paths(id), cgroups, monitorCgroupPath(id))
+        try await runOnThread(named: "clear") {
+            try ContainerFiles(path: paths.files).remove()
+            try Mounts.detach(paths.root)
+            try Mounts.detach(paths.sharedMemory)
+            try VolumePart.unmountAll(in: paths.parts)
+            try LocalVolumes.refuseMounts(in: paths.bundle)
+            for path in [paths.bundle, paths.persistDirectory, paths.exitFile, paths.pidFile, paths.monitorPidFile] {
+                try removeTree(path)
+            }
+            unlink(paths.attachLink)
+            cgroups.removeOnceEmpty(group)
+        }
+    }
+}

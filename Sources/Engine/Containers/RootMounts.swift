@@ -1,0 +1,32 @@
+import Platform
+import Synchronization
+
+/// Mounts and unmounts the root file systems of containers. A root stays mounted while a container or a copy of files needs it.
+final class RootMounts: Sendable {
+    private let locks = NameLocks()
+    /// The number of copies and exports under way, by container ID.
+    private let borrowers = Mutex<[String: Int]>([:])
+
+    /// Mounts the root unless it is mounted, and writes the bundle's files again if asked to.
+    func mount(_ bundle: ContainerBundle, withFiles: Bool) async throws {
+        let id = bundle.specification.id
+        await locks.enter(id)
+        defer { locks.leave(id) }
+        try await runOnThread(named: "bundle") { try Phase.mount.measure { try bundle.renew(withFiles: withFiles) } }
+    }
+
+    /// Keeps the root from being unmounted until `giveBack`.
+    func borrow(_ id: String) { borrowers.withLock { $0[id, default: 0] += 1 } }
+
+    func giveBack(_ id: String) { borrowers.withLock { $0[id] = $0[id].flatMap { $0 > 1 ? $0 - 1 : nil } } }
+
+    /// Unmounts the root unless it is borrowed.
+    ///
+    /// - Parameter isUnused: whether the container itself no longer needs it. It is asked when no mount can be under way.
+    nonisolated(nonsending) func unmount(_ id: String, at root: String, if isUnused: () -> Bool) async throws {
+        await locks.enter(id)
+        defer { locks.leave(id) }
+        guard isUnused(), borrowers.withLock({ $0[id] == nil }) else { return }
+        try await runOnThread(named: "bundle") { try Mounts.detach(root) }
+    }
+}

@@ -1,0 +1,59 @@
+import DockerAPI
+import Platform
+
+/// The loops that run the health checks of containers, one for each container that is checked.
+struct HealthChecks {
+    /// What a loop needs of its container.
+    struct Subject: Sendable {
+        /// The shell of the image, for a check that is a line of text.
+        var shell: @Sendable () async -> [String]?
+        var run: @Sendable (_ command: [String], _ timeout: Duration) async throws -> ContainerEngine.CommandResult
+        /// Gets the health after each check. It is called on the loop's task, which is cancelled if the checks have ended.
+        var report: @Sendable (ContainerHealth) async -> Void
+    }
+
+    private let time: any TimeSource
+    private var loops: [String: Task<Void, any Error>] = [:]
+
+    init(time: any TimeSource) { self.time = time }
+
+    /// Begins to check a container, or goes on where a former daemon or a pause left off.
+    mutating func begin(_ record: ContainerRecord, _ subject: Subject) {
+        end(record.id)
+        guard let settings = record.healthCheck, settings.isActive else { return }
+        // Cancelled by `end`, at the latest when the container ends.
+        loops[record.id] = Task { [time] in try await Self.check(record, settings, subject, time) }
+    }
+
+    /// Ends the checks of a container, and kills a check that is under way.
+    mutating func end(_ id: String) { loops.removeValue(forKey: id)?.cancel() }
+
+    private static func check(
+        _ record: ContainerRecord, _ settings: HealthCheck, _ subject: Subject, _ time: any TimeSource
+    ) async throws {
+        guard let command = settings.command(shell: await subject.shell() ?? ["/bin/sh", "-c"]) else { return }
+        let (startedAt, timeout) = (record.startedAt ?? record.createdAt, ContainerHealth.timeout(settings))
+        var health = record.health ?? ContainerHealth()
+        while !Task.isCancelled {
+            let last = max(startedAt, health.checks.last?.end ?? startedAt)
+            try await time.sleep(for: health.pause(settings, startedAt: startedAt, last: last, now: time.wall))
+            let start = time.wall
+            let (code, output) = await probe(command, timeout, subject)
+            health.take(
+                .init(start: start, end: time.wall, code: code, output: output), of: settings, startedAt: startedAt)
+            await subject.report(health)
+        }
+    }
+
+    private static func probe(
+        _ command: [String], _ timeout: Duration, _ subject: Subject
+    ) async -> (code: Int32, output: String) {
+        do {
+            let result = try await subject.run(command, timeout)
+            if result.isTimedOut { return (result.exitCode, "Health check exceeded timeout (\(timeout.seconds)s)") }
+            return (result.exitCode, ContainerHealth.text(result.output))
+        } catch {
+            return (-1, ContainerHealth.text(Array("\(error)".utf8)))
+        }
+    }
+}
