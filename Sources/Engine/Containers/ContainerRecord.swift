@@ -9,7 +9,7 @@ public struct ContainerRecord: Sendable, Identifiable {
         case created, starting, running, paused, exited
     }
 
-    public var specification: ContainerSpecification
+    @Indirect public var specification: ContainerSpecification
     public var image: ContentDigest
     /// The arguments of its first process, entrypoint included.
     public var arguments: [String]

@@ -1,8 +1,10 @@
+public import Platform
+
 /// The users' settings of a service (Engine API `ServiceSpec`). Absent fields mean the defaults.
 public struct ServiceSpec: Codable, Sendable, Equatable {
     public var name: String?
     public var labels: [String: String]?
-    public var taskTemplate: TaskSpec
+    @Indirect public var taskTemplate: TaskSpec
     public var mode: ServiceMode?
     public var updateConfig: UpdateConfig?
     public var rollbackConfig: UpdateConfig?
