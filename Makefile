@@ -5,10 +5,17 @@ DEPS ?= deploy/install-dependencies
 PREFIX ?= /usr/local
 BUILT ?= .build/release
 SOURCES := Package.swift Sources Tests
+# The compiler spends much of its time in malloc. With huge pages and larger caches it takes about a fifth less.
+export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
+COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build
 # clusterd and clusterctl, side by side.
-PROGRAMS := MARTLET_BUILD=programs $(SWIFT) build
+PROGRAMS := MARTLET_BUILD=programs $(COMPILE)
 # Debug information would be stripped by the package, and takes time.
 RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
+# The quickest complete build, for the tests and the demo: whole modules at once, without index and debug information. It has its
+# own folder, so that `swift build` and `swift test` keep their incremental build in .build.
+QUICK := --scratch-path .build-quick --disable-index-store \
+	-Xswiftc -gnone -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -use-ld=lld
 
 .PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
@@ -59,7 +66,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	SWIFT=$(SWIFT) Tests/run
+	SWIFT=$(SWIFT) BUILD_FLAGS='$(QUICK)' Tests/run
 
 test-long: build
 	Tests/run-long
@@ -67,7 +74,7 @@ test-long: build
 SEEDS ?= 1000
 FROM ?= 1
 simulate: deps
-	$(SWIFT) build $(RELEASE) --product raft-simulate
+	$(COMPILE) $(RELEASE) --product raft-simulate
 	.build/release/raft-simulate --from $(FROM) --seeds $(SEEDS) --keep-going
 
 simulate-state: deps
@@ -111,36 +118,30 @@ bench-kv: release
 
 bench-names:
 	@$(DEPS) build bench
-	$(SWIFT) build $(RELEASE) --product serve-names
+	$(COMPILE) $(RELEASE) --product serve-names
 	deploy/bench/names
 
 bench-catalog: release
 	@$(DEPS) bench
-	$(SWIFT) build $(RELEASE) --product simulate-agents
+	$(COMPILE) $(RELEASE) --product simulate-agents
 	deploy/bench/catalog
 
 bench-scale: release
 	@$(DEPS) bench
-	$(SWIFT) build $(RELEASE) --product simulate-agents
+	$(COMPILE) $(RELEASE) --product simulate-agents
 	deploy/bench/scale
-
-# A release build takes five times as long as a debug build, and debug information a fifth of that. Who has built already goes on
-# with that build.
-DEMO_BUILD := $(if $(wildcard .build/debug/clusterctl),.build,.build-demo)
-DEMO_FLAGS := $(if $(wildcard .build/debug/clusterctl),,--disable-index-store \
-	-Xswiftc -gnone -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2)
 
 demo:
 	@echo 'make demo: about three minutes the first time, half a minute later'
 	@echo '1/3 installing what is missing (the first time: half a minute)'
 	@$(DEPS) build run demo
 	@echo '2/3 building clusterd and clusterctl (the first time: nearly three minutes)'
-	@$(PROGRAMS) --scratch-path $(DEMO_BUILD) $(DEMO_FLAGS)
+	@$(PROGRAMS) $(QUICK)
 	@echo '3/3 starting five hosts and a service on them (20 seconds)'
-	@BIN=$(CURDIR)/$(DEMO_BUILD)/debug deploy/demo/run
+	@BIN=$(CURDIR)/.build-quick/debug deploy/demo/run
 
 demo-down:
 	deploy/demo/down
 
 clean:
-	rm -rf .build .build-demo
+	rm -rf .build .build-quick

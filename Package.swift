@@ -12,7 +12,10 @@ let strict: [SwiftSetting] = [
 ]
 
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
-let waiting: Set = ["clusterctl", "Compose", "YAML", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay"]
+let waiting: Set = [
+    "clusterctl", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay",
+    "Transfers",
+]
 
 func settings(of name: String) -> [SwiftSetting] {
     strict + (waiting.contains(name) ? [.unsafeFlags(["-Osize"], .when(configuration: .release))] : [])

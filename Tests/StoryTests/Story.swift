@@ -5,6 +5,9 @@ import TestSupport
 /// A script that runs the built programs on hosts of its own (network namespaces), as users do.
 struct Story: Sendable {
     static let repository = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
+    /// The folder of the build that this test program belongs to.
+    private static let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
+        .deletingLastPathComponent().path
     private static let limit: Duration = .seconds(580)
 
     let name: String
@@ -46,7 +49,7 @@ struct Story: Sendable {
         let folder = "/tmp/ms-\(Identifier.random().prefix(6))"
         defer { try? Files.remove(folder) }
         let environment = ProcessInfo.processInfo.environment.merging([
-            "BIN": Self.repository + "/.build/debug", "STORY_DIR": folder, "STORY_SUBNET": subnet, "DEMO_DIR": folder,
+            "BIN": Self.programs, "STORY_DIR": folder, "STORY_SUBNET": subnet, "DEMO_DIR": folder,
             "DEMO_PREFIX": "mt", "DEMO_SUBNET": "10.76.0",
         ]) { $1 }
         func run(_ script: String) async throws -> ChildProcess.Output {
