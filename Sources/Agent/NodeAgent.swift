@@ -40,7 +40,10 @@ public actor NodeAgent {
             guard let record = try? await engine.containers.record(task.containerID), record.startedAt != nil,
                 record.specification.volumeOwner == nil
             else { continue }
-            do { try await engine.containers.passAnonymousVolumes(of: record.id, to: task.slotName) } catch {
+            do {
+                try await engine.containers.passAnonymousVolumes(
+                    of: record.id, to: task.slotName, adding: task.labels(ofNewVolume: nil))
+            } catch {
                 Logger("agent").warning("cannot keep anonymous volumes", ["task": task.id, "error": "\(error)"])
             }
         }

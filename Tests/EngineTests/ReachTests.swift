@@ -44,7 +44,7 @@ import Testing
         let routes = APIRoutes { routes in
             ContainerRoutes(node: node).register(in: &routes)
             ImageRoutes(node: node) { _ in nil }.register(in: &routes)
-            VolumeRoutes(node: node).register(in: &routes)
+            VolumeRoutes(node: node) { _ in nil }.register(in: &routes)
         }
         let site = Site(node: node, routes: routes.all)
         let shared = folder.path + "/shared"

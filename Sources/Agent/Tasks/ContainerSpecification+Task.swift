@@ -22,7 +22,11 @@ extension ContainerSpecification {
         hostname = spec.hostname
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false
-        mounts = (spec.mounts ?? []).map(ContainerMount.init)
+        // The task's limit names the sources before their placeholders are filled in.
+        mounts = zip(spec.mounts ?? [], task.spec.containerSpec?.mounts ?? []).map { expanded, written in
+            ContainerMount(expanded, use: VolumeUse(written, of: task))
+        }
+        imageVolumeUse = VolumeUse(nil, of: task)
         volumeOwner = task.passesAnonymousVolumes ? task.slotName : nil
         files = spec.files.map(ContainerFile.init)
         if let resources = task.spec.resources?.limits {
@@ -40,7 +44,7 @@ extension ContainerSpecification {
 }
 
 extension ContainerMount {
-    fileprivate init(_ mount: Mount) {
+    fileprivate init(_ mount: Mount, use: VolumeUse) {
         self.init(
             type: (mount.type ?? .volume).rawValue, source: mount.source.flatMap { $0.isEmpty ? nil : $0 },
             target: mount.target, isReadOnly: mount.readOnly ?? false, sizeBytes: mount.tmpfsOptions?.sizeBytes,
@@ -53,15 +57,21 @@ extension ContainerMount {
             keepsSubmountsWritable = options.readOnlyNonRecursive
             mustBeReadOnlyBelow = options.readOnlyForceRecursive
         }
-        if let options = mount.volumeOptions {
-            var use = VolumeUse()
-            use.driver = options.driverConfig?.name.flatMap { $0.isEmpty ? nil : $0 }
-            use.driverOptions = options.driverConfig?.options
-            use.labels = options.labels
-            use.skipsImageContent = options.noCopy
-            use.subpath = options.subpath.flatMap { $0.isEmpty ? nil : $0 }
-            volume = use
-        }
+        if mount.type ?? .volume == .volume { volume = use }
+    }
+}
+
+extension VolumeUse {
+    /// - Parameter mount: nil for the volumes that the image declares.
+    fileprivate init(_ mount: Mount?, of task: ClusterTask) {
+        self.init()
+        let (options, inherited) = (mount?.volumeOptions, task.labels(ofNewVolume: mount))
+        driver = options?.driverConfig?.name.flatMap { $0.isEmpty ? nil : $0 }
+        driverOptions = options?.driverConfig?.options
+        labels = inherited.isEmpty ? nil : inherited
+        team = task.team(mounting: mount)
+        skipsImageContent = options?.noCopy
+        subpath = options?.subpath.flatMap { $0.isEmpty ? nil : $0 }
     }
 }
 

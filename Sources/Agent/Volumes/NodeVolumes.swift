@@ -32,9 +32,10 @@ public struct EngineVolumes: NodeVolumes {
         // Each `docker run --rm` may create an anonymous volume. The managers have no use for those.
         let kept = engine.containers.volumes.all.filter { !$0.isAnonymous || $0.owner != nil }
         let volumes = kept.prefix(VolumeReport.limit).map { volume in
+            let labels = VolumeLabel.reported(volume.labels)
             var described = NodeVolume(
                 name: volume.name, mounting: NodeVolume.mounting(driver: volume.driver, options: volume.options),
-                owner: volume.owner)
+                owner: volume.owner, labels: labels.isEmpty ? nil : labels)
             described.containers = users[volume.name].map { Array($0.sorted().prefix(Self.namedContainers)) }
             return described
         }

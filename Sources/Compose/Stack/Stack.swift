@@ -5,7 +5,7 @@ public struct Stack: Sendable {
     /// Says which stack an object belongs to.
     public static let nameLabel = StackLabel.name
     /// The image of a service as its file names it.
-    public static let imageLabel = "com.docker.stack.image"
+    public static let imageLabel = StackLabel.image
     /// The number of replicas that the file named when a service was deployed, so that scaling by hand is told from it.
     public static let replicasLabel = "martlet.stack.replicas"
     /// The `platform` that the file names. Platforms without this label come from `docker stack deploy`.

@@ -30,7 +30,7 @@ enum EngineAPIRoutes {
             BuildRoutes(builder: node.builder).register(in: &routes)
             ImageRoutes(node: engine, parseChanges: ConfigurationChanges.parse).register(in: &routes)
             EventRoutes(events: engine.containers.events).register(in: &routes)
-            VolumeRoutes(node: engine).register(in: &routes)
+            VolumeRoutes(node: engine) { policy(of: $0, on: node) }.register(in: &routes)
             UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
             networks.register(in: &routes)
@@ -55,6 +55,13 @@ enum EngineAPIRoutes {
             }
         }
         return routes.all
+    }
+
+    /// The policy of the token with which the gate admitted a request; nil without a token. A token that is gone allows nothing.
+    private static func policy(of request: HTTPRequest, on node: LocalNode) -> AccessPolicy? {
+        request.headers[AccessToken.callerField].map {
+            node.discovery.tokens?.tokens[$0]?.policy ?? AccessPolicy(rules: [])
+        }
     }
 
     /// The routes about single containers, as the node that has the container answers them.

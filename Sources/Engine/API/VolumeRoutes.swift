@@ -1,7 +1,7 @@
 public import Access
 import DockerAPI
-import HTTP
-import Model
+public import HTTP
+public import Model
 import Platform
 
 /// The Engine API's routes for volumes of this node.
@@ -10,23 +10,46 @@ public struct VolumeRoutes: Sendable {
     private static let pruneFilters: Set<String> = ["all", "label", "label!"]
 
     let node: NodeEngine
+    private let policy: @Sendable (HTTPRequest) -> AccessPolicy?
     private var engine: ContainerEngine { node.containers }
     private var volumes: VolumeStore { node.containers.volumes }
 
-    public init(node: NodeEngine) { self.node = node }
+    /// - Parameter policy: finds the policy of a request's token; nil for a caller without one.
+    public init(node: NodeEngine, policy: @escaping @Sendable (HTTPRequest) -> AccessPolicy?) {
+        self.node = node
+        self.policy = policy
+    }
 
     /// Adds `/volumes` to the API.
     public func register(in routes: inout APIRoutes) {
-        routes.node.get("/volumes", .read(.volume, .all)) { try await list($0) }
+        routes.node.get("/volumes", .read(.volume, .byLabels)) { try await list($0) }
         routes.node.change(.post, "/volumes/create", .write(.volume, .all, reach: .possible).auditingName) {
             try await create($0)
         }
         routes.node.change(.post, "/volumes/prune", .write(.volume, .all, reach: .never)) { try await prune($0) }
-        routes.node.get("/volumes/{name...}", .read(.volume, .all)) { try await inspect($0) }
-        routes.node.change(.delete, "/volumes/{name...}", .write(.volume, .all, reach: .never)) { request in
-            try await engine.containerVolumes.remove(request.capture("name"), force: request.query.flag("force"))
-            return HTTPResponse(.noContent)
+        routes.node.get("/volumes/{name...}", .read(.volume, .byLabels)) { try await inspect($0) }
+        routes.node.change(.delete, "/volumes/{name...}", .write(.volume, .byLabels, reach: .never)) {
+            try await remove($0)
         }
+    }
+
+    /// Whether the caller has the access to a volume with these labels.
+    private func allows(_ access: AccessPolicy.Access, _ labels: [String: String]?, _ request: HTTPRequest) -> Bool {
+        policy(request)?.allows(access, .volume, labels: labels) ?? true
+    }
+
+    private func remove(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let (name, force) = (try request.capture("name"), request.query.flag("force"))
+        let labels = volumes.volume(name)?.labels
+        if allows(.write, labels, request) {
+            try await engine.containerVolumes.remove(name, force: force)
+        } else if allows(.read, labels, request) {
+            throw HTTPError(
+                .forbidden, "Permission denied: the token lacks write of volume \(name.prefix(200)) with its labels")
+        } else if !force {
+            throw VolumeStore.missing(name)
+        }
+        return HTTPResponse(.noContent)
     }
 
     private func list(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -34,7 +57,7 @@ public struct VolumeRoutes: Sendable {
         let isDangling = try filters.truth("dangling")
         let names = filters.patterns("name")
         var found: [EngineVolume] = []
-        for volume in try await all() {
+        for volume in try await all() where allows(.read, volume.labels, request) {
             guard filters["driver"]?.contains(volume.driver) ?? true,
                 names?.contains(where: { $0.matches(volume.name) }) ?? true, filters.matchLabels(volume.labels)
             else { continue }
@@ -102,7 +125,9 @@ public struct VolumeRoutes: Sendable {
 
     private func inspect(_ request: HTTPRequest) async throws -> HTTPResponse {
         let name = try request.capture("name")
-        if let volume = volumes.volume(name) { return try .json(await shown(volume)) }
+        let made = volumes.volume(name)
+        guard allows(.read, made?.labels, request) else { throw VolumeStore.missing(name) }
+        if let made { return try .json(await shown(made)) }
         for plugin in await volumes.plugins.all() {
             if let known = try? await plugin.volume(name) { return try .json(Self.shown(known, plugin)) }
         }

@@ -39,6 +39,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var volumesFrom: [String]?
     /// Containers with the same owner have the same anonymous volumes, which outlive them. The slot of a stack's task is an owner.
     public var volumeOwner: String?
+    /// How it uses the volumes that its image declares; nil takes all defaults.
+    public var imageVolumeUse: VolumeUse?
     public var files: [ContainerFile] = []
 
     public var limits = ContainerLimits()

@@ -21,7 +21,8 @@ extension ContainerEngine {
             inherited += MountPlan.inherited(other.specification.mounts, isReadOnly: mode.isReadOnly)
         }
         let declared = image.execution?.volumes.map { Array($0.keys) } ?? []
-        let plan = MountPlan(imageVolumes: declared, inherited: inherited) { [volumes] target in
+        let plan = MountPlan(imageVolumes: declared, imageVolumeUse: specification.imageVolumeUse, inherited: inherited)
+        { [volumes] target in
             specification.volumeOwner.map { volumes.name(ownedBy: $0, at: target) } ?? Identifier.randomHex(bytes: 32)
         }
         let runtime = try runtimes.wanted(by: specification)
@@ -63,7 +64,7 @@ extension ContainerEngine {
     }
 
     /// Lets the anonymous volumes of a container that was created without an owner pass to the owner's next one.
-    public func passAnonymousVolumes(of id: String, to owner: String) async throws {
-        try await volumes.pass(try record(id).specification.mounts, to: owner)
+    public func passAnonymousVolumes(of id: String, to owner: String, adding labels: [String: String]) async throws {
+        try await volumes.pass(try record(id).specification.mounts, to: owner, adding: labels)
     }
 }

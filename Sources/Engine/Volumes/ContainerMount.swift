@@ -1,3 +1,5 @@
+public import Model
+
 /// A file system inside the container that is not the image's. Part of `ContainerRecord`, so a field that is added must be optional.
 public struct ContainerMount: Codable, Sendable, Equatable {
     /// Where a mount was asked for. It is shown there again.
@@ -68,6 +70,8 @@ public struct VolumeUse: Codable, Sendable, Equatable {
     public var driver: String?
     public var driverOptions: [String: String]?
     public var labels: [String: String]?
+    /// The container is created only if the volume is a plain folder with this team's labels; nil accepts any volume.
+    public var team: Team?
     /// Leaves an empty volume empty.
     public var skipsImageContent: Bool?
     /// A directory or file in the volume that is mounted instead of the whole.

@@ -76,7 +76,7 @@ final class ContainerVolumes: Sendable {
         }
     }
 
-    /// Creates the volumes of a container that do not exist yet.
+    /// Creates the volumes of a container that do not exist yet, and refuses those that its team may not mount.
     func create(for container: ContainerSpecification) async throws {
         for mount in container.mounts {
             guard let name = mount.volumeName else { continue }
@@ -90,7 +90,8 @@ final class ContainerVolumes: Sendable {
                     wanted.labels.merge(Volume.labels(ownedBy: owner, at: mount.target)) { $1 }
                 }
             }
-            _ = try await create(wanted)
+            try mount.checkName()
+            try mount.check(try await create(wanted))
         }
     }
 

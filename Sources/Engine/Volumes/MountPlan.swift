@@ -5,6 +5,8 @@ import Platform
 struct MountPlan {
     /// Targets of anonymous volumes that the image declares.
     var imageVolumes: [String]
+    /// How those volumes are used.
+    var imageVolumeUse: VolumeUse?
     /// Mounts of other containers (`--volumes-from`).
     var inherited: [ContainerMount]
     /// Names an anonymous volume, given its target.
@@ -29,7 +31,7 @@ struct MountPlan {
             // An image may say anything; a volume over the whole root would hide it.
             guard let target = try? MountText.target(target) else { continue }
             var mount = ContainerMount(type: "volume", target: target)
-            mount.origin = .image
+            (mount.origin, mount.volume) = (.image, imageVolumeUse)
             anonymous.append(mount)
         }
         for mount in anonymous where !result.contains(where: { $0.target.hasSameBytes(as: mount.target) }) {

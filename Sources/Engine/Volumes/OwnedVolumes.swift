@@ -3,12 +3,12 @@ import Platform
 /// Anonymous volumes that pass from one container to the next of the same owner (`ContainerSpecification.volumeOwner`).
 extension VolumeStore {
     /// Gives the anonymous volumes among these mounts to an owner that has none for their targets.
-    func pass(_ mounts: [ContainerMount], to owner: String) async throws {
+    func pass(_ mounts: [ContainerMount], to owner: String, adding labels: [String: String]) async throws {
         for mount in mounts where mount.volume?.isAnonymous == true {
             guard let name = mount.volumeName, volume(ownedBy: owner, at: mount.target) == nil else { continue }
             await locks.enter(name)
             defer { locks.leave(name) }
-            try await add(Volume.labels(ownedBy: owner, at: mount.target), to: name)
+            try await add(labels.merging(Volume.labels(ownedBy: owner, at: mount.target)) { $1 }, to: name)
         }
     }
 

@@ -9,19 +9,21 @@ struct ClusterVolumeRoutes: Sendable {
     let api: ClusterAPI
 
     static func register(in leader: inout LeaderRoutes) {
-        leader.get("/cluster/volumes", .read(.volume, .all)) { api, request in
+        leader.get("/cluster/volumes", .read(.volume, .byLabels)) { api, request in
             try Self(api: api).checkLevel()
-            let snapshot = api.snapshot
+            let view = try api.view(for: request)
+            let snapshot = view.snapshot
             let records = request.query["node"].map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
-            return try .json(records.filter(snapshot.counts).map { Self.summary(of: $0, snapshot) })
+            return try .json(
+                records.filter { view.shows($0) && snapshot.counts($0) }.map { Self.summary(of: $0, snapshot) })
         }
-        leader.post("/cluster/volumes/bind", .write(.volume, .all, reach: .never)) { api, request in
+        leader.post("/cluster/volumes/bind", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, choice, view in
                 guard let node = choice.node else { throw Refusal(.invalid, "the member Node is missing") }
                 return try choices.bind(to: try view.findNode(node), allowsEmpty: choice.allowsEmpty ?? false)
             }
         }
-        leader.post("/cluster/volumes/release", .write(.volume, .all, reach: .never)) { api, request in
+        leader.post("/cluster/volumes/release", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, _, _ in try choices.release() }
         }
     }

@@ -36,11 +36,13 @@ struct JobRoutes: Sendable {
         leader.post("/cluster/jobs/{id}/runs", .write(.service, .byLabels, reach: .possible)) { api, request in
             let (id, given) = (try request.capture("id"), try await request.decode(JobRunRequest.self))
             try await Self(api: api).checkLevel(for: given)
+            let level = await api.operations.commandLevel()
             let begun = try await api.update { transaction in
                 let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
                 let (changed, number) = try rules.run(
                     service, with: given.parameters ?? [:], key: given.key, at: transaction.now)
+                try ServiceRoutes.checkLevel(ofLimitIn: changed, level)
                 try transaction.put(changed)
                 return Begun(number: number, id: JobRun.id(number, of: service.id), isNew: changed != service)
             }

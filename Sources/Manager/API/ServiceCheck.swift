@@ -154,6 +154,7 @@ extension ServiceCheck {
             } else {
                 service = try rules.create(spec, id: Identifier.random(), at: transaction.now)
             }
+            try ServiceRoutes.checkLevel(ofLimitIn: service, level)
             if level >= CommandLevel.volumes {
                 try VolumeCheck(service: service, former: former, snapshot: transaction.snapshot).check()
             }

@@ -234,6 +234,14 @@ struct ServiceRoutes: Sendable {
             .serviceUnavailable, "not all managers support \(lacking.2) yet. Upgrade clusterd on all managers first")
     }
 
+    /// Refuses a team's named volumes until all managers know `VolumeLimit`. An older leader would start tasks without it.
+    static func checkLevel(ofLimitIn service: Service, _ level: Int) throws {
+        guard level < CommandLevel.volumes, service.volumeLimit?.sources.isEmpty == false else { return }
+        throw HTTPError(
+            .serviceUnavailable,
+            "not all managers support volumes for tokens with labels yet. Upgrade clusterd on all managers first")
+    }
+
     /// For each feature: whether the spec uses it, the level that managers need, and its name.
     private static func needs(of spec: ServiceSpec) -> [(Bool, Int, String)] {
         [

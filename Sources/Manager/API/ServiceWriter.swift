@@ -6,12 +6,12 @@ internal import Store
 struct ServiceWriter {
     /// In a call to the leader: who calls, as the manager knows it that was asked.
     private let author: String?
-    /// Managers of earlier versions know no versions of services.
-    private let keepsVersions: Bool
+    /// The command level that all managers have.
+    private let level: Int
 
     init(_ api: ClusterAPI, _ request: HTTPRequest) async {
         author = request.headers[CallerName.field]
-        keepsVersions = await api.operations.commandLevel() >= CommandLevel.workloads
+        level = await api.operations.commandLevel()
     }
 
     /// - Parameters:
@@ -21,8 +21,10 @@ struct ServiceWriter {
         _ service: Service, after former: Service?, _ reason: String, _ rules: ServiceRules,
         in transaction: inout Transaction
     ) throws {
+        try ServiceRoutes.checkLevel(ofLimitIn: service, level)
         try transaction.put(service)
-        guard keepsVersions else { return }
+        // Managers of earlier versions know no versions of services.
+        guard level >= CommandLevel.workloads else { return }
         let worked = former.map(rules.hasSettled) ?? false
         try VersionHistory.note(service, after: former, by: author, reason, formerWorked: worked, in: &transaction)
     }

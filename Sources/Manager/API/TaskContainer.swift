@@ -89,7 +89,10 @@ extension AccessView {
         guard let policy, !policy.allows(.write, .container) else { return }
         let spec = ServiceSpec(
             name: task.serviceName, labels: task.accessLabels(in: snapshot), taskTemplate: task.spec)
-        do { try ServiceReach(view: self).check(spec) } catch {
+        do {
+            try ServiceReach(view: self).check(spec)
+            try TeamVolumes(self, writing: .container, with: spec.labels)?.checkVolumes(of: task, allowsUnknown: false)
+        } catch {
             throw Refusal(
                 .forbidden,
                 "Permission denied: container \(task.containerName) has access to more than token \(caller) has (\(error))"

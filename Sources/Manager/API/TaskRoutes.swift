@@ -25,8 +25,8 @@ struct TaskRoutes: Sendable {
     }
 
     private func find(_ request: HTTPRequest) throws -> ClusterTask {
-        let id = try request.capture("id")
-        return try api.view(for: request).find(ClusterTask.self, id)
+        let view = try api.view(for: request)
+        return view.redacting(try view.find(ClusterTask.self, try request.capture("id")))
     }
 
     private func list(_ request: HTTPRequest) throws -> [ClusterTask] {
@@ -46,7 +46,7 @@ struct TaskRoutes: Sendable {
                 && filters.allow("desired-state") { Self.is(task, desired: $0) }
                 && filters.allow("_up-to-date") { Self.isUpToDate(task, snapshot) == ($0 == "true" || $0 == "1") }
                 && filters.allow("runtime") { $0 == "container" }
-        }
+        }.map(view.redacting)
     }
 
     private static func `is`(_ task: ClusterTask, on node: String, _ snapshot: Snapshot) -> Bool {

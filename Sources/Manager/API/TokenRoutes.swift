@@ -145,7 +145,7 @@ struct TokenRoutes: Sendable {
         guard rule.kind.isLabelled || rule.kind == .any else {
             throw HTTPError(
                 .badRequest,
-                "labels are only valid in rules for services, tasks, containers, nodes, networks, secrets and configs, not for "
+                "labels are only valid in rules for services, tasks, containers, nodes, networks, volumes, secrets and configs, not for "
                     + rule.kind.rawValue)
         }
         guard (1...Limits.labels).contains(labels.count) else {

@@ -92,7 +92,8 @@ struct AccessView: Sendable {
             "Permission denied: token \(caller) lacks \(access.rawValue) of \(object)\(reason)\(advice)")
     }
 
-    private func allows<Object: LabelledObject>(_ access: AccessPolicy.Access, _ object: Object) -> Bool {
+    /// Whether the caller has the access to the object.
+    func allows<Object: LabelledObject>(_ access: AccessPolicy.Access, _ object: Object) -> Bool {
         policy?.allows(access, Object.accessKind, labels: object.accessLabels(in: snapshot)) ?? true
     }
 }

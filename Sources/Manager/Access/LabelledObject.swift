@@ -6,7 +6,7 @@ protocol LabelledObject: ClusterObject {
     /// The kind's name in access rules.
     static var accessKind: AccessPolicy.Kind { get }
 
-    /// The labels that count for who may do what: none that a node says of itself.
+    /// The labels that count for who may do what: for a node, none that it reports itself.
     func accessLabels(in snapshot: Snapshot) -> [String: String]
 }
 
@@ -31,6 +31,11 @@ extension Node: LabelledObject {
 extension Network: LabelledObject {
     static var accessKind: AccessPolicy.Kind { .network }
     func accessLabels(in snapshot: Snapshot) -> [String: String] { labels }
+}
+
+extension ClusterVolume: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .volume }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { volume.labels ?? [:] }
 }
 
 extension FileObject: LabelledObject {

@@ -34,6 +34,7 @@ struct Reconciler {
         allocator.planNodes(&draft)
         var ports = PublishedPorts(draft.snapshot.all(Service.self))
         for id in serviceIDs {
+            ServiceGroups.rememberMain(of: id, &draft)
             VolumeBinder.plan(id, &draft)
             allocator.plan(id, ports: &ports, &draft)
             planTasks(of: id, &draft)

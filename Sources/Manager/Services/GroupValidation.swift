@@ -96,6 +96,11 @@ struct GroupValidation: Sendable {
         }
         // In its network namespace, its traffic can be read.
         if !view.isWhole { _ = try view.find(Service.self, found.id, for: .write) }
+        if let team = view.policy?.team(writing: .service, with: spec.labels), !team.labels.isEmpty,
+            !team.owns(found.spec.labels)
+        {
+            throw refuse("\(name) lacks the label \(team). Give both services the same one")
+        }
         return found
     }
 }

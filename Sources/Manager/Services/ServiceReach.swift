@@ -6,16 +6,16 @@ internal import Store
 
 /// Objects that a service lets its containers reach, compared with its writer's rights. Whoever writes a service can
 /// read what is in its containers. So the writer needs the right to read the secrets, configs and networks, and `admin`
-/// where the containers reach their node.
+/// where the containers reach their node. `TeamVolumes` decides whose volumes they may mount.
 struct ServiceReach: Sendable {
     let view: AccessView
 
     /// - Parameter former: what it was; a change that leaves the containers as they are needs nothing for what they have already.
     /// - Throws: `Refusal` for what the caller may not read, in the words for what is not there.
     func check(_ spec: ServiceSpec, from former: ServiceSpec? = nil) throws {
-        guard let policy = view.policy else { return }
+        guard !view.isWhole else { return }
         let container = spec.taskTemplate.containerSpec
-        let unchanged = former?.taskTemplate.containerSpec == container ? former : nil
+        let unchanged = spec.hasSameContainers(as: former) ? former : nil
         let known = Set(unchanged?.attachedNetworks.map(\.target) ?? [])
         for config in spec.attachedNetworks where !NetworkAttachmentConfig.predefined.contains(config.target) {
             let network = try view.snapshot.find(Network.self, config.target, kind: "network")
@@ -26,10 +26,6 @@ struct ServiceReach: Sendable {
         if unchanged == nil, let container {
             try check(Secret.self, container.secrets ?? [])
             try check(Config.self, container.configs ?? [])
-            // A volume may hold another team's data, which a caller who may change all services can read anyway.
-            if let name = container.mounts?.compactMap(\.volumeName).first, !policy.allows(.write, .service) {
-                try view.check(.admin, .service, with: spec.labels, for: "the volume \(name.prefix(200))")
-            }
         }
         let given = unchanged.map { reach(of: $0) } ?? []
         if let added = reach(of: spec).first(where: { !given.contains($0) }) {
@@ -39,14 +35,16 @@ struct ServiceReach: Sendable {
 
     /// The ways to their node that the tasks will have, with the volumes and the main service as they are now.
     private func reach(of spec: ServiceSpec) -> [NodeReach] {
-        var result = outline(of: spec)
+        // For a token with labels, `TeamVolumes` and the node check the names that placeholders really give.
+        var result = outline(of: spec, guessesNames: view.policy?.allows(.write, .service) == true)
         // Each of the names counts: when one service is removed, the next one becomes the main service.
         let mains = (spec.group?.mainNames(spec.labels) ?? []).flatMap { view.snapshot.named(Service.self, $0) }
-        result.joined = mains.flatMap { outline(of: $0.spec).reach }
+        result.joined = mains.flatMap { outline(of: $0.spec, guessesNames: true).reach }
         return result.reach
     }
 
-    private func outline(of spec: ServiceSpec) -> ContainerOutline {
+    /// - Parameter guessesNames: whether a volume name with placeholders counts as every volume that it may stand for.
+    private func outline(of spec: ServiceSpec, guessesNames: Bool) -> ContainerOutline {
         var outline = ContainerOutline()
         outline.isOnHostNetwork = spec.isOnHostNetwork
         outline.logOptions = spec.taskTemplate.logDriver?.options ?? [:]
@@ -54,7 +52,8 @@ struct ServiceReach: Sendable {
         outline.mounts = (container.mounts ?? []).map { mount -> ContainerOutline.Mount in
             switch mount.type ?? .volume {
             case .tmpfs: .memory
-            case .volume: .volume(mount.source ?? "", hasDriverOptions: hasDriverOptions(mount))
+            case .volume:
+                .volume(mount.source ?? "", hasDriverOptions: hasDriverOptions(mount, guessesNames: guessesNames))
             default: .path(mount.source ?? "")
             }
         }
@@ -66,13 +65,13 @@ struct ServiceReach: Sendable {
     }
 
     /// Whether the mount gives options, or may mean a volume that some node has with options of the local driver.
-    private func hasDriverOptions(_ mount: Mount) -> Bool {
+    private func hasDriverOptions(_ mount: Mount, guessesNames: Bool) -> Bool {
         if mount.volumeOptions?.driverConfig?.options?.isEmpty == false { return true }
         guard let name = mount.volumeName else { return false }
         // Placeholders can stand for any text.
         let (start, placeholders) = name.cut(bytes: "{{")
         let records =
-            placeholders == nil
+            placeholders == nil || !guessesNames
             ? view.snapshot.volumes(named: name)
             : view.snapshot.all(ClusterVolume.self).filter { $0.volume.name.hasPrefix(bytes: String(start)) }
         return records.contains { $0.volume.mounting != nil && $0.volume.driver == "local" }
@@ -86,5 +85,14 @@ struct ServiceReach: Sendable {
             }
             throw ServiceValidation.invalid("\(type.kind) not found: \(reference.name ?? "")")
         }
+    }
+}
+
+extension ServiceSpec {
+    /// Whether both specs give the same containers. The source of a mount may depend on the service's labels.
+    func hasSameContainers(as other: ServiceSpec?) -> Bool {
+        guard let other, other.taskTemplate.containerSpec == taskTemplate.containerSpec else { return false }
+        return labels == other.labels
+            || taskTemplate.containerSpec?.mounts?.contains { $0.uses(".Service.Labels") } != true
     }
 }

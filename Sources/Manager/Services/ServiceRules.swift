@@ -13,14 +13,13 @@ struct ServiceRules: Sendable {
     func create(_ given: ServiceSpec, id: String, at now: Timestamp) throws -> Service {
         try view.check(.write, .service, with: given.labels)
         try ServiceReach(view: view).check(given)
-        try checkPriority(of: given, from: nil)
         var given = given
         if given.name?.isEmpty != false {
             given.name = RandomName.make { view.snapshot.named(Service.self, $0).isEmpty }
         }
         var service = Service(id: id, createdAt: now, spec: try ServiceValidation(view).checked(given, serviceID: id))
         if service.spec.isJob { service.jobStatus = JobStatus() }
-        return service
+        return try limiting(service, after: nil, changesContainers: true)
     }
 
     /// The service with another spec. Its name and mode stay.
@@ -141,7 +140,6 @@ struct ServiceRules: Sendable {
 
     private func replaceSpec(of service: Service, by spec: ServiceSpec) throws -> Service {
         try view.check(.write, .service, with: spec.labels)
-        try checkPriority(of: spec, from: service.spec)
         var result = service
         if hasSettled(service) || service.previousSpec == nil { result.previousSpec = service.spec }
         if spec.group != service.spec.group || !spec.effectiveTaskSpec.means(service.spec.effectiveTaskSpec)
@@ -157,16 +155,7 @@ struct ServiceRules: Sendable {
         if worked(spec, in: service) { result.promotedVersion = result.specVersion }
         result.specBase = service.version
         result.updateStatus = Self.continuedUpdate(of: service, in: result)
-        return result
-    }
-
-    /// A high priority displaces the tasks of other teams, so a token with labels needs `admin` to raise it above the default.
-    private func checkPriority(of spec: ServiceSpec, from former: ServiceSpec?) throws {
-        guard view.policy?.allows(.write, .service) == false else { return }
-        let usual = PlacementLabels.defaultPriority
-        let priority = { (spec: ServiceSpec?) in spec?.labels?[PlacementLabels.priority].flatMap { Int($0) } ?? usual }
-        guard priority(spec) > max(usual, priority(former)) else { return }
-        try view.check(.admin, .service, with: spec.labels, for: "a priority above \(usual)")
+        return try limiting(result, after: service.spec, changesContainers: !spec.hasSameContainers(as: service.spec))
     }
 
     /// The status of an update that goes on after a change which needs no other tasks; nil if the planners are to begin again.

@@ -4,6 +4,7 @@ internal import Store
 
 /// What users decide about the data of a slot: which copy it uses, or that it goes on without it.
 struct VolumeChoices {
+    private let view: AccessView
     private var draft: Draft
     /// The slot that is being changed.
     private var task: ClusterTask
@@ -15,6 +16,7 @@ struct VolumeChoices {
     /// - Parameter reference: a slot such as `db.1`, or a service that has only one.
     /// - Throws: `Refusal` if there is no such slot, or the caller may not change its service.
     init(_ reference: String, _ view: AccessView, at now: Timestamp) throws {
+        self.view = view
         draft = Draft(view.snapshot, now: now, monotonic: .zero, identifiers: UpdateRehearsal.Identifiers())
         let (service, number) = try Self.slot(reference, view)
         task = service.example(slot: number)
@@ -58,7 +60,7 @@ struct VolumeChoices {
     /// Makes a change for the slot and for all that share its volumes in its stack. Left behind, those would work on another copy.
     private mutating func forEachSharer(
         _ change: (inout VolumeChoices) throws -> [ClusterVolume]
-    ) rethrows -> [ClusterVolume] {
+    ) throws -> [ClusterVolume] {
         let snapshot = draft.snapshot
         var slots = [(task, volumes)]
         var index = 0
@@ -76,6 +78,7 @@ struct VolumeChoices {
             }
             index += 1
         }
+        for (_, volumes) in slots { try checkRights(for: volumes.bound, of: volumes.service) }
         let services = Set(slots.map(\.1.service.id))
         if services.count > 1 { unbindUnusedSlots(of: services, from: volumes.bound) }
         var records: [ClusterVolume] = []
@@ -85,7 +88,19 @@ struct VolumeChoices {
                 records.append(record)
             }
         }
+        try checkRights(for: records.compactMap { snapshot.get(ClusterVolume.self, $0.id) }, of: volumes.service)
         return records
+    }
+
+    /// Refuses a caller with labels a decision about the services or volumes of others.
+    private func checkRights(for records: [ClusterVolume], of service: Service) throws(Refusal) {
+        guard view.policy?.allows(.write, .volume) == false else { return }
+        guard view.allows(.write, service), records.allSatisfy({ view.allows(.write, $0) }) else {
+            throw Refusal(
+                .forbidden,
+                "Permission denied: token \(view.caller) may not change all volumes and services that this affects. "
+                    + "Ask an administrator")
+        }
     }
 
     /// A slot that was scaled away would return to the copy that the others leave.
@@ -110,6 +125,12 @@ struct VolumeChoices {
         }
         guard !node.status.hasLeft else { throw Refusal(.invalid, "\(host) has left the cluster") }
         let known = draft.snapshot.volumes(onNode: node.id)
+        if let other = known.first(where: { names.contains($0.volume.name) && !volumes.mayUse($0) }) {
+            throw Refusal(
+                .forbidden,
+                "the volume \(other.volume.name) on \(host) does not belong to the team of \(volumes.slot). Choose another node"
+            )
+        }
         let absent = names.filter { name in !known.contains { $0.volume.name == name && $0.state == .present } }
         guard absent.isEmpty || allowsEmpty || !node.reportsVolumes else {
             throw Refusal(

@@ -51,7 +51,7 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let plannedStop = DispatchFeatures(rawValue: 1 << 22)
     /// A manager takes `usage`.
     public static let usage = DispatchFeatures(rawValue: 1 << 10)
-    /// An agent reports all of its volumes. A manager takes `volumes`.
+    /// An agent reports all of its volumes, and enforces `VolumeLimit`. A manager takes `volumes`.
     public static let volumes = DispatchFeatures(rawValue: 1 << 29)
 
     /// All that this version takes.

@@ -22,8 +22,8 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         /// Whether its objects carry labels that users give: a task and its container have those of the service.
         public var isLabelled: Bool {
             switch self {
-            case .service, .task, .node, .network, .secret, .config, .container: true
-            case .any, .image, .volume, .key, .session, .catalog, .cluster: false
+            case .service, .task, .node, .network, .secret, .config, .container, .volume: true
+            case .any, .image, .key, .session, .catalog, .cluster: false
             }
         }
     }

@@ -45,6 +45,8 @@ public struct ClusterTask: ClusterObject {
     public var replaces: String?
     /// The volumes that keep it on its node: it has no other place to run. An extra field.
     public var boundVolumes: [String]?
+    /// Copied from its service. An extra field.
+    public var volumeLimit: VolumeLimit?
     /// Set on the tasks of a service that belongs to another one. An extra field.
     public var mainTask: MainTask?
     /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
@@ -105,6 +107,7 @@ public struct ClusterTask: ClusterObject {
         case displaces = "Displaces"
         case replaces = "Replaces"
         case boundVolumes = "BoundVolumes"
+        case volumeLimit = "VolumeLimit"
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"
     }

@@ -30,6 +30,15 @@ public struct Service: SpecifiedObject {
     public var volumePlaces: [VolumePlace]?
     /// Whether the bindings of its slots are stored as `ClusterVolume`.
     public var hasVolumeRecords: Bool?
+    /// Set once a token with labels has written or run it. Its tasks then displace and join only those of this team. An extra field, as are
+    /// the next three.
+    public var team: Team?
+    /// Whether a caller without labels has chosen its priority since the team's last change. Nil for no.
+    public var displacesOtherTeams: Bool?
+    /// Set once a token with labels has written its containers.
+    public var volumeLimit: VolumeLimit?
+    /// For a member of a group: the name of the main service that it found in its own stack. It joins no service of another name.
+    public var mainName: String?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -61,6 +70,10 @@ public struct Service: SpecifiedObject {
         case scaling = "Scaling"
         case volumePlaces = "VolumePlaces"
         case hasVolumeRecords = "HasVolumeRecords"
+        case team = "Team"
+        case displacesOtherTeams = "DisplacesOtherTeams"
+        case volumeLimit = "VolumeLimit"
+        case mainName = "MainName"
         case serviceStatus = "ServiceStatus"
     }
 }

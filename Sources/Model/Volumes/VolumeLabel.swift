@@ -15,6 +15,8 @@ public enum VolumeLabel {
 /// The label by which services, networks and volumes belong to a stack.
 public enum StackLabel {
     public static let name = "com.docker.stack.namespace"
+    /// On a service: its image as the Compose file names it.
+    public static let image = "com.docker.stack.image"
 }
 
 extension Node {

@@ -13,6 +13,8 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var slots: [String]
     /// For people: those slots, global services and other containers. Slots of removed services are marked.
     public var users: [String]
+    /// The labels that its node has reported; nil for none.
+    public var labels: [String: String]?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {
         name = record.volume.name
@@ -23,6 +25,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         self.status = status
         self.users = users
         slots = record.slots
+        labels = record.volume.labels
     }
 
     enum CodingKeys: String, CodingKey {
@@ -34,6 +37,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         case status = "Status"
         case users = "Users"
         case slots = "Slots"
+        case labels = "Labels"
     }
 }
 

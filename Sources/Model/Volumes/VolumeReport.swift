@@ -27,8 +27,11 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     public var owner: String?
     /// Names of some containers that mount it and belong to no service.
     public var containers: [String]?
+    /// See `VolumeLabel.reported(_:with:)`; nil for none.
+    public var labels: [String: String]?
 
-    public init(name: String, mounting: String? = nil, owner: String? = nil) {
+    public init(name: String, mounting: String? = nil, owner: String? = nil, labels: [String: String]? = nil) {
+        self.labels = labels
         self.name = name
         self.mounting = mounting
         self.owner = owner
@@ -40,6 +43,7 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case size = "Size"
         case owner = "Owner"
         case containers = "Containers"
+        case labels = "Labels"
     }
 
     /// The driver's name.

@@ -46,6 +46,7 @@ public struct PendingTask: Sendable, Equatable {
         if task.spec.mountsVolumeParts { features.insert(.volumeParts) }
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.requestsDevices { features.insert(.devices) }
+        if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
     }
 
     /// Whether both ask the same of a node, so that one look at the nodes serves both.

@@ -240,10 +240,10 @@ import Testing
             let hardened =
                 #","CapabilityDrop":["ALL"],"CapabilityAdd":["CAP_CHOWN"],"Privileges":{"NoNewPrivileges":true}"#
             #expect(try await create(service("hardened", "redsecret", "rednet", hardened)).status == 201)
-            // A volume may have the other team's data, which is no secret for who may change its services.
+            // A manager of an earlier version would not keep the team to its own volumes.
             let volume = service(
                 "b", "redsecret", "rednet", #","Mounts":[{"Type":"volume","Source":"data","Target":"/data"}]"#)
-            #expect(try await create(volume).status == 403)
+            #expect(try await create(volume).status == 503)
             try await two.make("both", [.init(kind: .any, access: .write)])
             #expect(try await two.status(.post, "/services/create", volume, as: "both") == 201)
             // What an operator gave a service stays with it, as long as its containers are what they were.
@@ -352,6 +352,20 @@ import Testing
             ])
             #expect(try AccessView(two.api.cluster.snapshot, tokenID: two.red).redacting(plan) == expected)
             #expect(try AccessView(two.api.cluster.snapshot, tokenID: nil).redacting(plan) == plan)
+        }
+    }
+
+    @Test func taskListHidesWhoDisplacedATask() async throws {
+        try await run { (two: Two) async throws in
+            let service = two.api.cluster.snapshot.named(Service.self, "redweb")[0]
+            var task = service.example(slot: 1)
+            (task.status.error, task.displaces) = ("displaced by blueweb.1, priority 80 over 50", ["taskblue"])
+            try await two.api.cluster.write { try $0.put(task) }
+            for path in ["/tasks", "/tasks/\(task.id)"] {
+                let text = try await two.api.call(.get, path, as: two.red).text
+                #expect(text.contains("displaced by (hidden)") && !text.contains("blue"), "\(text)")
+                #expect(try await two.api.get(path).text.contains("displaced by blueweb.1"))
+            }
         }
     }
 

@@ -49,7 +49,7 @@ import Testing
         (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","labels":["=b"]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"service","access":"read","labels":[""]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"key","access":"read","labels":["a=b"]}]}}"#, 400),
-        (#"{"Name":"a","Policy":{"rules":[{"kind":"volume","access":"read","labels":["a=b"]}]}}"#, 400),
+        (#"{"Name":"a","Policy":{"rules":[{"kind":"image","access":"read","labels":["a=b"]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[{"kind":"cluster","access":"admin","labels":["a=b"]}]}}"#, 400),
         (#"{"Name":"a","Policy":{"rules":[]},"TTL":-1}"#, 400), (#"{"Name":"a","Policy":{"rules":[]},"TTL":1.5}"#, 400),
         ("{", 400), ("", 400),

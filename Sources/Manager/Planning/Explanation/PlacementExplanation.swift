@@ -28,7 +28,7 @@ struct PlacementExplanation {
         guard let service = view.snapshot.get(Service.self, task.serviceID), view.shows(service) else {
             throw Refusal(.notFound, "the service of task \(reference) was removed")
         }
-        (self.service, self.task) = (service, task)
+        (self.service, self.task) = (service, view.redacting(task))
     }
 
     private static func task(_ reference: String, _ view: AccessView) throws -> ClusterTask {
@@ -55,7 +55,9 @@ struct PlacementExplanation {
     /// - Parameter scalingNotes: the autoscaler's present reason for each number of replicas, by service ID.
     func report(scalingNotes: [String: String] = [:]) throws -> PlacementReport {
         let context = PlacementContext(snapshot)
-        let all = snapshot.tasks(ofService: service.id).sorted { ($0.slot ?? 0, $0.id) < ($1.slot ?? 0, $1.id) }
+        let all = snapshot.tasks(ofService: service.id).map(view.redacting).sorted {
+            ($0.slot ?? 0, $0.id) < ($1.slot ?? 0, $1.id)
+        }
         let wanted = task.map { [$0] } ?? all.filter { $0.desiredState <= .running }
         return PlacementReport(
             serviceID: service.id, serviceName: service.spec.name ?? service.id,
@@ -68,7 +70,7 @@ struct PlacementExplanation {
         PlacementReport.Place(
             id: task.id, name: task.placeName(in: snapshot), state: task.status.state,
             node: task.status.state < .assigned ? nil : task.nodeID.map(name),
-            reason: task.status.error.map { view.redacting(in: $0) })
+            reason: task.status.error)
     }
 
     private func name(_ nodeID: String) -> String {
@@ -127,7 +129,7 @@ struct PlacementExplanation {
         -> String?
     {
         let displacement = Scheduler.displacement(for: pending, on: [load], most: .max) { nodeID in
-            DisplacementPass.tenants(of: nodeID, below: context.priority(of: service.id), context, snapshot)
+            DisplacementPass.tenants(of: nodeID, below: service.id, context, snapshot)
         }
         let most = DisplacementPass.Limits.forOne
         guard let count = displacement?.taskIDs.count, count > most else { return nil }

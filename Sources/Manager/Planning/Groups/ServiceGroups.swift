@@ -14,14 +14,19 @@ struct ServiceGroups: Sendable {
     init(_ services: [Service]) {
         let members = services.compactMap { service in service.spec.group.map { (service, $0) } }
         guard !members.isEmpty else { return }
-        let names = services.filter { $0.spec.group == nil }.map { (($0.name ?? "").lowercased(), $0.id) }
+        let names = services.filter { $0.spec.group == nil }.map { (($0.name ?? "").lowercased(), $0) }
         let byName = Dictionary(names) { first, _ in first }
         let ordered = members.sorted { left, right in
             (left.1.order, left.0.name ?? "") < (right.1.order, right.0.name ?? "")
         }
         for (service, member) in ordered {
-            let names = member.mainNames(service.spec.labels)
-            guard let main = names.compactMap({ byName[$0.lowercased()] }).first else {
+            var names = member.mainNames(service.spec.labels).map { $0.lowercased() }
+            if let name = service.mainName, names.contains(name) { names = [name] }
+            // Another team may take the name of a main service that was removed.
+            guard
+                let main = names.compactMap({ byName[$0] }).first(where: { service.team?.owns($0.spec.labels) ?? true }
+                )?.id
+            else {
                 lost.append(service.id)
                 continue
             }
@@ -32,6 +37,16 @@ struct ServiceGroups: Sendable {
                 befores[main, default: []].append(service.id)
             }
         }
+    }
+
+    /// Notes on a member that its main service is in its own stack. Once that is removed, the member must not join one outside.
+    static func rememberMain(of serviceID: String, _ draft: inout Draft) {
+        guard let main = draft.groups.main(of: serviceID).flatMap({ draft.snapshot.get(Service.self, $0) }),
+            var service = draft.snapshot.get(Service.self, serviceID), service.spec.stack != nil,
+            service.spec.stack == main.spec.stack, service.mainName != main.name?.lowercased()
+        else { return }
+        service.mainName = main.name?.lowercased()
+        draft.put(service)
     }
 
     /// The main service of a member; nil if it does not exist.
@@ -62,6 +77,9 @@ struct ServiceGroups: Sendable {
     func add(to task: inout PendingTask, _ snapshot: Snapshot) {
         guard befores[task.serviceID] != nil || besides[task.serviceID] != nil else { return }
         task.features.insert(.groups)
+        for member in (before(task.serviceID) + beside(task.serviceID)).compactMap({ snapshot.get(Service.self, $0) }) {
+            task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
+        }
         for id in besides[task.serviceID] ?? [] {
             guard let resources = snapshot.get(Service.self, id)?.spec.taskTemplate.resources else { continue }
             task.reservation = task.reservation + Reservation(resources.reservations)

@@ -20,6 +20,7 @@ extension ServiceRules {
         }
         // Variables such as LD_PRELOAD decide what the container runs, so they need the same rights as a change of it.
         if !parameters.isEmpty { try ServiceReach(view: view).check(service.spec) }
+        service = try limiting(service, after: service.spec, changesContainers: !parameters.isEmpty)
         // The label was checked when it was written.
         try JobParameters.check(parameters, against: try? service.spec.jobParameters())
         let going = service.jobRuns?.count { $0.cause == .request && !$0.isOver } ?? 0

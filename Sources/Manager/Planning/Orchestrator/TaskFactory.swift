@@ -21,6 +21,7 @@ enum TaskFactory {
             serviceID: service.id, serviceName: service.spec.name ?? service.id, slot: slot, nodeID: nodeID,
             desiredState: .ready, specVersion: model?.specVersion ?? service.specVersion)
         task.labels = model.map(\.labels) ?? service.spec.labels
+        task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
         if let run = service.jobStatus?.iteration {
             task.jobIteration = run
             task.runsBeside = service.isRequested(run.index) ? true : nil

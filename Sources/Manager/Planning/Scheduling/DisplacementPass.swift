@@ -50,7 +50,7 @@ enum DisplacementPass {
     ) -> Displacement? {
         guard context.mayDisplace(group.pending.serviceID) else { return nil }
         return Scheduler.displacement(for: group.pending, on: loads, most: Limits.forOne) { nodeID in
-            tenants(of: nodeID, below: group.priority, context, snapshot)
+            tenants(of: nodeID, below: group.pending.serviceID, context, snapshot)
         }
     }
 
@@ -87,19 +87,22 @@ enum DisplacementPass {
         task.nodeID = displacement.nodeID
         task.displaces = displacement.taskIDs
         let names = displaced.map { $0.placeName(in: snapshot) }.joined(separator: ", ")
-        task.status.error = "waiting for \(names) to stop, of lower priority"
+        task.status.error = "waiting for \(names) to stop\(TaskNote.lowerPriority)"
         draft.put(task)
     }
 
-    /// Tasks that may have to leave a node: those of much lower priority, unless their data is there.
+    /// Tasks that may have to leave a node for a task of the service: those of much lower priority, unless their data is there. A team's
+    /// service displaces only tasks of that team.
     static func tenants(
-        of nodeID: String, below claimant: Int, _ context: PlacementContext, _ snapshot: Snapshot
+        of nodeID: String, below serviceID: String, _ context: PlacementContext, _ snapshot: Snapshot
     ) -> [Displacement.Tenant] {
-        snapshot.tasks(onNode: nodeID).compactMap { task in
+        let (claimant, teams) = (context.priority(of: serviceID), context.teams(limiting: serviceID))
+        return snapshot.tasks(onNode: nodeID).compactMap { task in
             let priority = context.priority(of: task.serviceID)
             guard task.status.state.isOnNode, task.desiredState <= .running,
                 priority <= claimant - PlacementLabels.displacingDifference,
                 let service = snapshot.get(Service.self, task.serviceID),
+                teams.allSatisfy({ $0.owns(service.spec.labels) }),
                 RestartPolicy.wantsReplacement(of: task, in: service), !context.hasLocalVolume(task),
                 task.mainTask == nil
             else { return nil }
@@ -134,6 +137,8 @@ enum DisplacementPass {
 enum TaskNote {
     /// Begins what a task says that stopped for another one.
     static let displaced = "displaced by "
+    /// Ends what a task says while others stop for it.
+    static let lowerPriority = ", of lower priority"
     /// Begins what a task says that had to go elsewhere.
     static let volume = "volume data stays on node "
 

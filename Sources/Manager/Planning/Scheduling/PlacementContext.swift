@@ -38,8 +38,10 @@ struct PlacementContext {
                     continue
                 }
                 companions[service.id, default: .none].apart.append(member)
-                // The other one does not come to it either.
-                guard let id = member.id, id != service.id else { continue }
+                // The other one does not come to it either, unless it is another team's.
+                guard let id = member.id, id != service.id,
+                    service.team?.owns(snapshot.get(Service.self, id)?.spec.labels) ?? true
+                else { continue }
                 companions[id, default: .none].apart.append(
                     Companions.Member(id: service.id, name: service.spec.name ?? service.id))
             }
@@ -52,6 +54,13 @@ struct PlacementContext {
     func mayDisplace(_ serviceID: String) -> Bool {
         let lowest = min(PlacementLabels.defaultPriority, labels.values.map(\.priority).min() ?? 100)
         return priority(of: serviceID) - PlacementLabels.displacingDifference >= lowest
+    }
+
+    /// The teams to whose tasks the service is limited when it displaces others: its own, and those of the members that need room beside it.
+    func teams(limiting serviceID: String) -> [Team] {
+        ([serviceID] + groups.beside(serviceID)).compactMap { id in
+            snapshot.read(Service.self, id) { $0.displacesOtherTeams == true ? nil : $0.team } ?? nil
+        }
     }
 
     func pending(_ task: ClusterTask) -> PendingTask {

@@ -43,7 +43,8 @@ struct SlotVolumes {
 
     /// The anonymous volumes that keep the task on their node, on all nodes.
     var anonymous: [ClusterVolume] {
-        service.spec.isBoundByAnonymousVolumes ? tasks.flatMap { snapshot.volumes(ownedBy: $0.slotName) } : []
+        guard service.spec.isBoundByAnonymousVolumes else { return [] }
+        return tasks.flatMap { $0.anonymousVolumes(in: snapshot) }
     }
 
     /// The same on one node.
@@ -51,7 +52,25 @@ struct SlotVolumes {
 
     /// The records that the slot is bound to and that the task would mount. Those of former versions stay for a rollback.
     var bound: [ClusterVolume] {
-        snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) }
+        snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) && mayUse($0) }
+    }
+
+    /// False for a volume that its node would refuse, because it is not the team's. It is neither the slot's data nor bound to it.
+    func mayUse(_ record: ClusterVolume) -> Bool {
+        if let task = tasks.first(where: { $0.slotName == record.volume.owner }) {
+            return task.team(mounting: nil)?.mayMount(record.volume) ?? true
+        }
+        guard tasks.contains(where: { $0.volumeLimit != nil }) else { return true }
+        return team(mounting: record.volume.name, on: record.nodeID)?.mayMount(record.volume) ?? true
+    }
+
+    /// The team that must own a named volume on a node; nil if any volume of that name may be mounted.
+    func team(mounting name: String, on nodeID: String) -> Team? {
+        let node = snapshot.read(Node.self, nodeID, \.description)
+        let isGranted = tasks.contains { task in
+            task.localVolumeNames(nodeID: nodeID, node) { task.team(mounting: $0) == nil }.contains(name)
+        }
+        return isGranted ? nil : tasks.lazy.compactMap(\.volumeLimit?.team).first
     }
 
     private func mounts(_ record: ClusterVolume) -> Bool {
@@ -72,6 +91,11 @@ struct SlotVolumes {
 }
 
 extension ClusterTask {
+    /// The anonymous volumes that earlier tasks of its slot have left on all nodes, without those of other teams.
+    func anonymousVolumes(in snapshot: Snapshot) -> [ClusterVolume] {
+        snapshot.volumes(ownedBy: slotName).filter { team(mounting: nil)?.mayMount($0.volume) ?? true }
+    }
+
     /// The names of its local volumes on a node, with placeholders filled in.
     func localVolumeNames(
         nodeID: String, _ node: NodeDescription?, where isWanted: (Mount) -> Bool = { _ in true }
@@ -90,6 +114,7 @@ extension Service {
             id: "next", createdAt: .zero, spec: spec.effectiveTaskSpec, serviceID: id, serviceName: spec.name ?? id,
             slot: slot)
         task.labels = spec.labels
+        task.volumeLimit = volumeLimit
         task.ports = endpoint.ports
         return task
     }

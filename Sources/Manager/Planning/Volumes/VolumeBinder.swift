@@ -38,9 +38,13 @@ enum VolumeBinder {
     static func bind(_ task: ClusterTask, on node: Node, as state: ClusterVolume.State, _ draft: inout Draft) {
         guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
         let named = volumes.names(on: node).map { name in
-            draft.snapshot.get(ClusterVolume.self, ClusterVolume.id(name, on: node.id))
-                ?? ClusterVolume(NodeVolume(name: name), on: node, state: state, at: draft.now)
+            // The node's report replaces these labels with the real ones.
+            let expected = NodeVolume(name: name, labels: volumes.team(mounting: name, on: node.id)?.labels)
+            return draft.snapshot.get(ClusterVolume.self, ClusterVolume.id(name, on: node.id))
+                ?? ClusterVolume(expected, on: node, state: state, at: draft.now)
         }
+        // The node will refuse the task, and the slot keeps the data that it has elsewhere.
+        guard named.allSatisfy(volumes.mayUse) else { return }
         // The new binding first: a round may be committed in part, and two bindings only make the slot wait.
         for var record in named + volumes.anonymous(on: node.id) where record.volume.mounting == nil {
             if !record.slots.contains(volumes.slot) {

@@ -49,7 +49,7 @@ enum VolumeHome: Equatable {
     private static func copies(of name: String, for volumes: SlotVolumes, _ snapshot: Snapshot) -> [ClusterVolume] {
         let service = volumes.service
         let all = snapshot.volumes(named: name).filter {
-            $0.volume.mounting == nil && $0.isReleased != true && snapshot.counts($0)
+            $0.volume.mounting == nil && $0.isReleased != true && snapshot.counts($0) && volumes.mayUse($0)
         }
         let others = { (record: ClusterVolume) in
             record.slots.compactMap(snapshot.service(ofSlot:)).filter { $0.id != service.id }

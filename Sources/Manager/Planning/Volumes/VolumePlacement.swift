@@ -74,7 +74,7 @@ struct VolumePlacement {
         guard group.pending.nodeID == nil, group.isPlaceable, task.passesAnonymousVolumes,
             snapshot.read(Service.self, task.serviceID, { $0.spec.replicas == 1 }) == true
         else { return }
-        let nodes = snapshot.volumes(ownedBy: task.slotName).filter { $0.isReleased != true }.map(\.nodeID)
+        let nodes = task.anonymousVolumes(in: snapshot).filter { $0.isReleased != true }.map(\.nodeID)
         let earlier = snapshot.taskSet(ofService: task.serviceID).filter { $0.mayUseVolumes && $0.slot == task.slot }
         let last = earlier.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }?.nodeID ?? nodes.first
         guard let last, nodes.contains(last), let load = load(last),
