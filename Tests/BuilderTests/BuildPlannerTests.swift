@@ -113,7 +113,10 @@ struct BuildPlannerTests {
         #expect(try run(stage, 1).environment.contains("w=3"))
         #expect(stage.warnings == ["One or more build-args [other] were not consumed"])
         #expect(stage.image.history?[6].createdBy?.hasPrefix("RUN |4 v=1 w=3 LEVEL=9 TARGETARCH=") == true)
-        guard case .copy(let copy) = try plan(text, arguments: ["w": "3"]).steps.last?.action else { return }
+        guard case .copy(let copy) = try plan(text, arguments: ["w": "3"]).steps.last?.action else {
+            Issue.record("expected .copy")
+            return
+        }
         #expect(copy.sources == [.paths(.step(1), "")])
     }
 
@@ -167,7 +170,10 @@ struct BuildPlannerTests {
         #expect(execution.stopSignal == "SIGINT" && execution.onBuild == ["RUN x"] && graph.image.author == "me")
         #expect(graph.instructions.count == 14 && graph.image.history?.count == 13)
         #expect(graph.historySteps == [0, 1] + Array(repeating: nil, count: 10) + [2])
-        guard case .copy(let copy) = graph.steps[2].action else { return }
+        guard case .copy(let copy) = graph.steps[2].action else {
+            Issue.record("expected .copy")
+            return
+        }
         #expect(copy.target == "/srv/new/")
         for bad in [
             "EXPOSE x", "STOPSIGNAL NOPE", "COPY http://a/b?c /d", "COPY --from=$a b c", "COPY --chmod=u+q a b",
@@ -200,7 +206,10 @@ struct BuildPlannerTests {
         #expect(script.arguments == ["/dev/pipes/EOF"])
         #expect(script.mounts == [.init(kind: .script("#!/bin/cat\na\n"), target: "/dev/pipes/EOF")])
         let copy = try plan("FROM base\nCOPY <<a.txt <<'b.txt' /d/\n\"$LEVEL\" \\$x\\n\na.txt\n$LEVEL\nb.txt")
-        guard case .copy(let action) = copy.steps[0].action else { return }
+        guard case .copy(let action) = copy.steps[0].action else {
+            Issue.record("expected .copy")
+            return
+        }
         #expect(
             action.sources == [
                 .content(name: "a.txt", "\"1\" $x\\n\n"), .content(name: "b.txt", "$LEVEL\n"),

@@ -199,16 +199,14 @@ struct BuildTests {
     )
     func cancellation() async throws {
         try await BuildSite.with { site in
-            let context = BuildSite.context(Self.base + "RUN echo done >/first\nRUN sleep 600\n")
+            let context = BuildSite.context(Self.base + "RUN echo done >/first\nRUN sleep 100000\n")
             let client = Task { try await site.build(context) }
             try await eventually {
-                await site.node.containers.list().contains { $0.isAlive && $0.arguments.last == "sleep 600" }
+                await site.node.containers.list().contains { $0.isAlive && $0.arguments.last == "sleep 100000" }
             }
             client.cancel()
-            let begin = ContinuousClock.now
             _ = try? await client.value
             try await eventually { await site.node.containers.list().isEmpty }
-            #expect(begin.duration(to: .now) < .seconds(300))
             let next = BuildSite.context(Self.base + "RUN echo done >/first\nRUN true\n")
             #expect(try await site.made(next).text.contains("RUN echo done >/first\n ---> Using cache\n"))
         }

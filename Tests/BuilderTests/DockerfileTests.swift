@@ -69,7 +69,10 @@ struct DockerfileTests {
                 .init(name: "EOF", content: "# kept\nb $x\n", isExpanded: true),
                 .init(name: "END", content: "c\n", isExpanded: false),
             ])
-        guard case .copy(let copy) = try lines("COPY a <<f.txt b /to/\nhi\nf.txt")[0] else { return }
+        guard case .copy(let copy) = try lines("COPY a <<f.txt b /to/\nhi\nf.txt")[0] else {
+            Issue.record("expected .copy")
+            return
+        }
         #expect(copy.sources == ["a", "b"] && copy.documents.map(\.name) == ["f.txt"] && copy.target == "/to/")
         let error = #expect(throws: DockerfileError.self) { try lines("RUN x\nRUN <<EOF\na\n") }
         #expect(error?.description == "Dockerfile:3: the here-document <<EOF has no end")
@@ -114,7 +117,10 @@ struct DockerfileTests {
         #expect(copy.sources == ["a b"] && copy.target == "/x")
         let text =
             "RUN --mount=type=cache,target=/c,sharing=locked --mount=type=secret,id=k,mode=0400 --network=none make"
-        guard case .run(let run) = try lines(text)[0] else { return }
+        guard case .run(let run) = try lines(text)[0] else {
+            Issue.record("expected .run")
+            return
+        }
         #expect(run.mounts == ["type=cache,target=/c,sharing=locked", "type=secret,id=k,mode=0400"])
         #expect(run.network == "none")
         #expect(run.command == shell("make"))

@@ -292,13 +292,16 @@ import Testing
         }
     }
 
-    @Test func curlIsServed() async throws {
+    @Test(.enabled(if: Files.exists("/usr/bin/curl"), "no curl here"))
+    func curlIsServed() async throws {
         let curl = "/usr/bin/curl"
-        guard FileManager.default.isExecutableFile(atPath: curl) else { return }
         try await TestServer.run { request in
             HTTPResponse(body: .stream { try await request.body.copy(to: $0) })
         } using: { test in
-            guard case .unix(let path) = test.unix else { return }
+            guard case .unix(let path) = test.unix else {
+                Issue.record("expected .unix")
+                return
+            }
             let command = ChildProcess.Command(
                 curl, ["-sS", "--unix-socket", path, "-H", "Transfer-Encoding: chunked", "-T", "-", "http://a/echo"])
             let content = Array(String(repeating: "0123456789", count: 20_000).utf8)

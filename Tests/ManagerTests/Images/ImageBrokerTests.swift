@@ -50,7 +50,7 @@ import Testing
         broker.forget("c")
         broker.end("x", to: "b", isComplete: false)
         let error = await #expect(throws: HTTPError.self) { try await gone.value }
-        guard error?.status == .serviceUnavailable else { return }
+        try #require(error?.status == .serviceUnavailable)
         #expect(try await Self.ask(broker, "z", "d") == "a")
     }
 

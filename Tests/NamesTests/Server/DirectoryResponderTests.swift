@@ -268,7 +268,10 @@ struct DirectoryResponderTests {
         for _ in 0..<5 {
             let reply = try bed.ask("new.service.consul")
             #expect(reply.responseCode == .noSuchName)
-            guard case .soa(let authority) = try #require(reply.authorities.first).data else { return }
+            guard case .soa(let authority) = try #require(reply.authorities.first).data else {
+                Issue.record("expected .soa")
+                return
+            }
             #expect(reply.authorities[0].timeToLive == 0 && authority.minimum == 0)
         }
         bed.directory.change { $0.services["new"] = [([], DirectoryEntry(node: "a", nodeAddress: "192.0.2.7"))] }
