@@ -64,6 +64,9 @@ import Testing
         for file in Repository.sources
         where modules.contains(where: file.path.hasPrefix) && !exceptions.contains(file.path) {
             for (index, line) in file.code.enumerated() {
+                if contains(line, "withTimeLimit("), !line.contains(" on: ") {
+                    wrong.append("\(file.path):\(index + 1): withTimeLimit needs the TimeSource, as `on:`")
+                }
                 for clock in clocks where contains(line, clock) {
                     wrong.append(
                         "\(file.path):\(index + 1): \(clock) is banned here; use the TimeSource that is passed in")

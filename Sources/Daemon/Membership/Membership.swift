@@ -155,7 +155,7 @@ actor Membership {
         do {
             let deadline = time.monotonic + Limits.stepDown
             let late = HTTPError(.gatewayTimeout, "the leader does not answer within \(Limits.stepDown)")
-            try await withTimeLimit(Limits.stepDown, orThrow: late) { try await manager.requestDemotion() }
+            try await withTimeLimit(Limits.stepDown, on: time, orThrow: late) { try await manager.requestDemotion() }
             let rest = deadline - time.monotonic
             guard try await time.poll(every: Limits.stepDownLook, within: rest, until: { self.manager == nil }) else {
                 throw HTTPError(.gatewayTimeout, "not complete after \(Limits.stepDown)")

@@ -28,7 +28,7 @@ extension ContainerEngine {
         defer { client.close() }
         // A server that sends a byte now and then is cut off, too.
         let late = HTTPError(.gatewayTimeout, "the page \(path) takes too long")
-        return try await withTimeLimit(PageLimits.time, orThrow: late) {
+        return try await withTimeLimit(PageLimits.time, on: time, orThrow: late) {
             let response = try await client.send(
                 HTTPRequest(.get, path, headers: ["Accept": "text/plain;version=0.0.4", "Connection": "close"]))
             guard response.status.code == 200 else {
