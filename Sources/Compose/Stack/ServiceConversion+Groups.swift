@@ -6,6 +6,8 @@ import Platform
 extension ServiceConversion {
     /// On a service's containers: changes with its `pre_start`, so that the steps run again.
     private static let stepsLabel = "martlet.pre-start"
+    /// Labels that configure a service or its routes. Its steps do not inherit them.
+    private static let settingPrefixes = ["martlet.", "traefik."]
 
     /// The service whose network namespace `network_mode: service:NAME` names; by its name in the file.
     mutating func mainService() throws(ComposeError) -> String? {
@@ -100,6 +102,9 @@ extension ServiceConversion {
             GroupLabels.beforeLabel: service.spec.name ?? "", GroupLabels.orderLabel: "\(number)",
             Stack.imageLabel: container.image,
         ])
+        // A step belongs to the team of its service, and may be the first to create its volumes.
+        let inherited = (service.spec.labels ?? [:]).filter { !Self.settingPrefixes.contains(where: $0.key.hasPrefix) }
+        labels.merge(inherited) { own, _ in own }
         if try taker.flag("per_replica") != true { labels[GroupLabels.onceLabel] = "true" }
         var task = TaskSpec(containerSpec: container)
         task.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none, maxAttempts: 0)

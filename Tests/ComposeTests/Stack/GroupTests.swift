@@ -82,6 +82,19 @@ struct GroupTests {
         #expect(stack.notices.isEmpty)
     }
 
+    @Test func stepsInheritTheLabelsOfTheirServiceButNotItsSettings() throws {
+        let stack = try stack(
+            """
+            services:
+              app:
+                image: app:1
+                pre_start: [{command: migrate}]
+                deploy: {labels: {team: web, traefik.enable: "true", martlet.priority: "10"}}
+            """)
+        let labels = try #require(stack["app-init-1"]?.spec.labels)
+        #expect(labels["team"] == "web" && labels["traefik.enable"] == nil && labels["martlet.priority"] == nil)
+    }
+
     @Test func labelsSayTheSame() throws {
         let stack = try stack(
             """
