@@ -74,7 +74,7 @@ let package = Package(
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
         floor("Scheduler", on: ["Model", "Platform"]),
-        floor("Discovery", on: ["Access", "Store", "HTTP", "Transfers", "Model", "Platform", "CLinux"]),
+        floor("Discovery", on: ["Access", "Store", "HTTP", "Transfers", "Model", "DockerAPI", "Platform", "CLinux"]),
         floor(
             "Engine",
             on: [
@@ -137,7 +137,7 @@ let package = Package(
             swiftSettings: strict),
         tests("RaftTests", of: ["Raft", "Platform", "RaftSimulation", "raft-simulate"], besides: ["Scenarios"]),
         tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
-        tests("DiscoveryTests", of: ["Discovery", "Store", "HTTP", "Model", "Platform", "CLinux"]),
+        tests("DiscoveryTests", of: ["Discovery", "Store", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
         tests("OverlayTests", of: ["Overlay", "Model", "Platform", "CLinux"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.

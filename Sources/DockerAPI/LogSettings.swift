@@ -54,8 +54,8 @@ public struct LogSettings: Sendable, Equatable {
         }
         self.driver = driver
         self.options = options
-        for name in ["labels-regex", "env-regex"] where options[name].map(LogPattern.isModest) == false {
-            throw .invalid("the repetition counts of \(name) multiply to more than \(LogPattern.mostRepetitions)")
+        for name in ["labels-regex", "env-regex"] where options[name].map(Self.hasTooManyRepetitions) == true {
+            throw .invalid("the repetition counts of \(name) multiply to more than \(Self.mostRepetitions)")
         }
         switch driver {
         case .none:

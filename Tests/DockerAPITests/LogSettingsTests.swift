@@ -32,4 +32,14 @@ struct LogSettingsTests {
         }
         #expect(refusal?.description.contains(driver == "splunk" ? driver : option) == true)
     }
+
+    @Test func anInvalidExpressionIsAcceptedAndSelectsNothing() throws {
+        #expect(
+            try LogSettings(driver: "gelf", options: ["gelf-address": "udp://a:1", "env-regex": "("]).driver == .gelf)
+        #expect(LogSettings.expression("(") == nil && LogSettings.expression("") == nil)
+    }
+
+    @Test func aLongExpressionMayHaveTheMostRepetitions() {
+        #expect(LogSettings.expression(#"^([a-z]+\.[a-z]+-?){1,1000}$"#)?.matches("com.example") == true)
+    }
 }

@@ -20,6 +20,8 @@ import Testing
             ("", ["", "all"], []),
             ("^$", [""], ["a"]),
             ("^(?:ab)+?$", ["abab"], ["aba"]),
+            ("(?i)^web\\b", ["WEB-1"], ["webs"]),
+            ("[[:digit:]]", ["web1"], ["web"]),
         ] as [(String, [String], [String])])
     func matchesAsGoDoes(_ text: String, _ matching: [String], _ others: [String]) {
         let pattern = NamePattern(text)
@@ -28,7 +30,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "[", "(", ")", "a)", "*", "a\\", "[z-a]", "(?i)a", "a{2", "a{3,2}", "a{99999}", "\\b", "[a", "[[:digit:]]",
+        "[", "(", "(a", "*", "a\\", "[z-a]", "(?x)a", "a{3,2}", "a{99999}", "\\1", "[a", "[[:letter:]]",
     ])
     func malformedTextMeansOnlyItself(_ text: String) {
         #expect(NamePattern(text).matches(text))

@@ -1,3 +1,4 @@
+import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
@@ -15,7 +16,7 @@ public struct PreparedQueries: Sendable, Equatable {
         /// The longest names first.
         let templates: [(name: CatalogName, place: Int)]
         /// Of templates that have one, by their places.
-        let patterns: [Int: TextPattern]
+        let patterns: [Int: RegularExpression]
 
         init(_ all: [KnownQuery], encoded: [UInt8]) {
             self.all = all
@@ -28,11 +29,11 @@ public struct PreparedQueries: Sendable, Equatable {
             templates = numbered.filter { $0.element.template != nil }
                 .map { (name: CatalogName($0.element.queryName), place: $0.offset) }
                 .sorted { $0.name.text.utf8.count > $1.name.text.utf8.count }
-            var patterns: [Int: TextPattern] = [:]
+            var patterns: [Int: RegularExpression] = [:]
             for (place, query) in numbered {
                 // Checked before it was stored.
                 guard let pattern = query.template?.pattern, !pattern.isEmpty else { continue }
-                patterns[place] = try? TextPattern(pattern)
+                patterns[place] = try? RegularExpression(consul: pattern)
             }
             self.patterns = patterns
         }

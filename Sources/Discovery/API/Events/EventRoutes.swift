@@ -1,3 +1,4 @@
+import DockerAPI
 import HTTP
 import Platform
 import Store
@@ -22,7 +23,7 @@ struct EventRoutes {
                 throw HTTPError(.badRequest, "'\(name)' is longer than \(Limits.textBytes) bytes")
             }
             // A mistake in it would show nowhere else.
-            _ = try TextPattern(text)
+            _ = try RegularExpression(consul: text)
             return text
         }
         guard name.utf8.count <= Limits.textBytes else {

@@ -1,3 +1,4 @@
+import DockerAPI
 import HTTP
 import Platform
 
@@ -8,7 +9,7 @@ struct FilterMatch: Hashable, Sendable {
         /// Text has it as a part, a list as an element, a map as a key. `"a" in Tags` is the same.
         case contains(String)
         case isEmpty
-        case matches(TextPattern)
+        case matches(RegularExpression)
     }
 
     /// Names of members and keys, from the outside in.

@@ -1,3 +1,4 @@
+import DockerAPI
 import HTTP
 import Platform
 
@@ -89,7 +90,7 @@ struct FilterParser {
                 selector: try selector(first), operation: .contains(try value()), isNegated: isNegated)
         }
         if try skip("matches") {
-            let pattern = try TextPattern(try value())
+            let pattern = try RegularExpression(consul: try value())
             return FilterMatch(selector: try selector(first), operation: .matches(pattern), isNegated: isNegated)
         }
         throw lexer.mistake("an operator (==, !=, in, contains, matches, is empty)")

@@ -1,3 +1,4 @@
+import DockerAPI
 import HTTP
 import Model
 import Platform
@@ -177,7 +178,9 @@ struct QueryRequest: AcceptsWithoutEffect {
             throw Self.invalid("Bad Template.Type '\(type.prefix(100))': it must be \(Self.templateType)")
         }
         let pattern = template.pattern ?? ""
-        do { _ = try TextPattern(pattern) } catch { throw Self.invalid("Bad Template.Regexp: \(error.message)") }
+        do { _ = try RegularExpression(consul: pattern) } catch {
+            throw Self.invalid("Bad Template.Regexp: \(error.message)")
+        }
         // A mistake in a text would show only when it is run.
         _ = try query.filled(for: query.queryName, groups: [])
         return PreparedQuery.Template(pattern: pattern, removesEmptyTags: template.removesEmptyTags ?? false)

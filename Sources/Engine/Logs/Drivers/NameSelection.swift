@@ -1,27 +1,17 @@
 import DockerAPI
-import Glibc
 
-/// Names that log options choose: a list of them, or an extended regular expression (regex(7)).
+/// Names that log options choose: by a list, or by a regular expression.
 struct NameSelection {
-    private static let longestPattern = 1024
-
-    let names: Set<String>
-    let pattern: String?
+    private let names: Set<String>
+    private let expression: RegularExpression?
 
     init(names: [String], pattern: String?) {
         self.names = Set(names)
-        self.pattern = pattern.flatMap { text in
-            text.isEmpty || text.utf8.count > Self.longestPattern || !LogPattern.isModest(text) ? nil : text
-        }
+        expression = pattern.flatMap(LogSettings.expression)
     }
 
-    /// The chosen ones.
+    /// The candidates that are chosen.
     func among(_ candidates: some Sequence<String>) -> [String] {
-        var expression = regex_t()
-        let isValid = pattern.map { regcomp(&expression, $0, REG_EXTENDED | REG_NOSUB) == 0 } ?? false
-        defer { if isValid { regfree(&expression) } }
-        return candidates.filter { name in
-            names.contains(name) || isValid && regexec(&expression, name, 0, nil, 0) == 0
-        }
+        candidates.filter { names.contains($0) || expression?.matches($0) == true }
     }
 }

@@ -1,10 +1,10 @@
-extension TextPattern {
+extension RegularExpression {
     /// A way that the machine goes, with the places that it has marked; -1 where there is none.
     private typealias Way = (step: Int, marks: [Int])
 
-    /// What the pattern and each of its groups take of the text, as Go's `FindStringSubmatch` has it: the first match, and of several that
-    /// begin there the preferred one. Groups that take no part are empty. Nil without a match.
-    func groups(in text: String) -> [String]? {
+    /// The text of the leftmost match and of each group in it, as in Go's `FindStringSubmatch`. Groups that take no part are empty.
+    /// Nil without a match.
+    public func groups(in text: String) -> [String]? {
         let scalars = Array(text.unicodeScalars)
         let characters = scalars.map(\.value)
         var last = 1

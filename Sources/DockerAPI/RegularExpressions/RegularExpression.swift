@@ -1,13 +1,30 @@
-import HTTP
+/// A regular expression in the syntax of Go (RE2), which users of Docker and Consul write. It has no Unicode classes and no named
+/// groups. Matching takes at most as many steps as the text has characters, times the size of the expression.
+public struct RegularExpression: Hashable, Sendable {
+    /// The limits and the syntax for one use of expressions.
+    public struct Rules: Sendable {
+        let bytes: Int
+        let steps: Int
+        let capturesGroups: Bool
+        let isLenient: Bool
 
-/// A regular expression in the syntax of Go's (RE2). Whatever the pattern, matching takes at most as many steps as the text has
-/// characters, times the size of the pattern.
-struct TextPattern: Hashable, Sendable {
-    enum Limits {
-        static let bytes = 512
-        /// After repetitions such as `x{20}` are written out.
-        static let steps = 2_000
-        static let depth = 32
+        /// - Parameters:
+        ///   - bytes: the limit of the expression's length.
+        ///   - steps: the limit of its size after repetitions such as `x{20}` are written out.
+        ///   - capturesGroups: whether `groups(in:)` returns more than the whole match.
+        ///   - isLenient: also accepts these forms of POSIX: `a{2}{3}`, `a{,2}`, counts above 1,000, a `)` without a `(`, and a
+        ///     backslash before a letter that has no meaning.
+        public init(bytes: Int, steps: Int, capturesGroups: Bool = false, isLenient: Bool = false) {
+            self.bytes = bytes
+            self.steps = steps
+            self.capturesGroups = capturesGroups
+            self.isLenient = isLenient
+        }
+    }
+
+    /// The reason why an expression is refused.
+    public struct Failure: Error, CustomStringConvertible {
+        public let description: String
     }
 
     /// One instruction of the machine that matches (Thompson 1968).
@@ -27,18 +44,15 @@ struct TextPattern: Hashable, Sendable {
 
     let steps: [Step]
 
-    /// - Throws: `HTTPError` 400 that says what is wrong with it.
-    init(_ pattern: String) throws(HTTPError) {
-        guard pattern.utf8.count <= Limits.bytes else {
-            throw HTTPError(.badRequest, "the regular expression is longer than \(Limits.bytes) bytes")
-        }
-        var program = TextPatternProgram()
-        try program.append(try TextPatternParser.parse(pattern))
+    /// - Throws: `Failure` for a mistake in the syntax, or for an expression beyond the limits.
+    public init(_ pattern: String, _ rules: Rules) throws(Failure) {
+        var program = RegularExpressionProgram(rules)
+        try program.append(try RegularExpressionParser.parse(pattern, rules))
         steps = program.steps + [.match]
     }
 
     /// Whether the pattern is somewhere in the text.
-    func matches(_ text: String) -> Bool {
+    public func matches(_ text: String) -> Bool {
         let characters = text.unicodeScalars.map(\.value)
         var (current, next) = (Places(count: steps.count), Places(count: steps.count))
         for place in 0...characters.count {
@@ -105,65 +119,4 @@ struct TextPattern: Hashable, Sendable {
         case .take, .split, .mark, .jump, .match: return true
         }
     }
-}
-
-/// Writes the machine's instructions for a pattern.
-struct TextPatternProgram {
-    private(set) var steps: [TextPattern.Step] = []
-    /// Repetitions of nothing write no step, and take time all the same.
-    private var nodes = 0
-
-    mutating func append(_ node: TextPatternNode) throws(HTTPError) {
-        nodes += 1
-        guard nodes <= 4 * TextPattern.Limits.steps else { throw Self.tooLarge }
-        switch node {
-        case .step(let step): try append(step)
-        case .sequence(let parts): for part in parts { try append(part) }
-        case .choice(let parts):
-            var ends: [Int] = []
-            for part in parts.dropLast() {
-                let split = steps.count
-                try append(.split(split + 1, split + 1))
-                try append(part)
-                ends.append(steps.count)
-                try append(.jump(0))
-                steps[split] = .split(split + 1, steps.count)
-            }
-            if let last = parts.last { try append(last) }
-            for end in ends { steps[end] = .jump(steps.count) }
-        case .group(let part, let number):
-            try append(.mark(2 * number))
-            try append(part)
-            try append(.mark(2 * number + 1))
-        case .repeated(let part, let least, let most, let isLazy):
-            for _ in 0..<least { try append(part) }
-            if let most {
-                var splits: [Int] = []
-                for _ in least..<most {
-                    splits.append(steps.count)
-                    try append(.jump(0))
-                    try append(part)
-                }
-                for split in splits { steps[split] = choice(from: split, isLazy) }
-            } else {
-                let split = steps.count
-                try append(.jump(0))
-                try append(part)
-                try append(.jump(split))
-                steps[split] = choice(from: split, isLazy)
-            }
-        }
-    }
-
-    /// Whether to take the part behind the step once more, or to go on.
-    private func choice(from split: Int, _ isLazy: Bool) -> TextPattern.Step {
-        isLazy ? .split(steps.count, split + 1) : .split(split + 1, steps.count)
-    }
-
-    private mutating func append(_ step: TextPattern.Step) throws(HTTPError) {
-        guard steps.count < TextPattern.Limits.steps else { throw Self.tooLarge }
-        steps.append(step)
-    }
-
-    private static let tooLarge = HTTPError(.badRequest, "the regular expression is too large")
 }

@@ -7,6 +7,23 @@ struct CharacterRanges: Hashable, Sendable {
     static let digits = CharacterRanges(0x30...0x39)
     static let word = CharacterRanges(ranges: [0x30...0x39, 0x41...0x5a, 0x5f...0x5f, 0x61...0x7a])
     static let space = CharacterRanges(ranges: [0x09...0x0a, 0x0c...0x0d, 0x20...0x20])
+    /// The classes that a set may name, as in `[[:alpha:]]`.
+    static let named: [(name: String, ranges: CharacterRanges)] = [
+        ("alnum", CharacterRanges(ranges: [0x30...0x39, 0x41...0x5a, 0x61...0x7a])),
+        ("alpha", CharacterRanges(ranges: [0x41...0x5a, 0x61...0x7a])),
+        ("ascii", CharacterRanges(0x00...0x7f)),
+        ("blank", CharacterRanges(["\t", " "])),
+        ("cntrl", CharacterRanges(ranges: [0x00...0x1f, 0x7f...0x7f])),
+        ("digit", digits),
+        ("graph", CharacterRanges(0x21...0x7e)),
+        ("lower", CharacterRanges(0x61...0x7a)),
+        ("print", CharacterRanges(0x20...0x7e)),
+        ("punct", CharacterRanges(ranges: [0x21...0x2f, 0x3a...0x40, 0x5b...0x60, 0x7b...0x7e])),
+        ("space", CharacterRanges(ranges: [0x09...0x0d, 0x20...0x20])),
+        ("upper", CharacterRanges(0x41...0x5a)),
+        ("word", word),
+        ("xdigit", CharacterRanges(ranges: [0x30...0x39, 0x41...0x46, 0x61...0x66])),
+    ]
 
     private init(ranges: [ClosedRange<UInt32>]) { self.ranges = ranges }
 
