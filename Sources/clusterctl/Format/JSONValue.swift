@@ -17,14 +17,6 @@ enum JSONValue: Sendable {
         return value
     }
 
-    /// Whether a member may be asked for.
-    var isObjectOrNull: Bool {
-        switch self {
-        case .null, .object: true
-        default: false
-        }
-    }
-
     var text: String? {
         if case .string(let text) = self { text } else { nil }
     }

@@ -2,7 +2,7 @@
 enum OutputFormat: Sendable {
     case table
     case json
-    case template(Template)
+    case template(TextTemplate)
 
     /// - Throws: `UsageError` for a word that is no format and no template.
     init(_ text: String?) throws(UsageError) {
@@ -13,7 +13,7 @@ enum OutputFormat: Sendable {
             guard text.contains("{{") else {
                 throw UsageError("--format must be table, json or a template such as '{{.ID}}', not '\(text)'")
             }
-            self = .template(try Template(text))
+            self = .template(try TextTemplate(format: text))
         }
     }
 }

@@ -20,15 +20,15 @@ extension TemplateFunction {
 
     private static let numbers: [String: TemplateFunction] = [
         "len": TemplateFunction(1...1, "a list or a text") { (arguments, _) throws(TemplateProblem) -> TemplateValue in
-            switch arguments[0] {
+            switch arguments[0].withoutColumns {
             case .list(let values): return .integer(Int64(values.count))
             case .map(let members): return .integer(Int64(members.count))
             default: return .integer(Int64(try arguments[0].text().utf8.count))
             }
         },
-        "index": TemplateFunction(2...2, "a list and a number, or an object and a name") {
+        "index": TemplateFunction(2...2, "a list and a number, or an object and a name", prefersMembers: true) {
             (arguments, _) throws(TemplateProblem) -> TemplateValue in
-            if case .list(let values) = arguments[0], case .integer(let place) = arguments[1] {
+            if case .list(let values) = arguments[0].withoutColumns, case .integer(let place) = arguments[1] {
                 guard let place = Int(exactly: place), values.indices.contains(place) else {
                     throw TemplateProblem("the list has \(values.count) entries, there is no entry \(place)")
                 }
@@ -100,10 +100,13 @@ extension TemplateFunction {
                 throw TemplateProblem("\(error)")
             }
         },
-        "toJSON": TemplateFunction(1...1, "a value") { (arguments, _) -> TemplateValue in
-            .text(arguments[0].json.compact)
-        },
+        "toJSON": json,
     ]
+
+    /// Writes a value as JSON on one line.
+    static let json = TemplateFunction(1...1, "a value", prefersMembers: true) { (arguments, _) -> TemplateValue in
+        .text(arguments[0].json.compact)
+    }
 
     private static let comparisons: [String: TemplateFunction] = [
         "eq": TemplateFunction(2...100, "two values") { (arguments, _) throws(TemplateProblem) -> TemplateValue in

@@ -6,16 +6,16 @@ struct TemplateFunction: Sendable {
     var arguments: ClosedRange<Int>
     /// For messages: `a key`, `two numbers`.
     var usage: String
+    /// Whether its arguments are the members of a row's object, where the row has columns of the same names.
+    var prefersMembers: Bool
     var body: Body
 
-    init(_ arguments: ClosedRange<Int>, _ usage: String, _ body: @escaping Body) {
+    init(_ arguments: ClosedRange<Int>, _ usage: String, prefersMembers: Bool = false, _ body: @escaping Body) {
         self.arguments = arguments
         self.usage = usage
+        self.prefersMembers = prefersMembers
         self.body = body
     }
-
-    /// All of them, by name.
-    static let all: [String: TemplateFunction] = clusterFunctions.merging(valueFunctions) { first, _ in first }
 }
 
 /// Keys and services that a template has read, and those that it still lacks.

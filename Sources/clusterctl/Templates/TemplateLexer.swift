@@ -30,16 +30,20 @@ struct TemplateLexer {
     }
 
     private let bytes: [UInt8]
+    private let dialect: TemplateDialect
     private var position = 0
     private var place = TemplatePlace()
 
     /// - Throws: `TemplateMistake` for an action without an end, or something in one that has no meaning.
-    static func pieces(of text: String) throws(TemplateMistake) -> [Piece] {
-        var lexer = TemplateLexer(bytes: Array(text.utf8))
+    static func pieces(of text: String, _ dialect: TemplateDialect) throws(TemplateMistake) -> [Piece] {
+        var lexer = TemplateLexer(bytes: Array(text.utf8), dialect: dialect)
         return try lexer.run()
     }
 
-    private init(bytes: [UInt8]) { self.bytes = bytes }
+    private init(bytes: [UInt8], dialect: TemplateDialect) {
+        self.bytes = bytes
+        self.dialect = dialect
+    }
 
     private mutating func run() throws(TemplateMistake) -> [Piece] {
         var pieces: [Piece] = []
@@ -67,7 +71,9 @@ struct TemplateLexer {
     }
 
     private func append(_ text: ArraySlice<UInt8>, to pieces: inout [Piece]) {
-        if !text.isEmpty { pieces.append(.text(String(decoding: text, as: UTF8.self))) }
+        guard !text.isEmpty else { return }
+        let text = String(decoding: text, as: UTF8.self)
+        pieces.append(.text(dialect == .format ? text.replacing("\\t", with: "\t").replacing("\\n", with: "\n") : text))
     }
 
     private mutating func takeText() -> ArraySlice<UInt8> {
@@ -121,7 +127,7 @@ struct TemplateLexer {
             return .variable(takeName())
         case UInt8(ascii: "."):
             advance(1)
-            let name = takeName()
+            let name = dialect == .format ? takeFormatField() : takeName()
             return name.isEmpty ? .dot : .field(name)
         case UInt8(ascii: "|"), UInt8(ascii: "("), UInt8(ascii: ")"), UInt8(ascii: ","), UInt8(ascii: "="):
             advance(1)
@@ -143,6 +149,16 @@ struct TemplateLexer {
             advance(1)
         }
         return String(decoding: bytes[start..<position], as: UTF8.self)
+    }
+
+    /// Names of labels, networks and columns have signs that Go's names cannot have, as `my-label` and `%CPU` do.
+    private mutating func takeFormatField() -> String {
+        let start = position
+        while let byte = peek(0), !Self.isSpace(byte), !".|)".utf8.contains(byte), !starts(with: "}}") { advance(1) }
+        let name = String(decoding: bytes[start..<position], as: UTF8.self)
+        // A dot without a name behind it is ignored.
+        while !name.isEmpty, starts(with: "..") || starts(with: ".}}") || starts(with: ". ") { advance(1) }
+        return name
     }
 
     private mutating func takeNumber() throws(TemplateMistake) -> TemplateValue {

@@ -10,6 +10,7 @@ struct TemplateParser {
     private static let unsupported: Set<String> = ["define", "template", "block", "break", "continue"]
 
     private let pieces: [TemplateLexer.Piece]
+    private let functions: [String: TemplateFunction]
     private var next = 0
     private var depth = 0
     /// Variables that can be seen, the innermost last.
@@ -19,14 +20,17 @@ struct TemplateParser {
     private var place = TemplatePlace()
 
     /// - Throws: `TemplateMistake` with the place of the first mistake.
-    static func nodes(of text: String) throws(TemplateMistake) -> [TemplateNode] {
-        var parser = TemplateParser(pieces: try TemplateLexer.pieces(of: text))
+    static func nodes(of text: String, _ dialect: TemplateDialect) throws(TemplateMistake) -> [TemplateNode] {
+        var parser = TemplateParser(pieces: try TemplateLexer.pieces(of: text, dialect), functions: dialect.functions)
         let (nodes, end) = try parser.list()
         if let end { throw TemplateMistake(place: parser.place, message: "'{{ \(end) }}' belongs to no block") }
         return nodes
     }
 
-    private init(pieces: [TemplateLexer.Piece]) { self.pieces = pieces }
+    private init(pieces: [TemplateLexer.Piece], functions: [String: TemplateFunction]) {
+        self.pieces = pieces
+        self.functions = functions
+    }
 
     // MARK: Blocks
 
@@ -194,8 +198,8 @@ struct TemplateParser {
     private func call(
         _ name: String, _ arguments: [TemplateExpression], at place: TemplatePlace
     ) throws(TemplateMistake) -> TemplateExpression {
-        guard let function = TemplateFunction.all[name] else {
-            let near = Suggestion.nearest(to: name, among: TemplateFunction.all.keys.sorted())
+        guard let function = functions[name] else {
+            let near = Suggestion.nearest(to: name, among: functions.keys.sorted())
             throw TemplateMistake(
                 place: place, message: "there is no function '\(name)'" + (near.map { ". Did you mean '\($0)'?" } ?? "")
             )

@@ -15,6 +15,8 @@ enum TemplateValue: Sendable, Hashable {
     case record([String: TemplateValue])
     /// The value of this key, which is no text.
     case binary(key: String)
+    /// An object that `--format` prints, with the columns of its table row. A column hides the member of the same name.
+    case row(JSONValue, cells: [String: String])
 
     init(_ value: JSONValue) {
         switch value {
@@ -39,6 +41,7 @@ enum TemplateValue: Sendable, Hashable {
         case .list(let values): !values.isEmpty
         case .map(let members): !members.isEmpty
         case .record, .binary: true
+        case .row: withoutColumns.isTrue
         }
     }
 
@@ -63,6 +66,7 @@ enum TemplateValue: Sendable, Hashable {
             }
             return "map[\(words.joined(separator: " "))]"
         case .binary(let key): throw TemplateProblem("the value of the key \(key) is not UTF-8")
+        case .row(let object, _): return object.compact
         }
     }
 
@@ -74,7 +78,7 @@ enum TemplateValue: Sendable, Hashable {
         case .integer, .number: "a number"
         case .text, .binary: "text"
         case .list: "a list"
-        case .map, .record: "an object"
+        case .map, .record, .row: "an object"
         }
     }
 
@@ -87,12 +91,25 @@ enum TemplateValue: Sendable, Hashable {
         case .text(let text): .string(text)
         case .list(let values): .array(values.map(\.json))
         case .map(let members), .record(let members): .object(members.mapValues(\.json))
+        case .row(let object, _): object
         }
     }
 
+    /// The object of a row; any other value itself.
+    var withoutColumns: TemplateValue {
+        if case .row(let object, _) = self { TemplateValue(object) } else { self }
+    }
+
+    /// - Parameter prefersMember: whether the member of a row's object hides the column of the same name instead.
     /// - Throws: `TemplateProblem` where it cannot have that field.
-    func field(_ name: String) throws(TemplateProblem) -> TemplateValue {
+    func field(_ name: String, prefersMember: Bool = false) throws(TemplateProblem) -> TemplateValue {
         switch self {
+        case .row(let object, let cells):
+            let members: [String: JSONValue] = if case .object(let members) = object { members } else { [:] }
+            if let cell = cells[name], !prefersMember || members[name] == nil { return .text(cell) }
+            if let member = members[name] { return TemplateValue(member) }
+            let names = Set(cells.keys).union(members.keys).sorted()
+            throw TemplateProblem("unknown field .\(name). Fields are \(names.joined(separator: " "))")
         case .map(let members): return members[name] ?? .null
         case .record(let members):
             if let value = members[name] { return value }

@@ -1,6 +1,6 @@
 import Platform
 
-/// A template for a text file, ready to be rendered as often as its data changes.
+/// A template in Go's syntax, ready to be rendered as often as its data changes.
 struct TextTemplate: Sendable {
     enum Limits {
         static let source = 4 << 20
@@ -8,15 +8,21 @@ struct TextTemplate: Sendable {
     }
 
     private let nodes: [TemplateNode]
+    private let dialect: TemplateDialect
 
     /// - Throws: `TemplateMistake`
-    init(_ text: String) throws(TemplateMistake) { nodes = try TemplateParser.nodes(of: text) }
+    init(_ text: String, _ dialect: TemplateDialect = .file) throws(TemplateMistake) {
+        nodes = try TemplateParser.nodes(of: text, dialect)
+        self.dialect = dialect
+    }
 
-    /// - Parameter reads: the data, and afterwards what was asked for.
+    /// - Parameters:
+    ///   - reads: the data, and afterwards what was asked for.
+    ///   - dot: the value of `.` and `$` at the beginning.
     /// - Returns: nil if some of that is not there yet.
     /// - Throws: `TemplateMistake` that names the place where a value is wrong.
-    func render(_ reads: TemplateReads) throws(TemplateMistake) -> String? {
-        var rendering = TemplateRendering(reads: reads)
+    func render(_ reads: TemplateReads, dot: TemplateValue = .null) throws(TemplateMistake) -> String? {
+        var rendering = TemplateRendering(reads: reads, dot: dot, dialect: dialect)
         do {
             try rendering.write(nodes)
         } catch {
@@ -31,10 +37,16 @@ struct TextTemplate: Sendable {
 private struct TemplateRendering {
     let reads: TemplateReads
     private(set) var output = ""
-    private var dot = TemplateValue.null
-    private var variables: [(name: String, value: TemplateValue)] = [("", .null)]
+    private let dialect: TemplateDialect
+    private var dot: TemplateValue
+    private var variables: [(name: String, value: TemplateValue)]
 
-    init(reads: TemplateReads) { self.reads = reads }
+    init(reads: TemplateReads, dot: TemplateValue, dialect: TemplateDialect) {
+        self.reads = reads
+        self.dialect = dialect
+        self.dot = dot
+        variables = [("", dot)]
+    }
 
     mutating func write(_ nodes: [TemplateNode]) throws(TemplateMistake) {
         let outside = variables.count
@@ -44,11 +56,11 @@ private struct TemplateRendering {
             case .text(let text): output += text
             case .output(let expression):
                 let value = try value(of: expression)
-                output += try placed(expression.place) { () throws(TemplateProblem) in try value.printed() }
+                output += try placed(expression.place) { () throws(TemplateProblem) in try printed(value) }
                 guard output.utf8.count <= TextTemplate.Limits.output else {
                     throw TemplateMistake(
                         place: expression.place,
-                        message: "the file is longer than \(TextTemplate.Limits.output >> 20) MB")
+                        message: "the output is longer than \(TextTemplate.Limits.output >> 20) MB")
                 }
             case .assignment(let name, let expression, let isNew):
                 let value = try value(of: expression)
@@ -62,8 +74,15 @@ private struct TemplateRendering {
         }
     }
 
+    private func printed(_ value: TemplateValue) throws(TemplateProblem) -> String {
+        switch (dialect, value) {
+        case (.format, .list), (.format, .map), (.format, .number): value.json.compact
+        default: try value.printed()
+        }
+    }
+
     private mutating func write(_ block: TemplateBlock) throws(TemplateMistake) {
-        let subject = try value(of: block.subject)
+        let subject = try value(of: block.subject, prefersMember: block.kind == .range)
         let (outside, outerDot) = (variables.count, dot)
         defer {
             variables.removeLast(variables.count - outside)
@@ -75,7 +94,7 @@ private struct TemplateRendering {
             return try write(subject.isTrue ? block.body : block.otherwise)
         }
         let entries: [(TemplateValue, TemplateValue)]
-        switch subject {
+        switch subject.withoutColumns {
         case .null: entries = []
         case .list(let values): entries = values.enumerated().map { (.integer(Int64($0.offset)), $0.element) }
         case .map(let members), .record(let members):
@@ -95,17 +114,22 @@ private struct TemplateRendering {
         }
     }
 
-    private func value(of expression: TemplateExpression) throws(TemplateMistake) -> TemplateValue {
+    /// - Parameter prefersMember: true where the value is taken apart, as `.Status` in `.Status.State`. The text of a column has no parts.
+    private func value(of expression: TemplateExpression, prefersMember: Bool = false) throws(TemplateMistake)
+        -> TemplateValue
+    {
         switch expression.kind {
         case .literal(let value): return value
         case .dot: return dot
         case .variable(let name): return variables.last { $0.name == name }?.value ?? .null
         case .field(let base, let name):
-            let base = try value(of: base)
-            return try placed(expression.place) { () throws(TemplateProblem) in try base.field(name) }
+            let base = try value(of: base, prefersMember: true)
+            return try placed(expression.place) { () throws(TemplateProblem) in
+                try base.field(name, prefersMember: prefersMember)
+            }
         case .call(let function, let arguments):
             var values: [TemplateValue] = []
-            for argument in arguments { values.append(try value(of: argument)) }
+            for argument in arguments { values.append(try value(of: argument, prefersMember: function.prefersMembers)) }
             return try placed(expression.place) { () throws(TemplateProblem) in try function.body(values, reads) }
         }
     }

@@ -35,7 +35,30 @@ import Testing
     ])
     func templates(_ format: String, _ line: String) throws { #expect(try text(format) == line + "\n") }
 
-    @Test(arguments: ["yaml", "{{.ID", "{{range .}}", "{{.Missing}}", "{{}}", "{{.ID.Deeper}}"])
+    @Test(arguments: [
+        ("{{.Status}} {{.Status.State}} {{json .Status}}", #"Ready ready {"State":"ready"}"#),
+        ("{{.Hostname}} {{.Description.CommandLevel}}", "host1 13"), ("{{.Description}}", #"{"CommandLevel":13}"#),
+        ("{{.Labels.my-label}} {{.Labels.2nd/é}} {{.%CPU}}", "a b 1.5"), ("{{.Status.State.}}", "ready"),
+        ("{{.Ports}}", "[80,443]"), (#"a\nb\t{{"\\t"}}"#, "a\nb\t\\t"),
+        (#"{{if eq .Status "Ready"}}{{.Hostname|toUpper}}{{end}}"#, "HOST1"),
+        (#"{{index .Labels "com.example"}} {{index .Status "State"}}"#, "c ready"),
+        ("{{range .Ports}}{{$.Hostname}}:{{.}} {{end}}", "host1:80 host1:443 "),
+    ])
+    func templatesMixColumnsAndMembers(_ format: String, _ line: String) throws {
+        let json = """
+            {"Status": {"State": "ready"}, "Description": {"CommandLevel": 13}, "Ports": [80, 443],
+             "Labels": {"my-label": "a", "2nd/é": "b", "com.example": "c"}}
+            """
+        let object = try JSONDecoder().decode(JSONValue.self, from: Data(json.utf8))
+        let cells = ["Hostname": "host1", "Status": "Ready", "%CPU": "1.5"]
+        #expect(try TextTemplate(format: format).line(cells: cells, object: object) == line)
+    }
+
+    @Test(arguments: ["{{.}}", "{{json .}}"]) func theWholeObjectHasNoColumns(_ format: String) throws {
+        #expect(try text(format) == Self.object.compact + "\n")
+    }
+
+    @Test(arguments: ["yaml", "{{.ID", "{{range .}}", "{{.Missing}}", "{{}}", "{{.ID.Deeper}}", #"{{key "a"}}"#])
     func wrongFormatsAreRejected(_ format: String) {
         let error = #expect(throws: UsageError.self) { try text(format) }
         #expect(error?.message.hasPrefix("--format") == true)

@@ -1,0 +1,17 @@
+/// Templates of `--format`, such as `{{.ID}}\t{{.Spec.Name}}` or `{{json .}}`.
+extension TextTemplate {
+    /// - Throws: `UsageError` that names the place of a mistake.
+    init(format text: String) throws(UsageError) {
+        do { try self.init(text, .format) } catch { throw UsageError("--format: \(error)") }
+    }
+
+    /// The text for one object.
+    ///
+    /// - Parameter cells: the columns of the object's table row, by field name.
+    /// - Throws: `UsageError`, such as for a field that is neither a column nor a member of the object.
+    func line(cells: [String: String], object: JSONValue) throws(UsageError) -> String {
+        do { return try render(TemplateReads([:], environment: [:]), dot: .row(object, cells: cells)) ?? "" } catch {
+            throw UsageError("--format: \(error)")
+        }
+    }
+}
