@@ -1,4 +1,5 @@
 import Foundation
+import Model
 import Names
 import Platform
 import Testing
@@ -8,7 +9,13 @@ import Testing
 /// Networks of one node as values.
 struct LocalNetworkTests {
     private func network(_ body: String) throws -> LocalNetwork {
-        try JSONDecoder().decode(LocalNetworkRequest.self, from: Data(body.utf8)).network(at: WallClock.now())
+        try JSONDecoder().decode(NetworkRequest.self, from: Data(body.utf8)).localNetwork(at: WallClock.now())
+    }
+
+    @Test func optionsOfTheAddressManagerAreRefused() throws {
+        let error = #expect(throws: EngineError.self) { try network(#"{"Name":"a","IPAM":{"Options":{"x":"1"}}}"#) }
+        #expect(error?.code == .unsupported && error?.message.hasPrefix("IPAM.Options.x") == true)
+        #expect(try network(#"{"Name":"a","CheckDuplicate":true,"IPAM":{"Options":{}}}"#).name == "a")
     }
 
     @Test func ipv6AddressesFollowTheIPv4Addresses() throws {

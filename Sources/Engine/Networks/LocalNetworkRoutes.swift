@@ -1,5 +1,6 @@
 import DockerAPI
 public import HTTP
+import Model
 import Platform
 
 /// Engine API `/networks`, as far as it is about this node: its own networks, and those of the cluster that its containers are on.
@@ -88,11 +89,11 @@ public struct LocalNetworkRoutes: Sendable {
     }
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(LocalNetworkRequest.self)
+        let wish = try await request.decode(NetworkRequest.self)
         if LocalNetwork.isPredefined(wish.name) {
             throw HTTPError(.forbidden, "operation is not permitted on predefined \(wish.name) network")
         }
-        let network = try await networks.create(try wish.network(at: node.time.wall))
+        let network = try await networks.create(try wish.localNetwork(at: node.time.wall))
         return try .json(Created(id: network.id), status: .created)
     }
 

@@ -33,7 +33,7 @@ enum ServiceCheck {
     }
 
     private static func trial(_ request: HTTPRequest, _ api: ClusterAPI, upTo limit: Int) async throws -> Trial {
-        let deployment = try await request.decode(Deployment<NetworkRequest>.self, upTo: Limits.bytes)
+        let deployment = try await request.decode(Deployment.self, upTo: Limits.bytes)
         let counts: [Int?] = [
             deployment.removals?.count, deployment.networks?.count, deployment.secrets?.count,
             deployment.configs?.count, deployment.services?.count,
@@ -70,7 +70,7 @@ extension ServiceCheck {
             get throws { try AccessView(transaction.snapshot, tokenID: tokenID) }
         }
 
-        mutating func make(_ deployment: Deployment<NetworkRequest>) {
+        mutating func make(_ deployment: Deployment) {
             for name in deployment.removals ?? [] { attempt("service", name) { try $0.remove(name) } }
             for network in deployment.networks ?? [] { attempt("network", network.name) { try $0.create(network) } }
             for file in deployment.secrets ?? [] {

@@ -1,12 +1,10 @@
 /// The changes of one deployment, which managers try on a copy of their state: the body of `POST /cluster/services/check` and
 /// `POST /cluster/services/plans`. They are made in the order of the fields, so each change sees those before it.
-///
-/// `NewNetwork` is the body of `POST /networks/create`, as its sender writes it or its receiver reads it.
-public struct Deployment<NewNetwork: Sendable>: Sendable {
+public struct Deployment: Codable, Sendable {
     /// The names of services to remove.
     public var removals: [String]?
     /// Networks to create, unless they exist.
-    public var networks: [NewNetwork]?
+    public var networks: [NetworkRequest]?
     /// Secrets to create, unless they exist. Their content is not needed.
     public var secrets: [FileSpec]?
     /// The same for configs.
@@ -15,7 +13,8 @@ public struct Deployment<NewNetwork: Sendable>: Sendable {
     public var services: [ServiceSpec]?
 
     public init(
-        removals: [String], networks: [NewNetwork], secrets: [FileSpec], configs: [FileSpec], services: [ServiceSpec]
+        removals: [String], networks: [NetworkRequest], secrets: [FileSpec], configs: [FileSpec],
+        services: [ServiceSpec]
     ) {
         self.removals = removals
         self.networks = networks
@@ -32,9 +31,6 @@ public struct Deployment<NewNetwork: Sendable>: Sendable {
         case services = "Services"
     }
 }
-
-extension Deployment: Encodable where NewNetwork: Encodable {}
-extension Deployment: Decodable where NewNetwork: Decodable {}
 
 /// A change of a deployment that the managers would refuse.
 public struct DeploymentObjection: Codable, Sendable, Equatable {

@@ -31,13 +31,11 @@ enum NetworkCreate: Command {
         session.console.line(made.id)
     }
 
-    static func request(_ arguments: Arguments) throws(UsageError) -> NetworkCreateRequest {
-        var request = NetworkCreateRequest(name: arguments.positionals[0])
-        request.driver = arguments.value("driver") ?? "overlay"
-        request.scope = request.driver == "overlay" ? "swarm" : "local"
+    static func request(_ arguments: Arguments) throws(UsageError) -> NetworkRequest {
+        var request = NetworkRequest(name: arguments.positionals[0], driver: arguments.value("driver") ?? "overlay")
         request.attachable = arguments.flag("attachable")
         request.isInternal = arguments.flag("internal")
-        request.hasIPv6 = arguments.flag("ipv6")
+        request.enableIPv6 = arguments.flag("ipv6")
         request.labels = try arguments.pairs("label") ?? [:]
         request.options = try arguments.pairs("opt") ?? [:]
         var pools = arguments.values("subnet").map { IPAMConfiguration.Pool(subnet: $0) }
@@ -65,36 +63,7 @@ enum NetworkCreate: Command {
     }
 }
 
-/// The body of `POST /networks/create`.
-struct NetworkCreateRequest: Encodable, Sendable, Equatable {
-    var name: String
-    var checkDuplicate = true
-    var driver = "overlay"
-    var scope = "swarm"
-    var ipam = IPAMConfiguration()
-    var isInternal = false
-    var attachable = false
-    var hasIPv6 = false
-    var options: [String: String] = [:]
-    var labels: [String: String] = [:]
-
-    init(name: String) { self.name = name }
-
-    enum CodingKeys: String, CodingKey {
-        case name = "Name"
-        case checkDuplicate = "CheckDuplicate"
-        case driver = "Driver"
-        case scope = "Scope"
-        case ipam = "IPAM"
-        case isInternal = "Internal"
-        case attachable = "Attachable"
-        case hasIPv6 = "EnableIPv6"
-        case options = "Options"
-        case labels = "Labels"
-    }
-}
-
-/// The answer to it.
+/// The answer to `POST /networks/create`.
 struct CreatedNetwork: Decodable, Sendable {
     var id: String
     var warning: String?

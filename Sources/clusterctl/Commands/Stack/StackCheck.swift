@@ -92,14 +92,14 @@ struct StackCheck {
         return true
     }
 
-    private func request() throws -> Deployment<NetworkCreateRequest> {
+    private func request() throws -> Deployment {
         // Also those that exist: another deployment may remove them meanwhile. Their content stays here.
         let own = stack.files.filter { !$0.isExternal }
         let specs = { (kind: StackFile.Kind) in
             own.filter { $0.kind == kind }.map { FileSpec(name: $0.spec.name, labels: $0.spec.labels) }
         }
         return Deployment(
-            removals: removed.compactMap(\.name), networks: changes.networks.map { NetworkCreateRequest($0) },
+            removals: removed.compactMap(\.name), networks: changes.networks.map { NetworkRequest($0) },
             secrets: specs(.secret), configs: specs(.config),
             services: try changes.services.flatMap { $0.releases + [$0] }.map {
                 try findingFiles(of: $0.spec, except: own)

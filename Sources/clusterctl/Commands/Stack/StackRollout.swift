@@ -127,7 +127,7 @@ struct StackRollout {
     }
 
     private func create(_ network: StackNetwork) async throws {
-        let request = NetworkCreateRequest(network)
+        let request = NetworkRequest(network)
         _ = try await session.engine.fetch(CreatedNetwork.self, ["networks", "create"], method: .post, json: request)
         session.console.line("network \(network.name) created")
     }
@@ -184,12 +184,12 @@ struct StackRollout {
     }
 }
 
-extension NetworkCreateRequest {
+extension NetworkRequest {
     init(_ network: StackNetwork) {
         self.init(name: network.name)
         isInternal = network.isInternal
         attachable = network.isAttachable
-        hasIPv6 = network.hasIPv6
+        enableIPv6 = network.hasIPv6
         options = network.options
         labels = network.labels
         ipam = network.ipam ?? IPAMConfiguration()

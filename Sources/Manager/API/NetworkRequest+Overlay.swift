@@ -4,39 +4,8 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// The body of `POST /networks/create`, and the rules for overlay networks.
-struct NetworkRequest: AcceptsWithoutEffect, Sendable {
-    /// Names are unique anyway.
-    static let acceptedWithoutEffect: Set = ["CheckDuplicate"]
-
-    let name: String
-    let driver: String?
-    let scope: String?
-    let isInternal: Bool?
-    let attachable: Bool?
-    let ingress: Bool?
-    let enableIPv4: Bool?
-    let enableIPv6: Bool?
-    let configOnly: Bool?
-    let ipam: IPAMConfiguration?
-    let options: [String: String]?
-    let labels: [String: String]?
-
-    enum CodingKeys: String, CodingKey {
-        case name = "Name"
-        case driver = "Driver"
-        case scope = "Scope"
-        case isInternal = "Internal"
-        case attachable = "Attachable"
-        case ingress = "Ingress"
-        case enableIPv4 = "EnableIPv4"
-        case enableIPv6 = "EnableIPv6"
-        case configOnly = "ConfigOnly"
-        case ipam = "IPAM"
-        case options = "Options"
-        case labels = "Labels"
-    }
-
+/// The rules for overlay networks.
+extension NetworkRequest {
     /// Whether managers of earlier versions would give addresses that this network keeps back.
     var keepsAddressesBack: Bool {
         (ipam?.config ?? []).contains { $0.ipRange?.isEmpty == false || $0.auxiliaryAddresses?.isEmpty == false }
