@@ -11,7 +11,9 @@ import Testing
         for number in numbers {
             var request = HTTPRequest(.delete, "/services/\(number)")
             request.peer = HTTPPeer(entrance: .local(user: 0))
-            await log.write(AuditEntry(request, by: .anyone, clock: HandClock()))
+            // The reader tells files apart by the time of their first line.
+            let clock = HandClock(Timestamp(seconds: 1_700_000_000 + Int64(number)))
+            await log.write(AuditEntry(request, by: .anyone, clock: clock))
         }
     }
 

@@ -182,7 +182,8 @@ import Testing
     func damagedEngineIDIsRefused(text: String) throws {
         let folder = try TemporaryDirectory()
         try Files.write(folder.file("engine-id"), Array(text.utf8))
-        #expect(throws: ConfigurationError.self) { try EngineID.of(folder.path) }
+        let error = #expect(throws: (any Error).self) { try EngineID.of(folder.path) }
+        #expect(error.map { "\($0)".contains(folder.file("engine-id")) } == true)
     }
 
     private func mode(of path: String) throws -> UInt32 {

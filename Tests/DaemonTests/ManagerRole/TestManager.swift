@@ -31,7 +31,9 @@ struct TestManager: Sendable {
     /// - Parameter root: of the cluster; nil for a new one.
     static func run(under root: CertificateAuthority? = nil, _ body: (TestManager) async throws -> Void) async throws {
         let folder = try TemporaryDirectory("manager")
-        let (loops, outside) = (try Loops(time: SystemTime()), try EventLoop(name: "outside", time: HandClock()))
+        // No time passes for the manager either. TLS checks its certificates against the real date.
+        let loops = try Loops(time: HandClock(WallClock.now()))
+        let outside = try EventLoop(name: "outside", time: HandClock())
         let (identity, authority, environment) = try await founder(in: folder.path, loops, under: root)
         let credentials = try identity.openCredentials()
         let role = try await ManagerRole.open(identity, credentials, environment, isFounder: true)
