@@ -82,7 +82,9 @@ import Testing
             "container", "start", id: "abcdef", attributes: container.merging(["role": "web"]) { $1 })
         events.post("container", "health_status: healthy", id: "abcdef", attributes: container)
         events.post("image", "tag", id: "sha256:1", attributes: ["name": "nginx:1"])
-        events.post(EngineEvent("service", "update", id: "s1", attributes: ["name": "shop"], scope: .swarm, at: .zero))
+        events.post(
+            EngineEvent(
+                "service", "update", id: "s1", attributes: ["name": "shop"], scope: .swarm, at: Timestamp(seconds: 1)))
         let found = try await lines(events, [("since", "0"), ("until", "\(WallClock.now())"), ("filters", text)])
         #expect(found.map { $0["Action"] as? String } == expected)
     }

@@ -110,6 +110,10 @@ import Testing
             _ = try #require(await link.session())
             _ = try #require(await link.assignments())
         }
+        // A node that registers while the leader marks it unknown is ready again after the next sweep. The clock must not pass that.
+        try await eventually {
+            ["n1", "n2", "n3"].map { cluster.snapshot.get(Node.self, $0)?.status.state } == [.ready, .ready, .unknown]
+        }
         try await eventually {
             cluster.time.advance(by: .milliseconds(100))
             return cluster.snapshot.tasks(ofService: "web").filter { $0.nodeID != nil }.count == 7
