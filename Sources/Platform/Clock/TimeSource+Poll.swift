@@ -1,12 +1,10 @@
-package import Platform
-
 extension TimeSource {
     /// Checks a condition at once and then after each `interval`, until it holds or `limit` has passed.
     ///
     /// - Returns: whether the condition held.
     /// - Throws: what `condition` throws, or `CancellationError`.
     @discardableResult
-    package nonisolated(nonsending) func poll(
+    public nonisolated(nonsending) func poll(
         every interval: Duration, within limit: Duration, until condition: () async throws -> Bool
     ) async throws -> Bool {
         let deadline = monotonic + limit
