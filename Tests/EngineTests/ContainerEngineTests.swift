@@ -241,6 +241,36 @@ struct ContainerEngineTests {
         await node.close()
     }
 
+    @Test func exitFileOfTheLastRunIsNoOutcomeOfAnInterruptedStart() async throws {
+        let folder = try TestFolder()
+        let node = try await TestNode.open(folder)
+        let id = try await node.run(node.specification("exit 7"))
+        _ = try await node.engine.wait(id)
+        await node.engine.released(id)
+        // The daemon ends when it has only saved the new phase.
+        await node.engine.send(.startRequested, to: id)
+        node.loop.stop()
+        let next = try await TestNode.open(folder, loading: false)
+        #expect(try await next.engine.record(id).state == .exited)
+        #expect(next.engine.events.listen().recent.map(\.action) == [])
+        await next.close()
+    }
+
+    @Test func removalWaitsForACopyAndRefusesNewOnes() async throws {
+        let node = try await TestNode.open(try TestFolder(), time: HandClock())
+        let (engine, id) = (node.engine, try await node.engine.create(node.specification("true")).id)
+        let removal = try await engine.withRoot(of: id) { root in
+            let removal = Task { try await engine.remove(id) }
+            try await eventually { try await engine.record(id).life.isBeingRemoved }
+            await #expect(throws: EngineError.self) { try await engine.withRoot(of: id) { _ in } }
+            #expect(Files.exists(root + "/bin"))
+            return removal
+        }
+        try await removal.value
+        #expect(!Files.exists(engine.paths(id).bundle))
+        await node.close()
+    }
+
     @Test("a graceful stop by the container's own signal")
     func gracefulStop() async throws {
         let node = try await TestNode.open(try TestFolder())

@@ -47,6 +47,7 @@ extension ContainerEngine {
 
     private func mountRoot(_ id: String) async throws {
         let record = try record(id)
+        guard !record.life.isBeingRemoved else { throw EngineError(.conflict, "container \(id) is being removed") }
         guard !record.isAlive else { return }
         let bundle = try await bundle(record.specification, images.image(named: record.image.description))
         try await roots.mount(bundle, withFiles: false)

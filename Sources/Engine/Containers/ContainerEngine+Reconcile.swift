@@ -63,7 +63,8 @@ extension ContainerEngine {
             let monitor = monitorText.flatMap { Int32($0) }.flatMap { ProcessIdentity(pid: $0) }
             return send(.started(.init(startedAt: time.wall, process: process, monitor: monitor)), to: id)
         }
-        if let code = exits.code(of: id), status?.status != "created" {
+        // If the runtime does not know the container, the exit file is that of the run before.
+        if let status, status.status != "created", let code = exits.code(of: id) {
             return send(.ended(exit(of: record, code: code)), to: id)
         }
         try? await runtimes.maker(of: id).delete(id, force: true)

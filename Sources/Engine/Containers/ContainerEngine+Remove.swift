@@ -2,6 +2,9 @@ import Glibc
 import Platform
 
 extension ContainerEngine {
+    /// How long a removal waits for copies of files that are under way. No new ones begin.
+    private static let lastCopies: Duration = .seconds(10)
+
     /// Removes a container and all that was made for it. One that runs, or is about to, needs `force`, which kills it.
     ///
     /// - Parameter withVolumes: also removes its anonymous volumes that no other container has.
@@ -23,6 +26,9 @@ extension ContainerEngine {
             await released(id)
             if record.isStandalone { try await networking.detach(id) }
             await logForwarders.finish(id)
+            _ = try? await time.poll(every: .milliseconds(10), within: Self.lastCopies) { [roots] in
+                !roots.isBorrowed(id)
+            }
             try await clear(id)
         } catch {
             send(.removalFailed, to: id)

@@ -20,13 +20,15 @@ final class RootMounts: Sendable {
 
     func giveBack(_ id: String) { borrowers.withLock { $0[id] = $0[id].flatMap { $0 > 1 ? $0 - 1 : nil } } }
 
+    func isBorrowed(_ id: String) -> Bool { borrowers.withLock { $0[id] != nil } }
+
     /// Unmounts the root unless it is borrowed.
     ///
     /// - Parameter isUnused: whether the container itself no longer needs it. It is asked when no mount can be under way.
     nonisolated(nonsending) func unmount(_ id: String, at root: String, if isUnused: () -> Bool) async throws {
         await locks.enter(id)
         defer { locks.leave(id) }
-        guard isUnused(), borrowers.withLock({ $0[id] == nil }) else { return }
+        guard isUnused(), !isBorrowed(id) else { return }
         try await runOnThread(named: "bundle") { try Mounts.detach(root) }
     }
 }
