@@ -45,7 +45,8 @@ struct NetworkRoutes: Sendable {
     }
 
     private static let refusal = HTTPError(
-        .forbidden, "Permission denied: a token with labels allows networks of the cluster only")
+        .forbidden, "Permission denied: a token with labels allows networks of the cluster only. Use the driver overlay"
+    )
 
     /// Whether the caller may use the node's own networks. A call that another manager forwards is about the cluster,
     /// and so is one with a token that is limited to labels.

@@ -151,11 +151,13 @@ struct Caller: Sendable, Equatable {
             else { return }
             // Its body names the keys.
             if request.path == Self.transactionPath, policy.rules.contains(where: { $0.allows(.read, .key) }) { return }
-            if rights.scope == .byLabels, policy.mayAllow(need.access, need.kind) { return }
+            let hasRuleWithLabels = policy.mayAllow(need.access, need.kind)
+            if rights.scope == .byLabels, hasRuleWithLabels { return }
             throw HTTPError(
                 .forbidden,
                 "Permission denied: \(self) lacks \(need.access.rawValue) of \(need.kind.rawValue)"
-                    + (need.key.map { " '\($0.prefix(200))'" } ?? ""))
+                    + (need.key.map { " '\($0.prefix(200))'" } ?? "")
+                    + (hasRuleWithLabels ? ". This call needs a rule without labels" : ""))
         }
         throw HTTPError(
             .forbidden,

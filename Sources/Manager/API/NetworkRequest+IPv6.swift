@@ -14,13 +14,13 @@ extension NetworkRequest {
     ///
     /// - Parameter pool: the IPv4 subnet; nil if the allocator chooses it.
     static func ipv6Pool(
-        _ wish: IPAMConfiguration.Pool?, beside pool: IPAMConfiguration.Pool?, in snapshot: Snapshot
+        _ wish: IPAMConfiguration.Pool?, beside pool: IPAMConfiguration.Pool?, in view: AccessView
     ) throws -> IPAMConfiguration.Pool {
         // Of a subnet that is yet to be chosen, only the size matters.
-        let size = Int(snapshot.all(Cluster.self).first?.subnetSize ?? 24)
+        let size = Int(view.snapshot.all(Cluster.self).first?.subnetSize ?? 24)
         let other = pool?.subnet.flatMap { IPv4Prefix($0) } ?? IPv4Prefix(address: .any, length: size)
         let gateway = pool?.gateway.flatMap { IPv4Address($0) } ?? other.first.advanced(by: 1)
-        let subnet = try wish.map { try checked($0, beside: other, in: snapshot) } ?? ownSubnet(in: snapshot)
+        let subnet = try wish.map { try checked($0, beside: other, in: view) } ?? ownSubnet(in: view.snapshot)
         let ipv6Gateway = SubnetPair(other, subnet).address(like: gateway)
         if let text = wish?.gateway, !text.isEmpty, IPv6Address(text) != ipv6Gateway {
             throw ServiceValidation.unsupported(
@@ -30,7 +30,7 @@ extension NetworkRequest {
     }
 
     private static func checked(
-        _ pool: IPAMConfiguration.Pool, beside other: IPv4Prefix, in snapshot: Snapshot
+        _ pool: IPAMConfiguration.Pool, beside other: IPv4Prefix, in view: AccessView
     ) throws -> IPv6Prefix {
         let text = pool.subnet ?? ""
         guard let subnet = IPv6Prefix(text), subnet == subnet.network, subnet.length >= 8,
@@ -48,11 +48,10 @@ extension NetworkRequest {
         guard pool.ipRange?.isEmpty ?? true, pool.auxiliaryAddresses?.isEmpty ?? true else {
             throw ServiceValidation.unsupported("an address range or auxiliary addresses of an IPv6 subnet")
         }
-        for network in snapshot.all(Network.self) {
-            guard let taken = network.ipv6Subnet, taken.overlaps(subnet) else { continue }
-            throw HTTPError(
-                .forbidden,
-                "Pool overlaps with other one on this address space: \(taken) of network \(network.networkName)")
+        for network in view.snapshot.all(Network.self) {
+            if let taken = network.ipv6Subnet, taken.overlaps(subnet) {
+                throw overlap(with: "\(taken)", of: network, in: view)
+            }
         }
         return subnet
     }

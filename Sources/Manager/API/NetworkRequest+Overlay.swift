@@ -51,10 +51,11 @@ extension NetworkRequest {
         }
     }
 
-    /// The network to create in a cluster that has those of the snapshot.
+    /// The network to create in a cluster that has those of the view.
     ///
     /// - Throws: `HTTPError` or `Refusal` that names what is in the way.
-    func network(id: String, at now: Timestamp, in snapshot: Snapshot) throws -> Network {
+    func network(id: String, at now: Timestamp, in view: AccessView) throws -> Network {
+        let snapshot = view.snapshot
         let networks = snapshot.all(Network.self)
         if ingress == true, let present = networks.first(where: \.ingress) {
             throw HTTPError(.conflict, "ingress network (\(present.networkName)) is already present")
@@ -63,7 +64,7 @@ extension NetworkRequest {
             throw HTTPError(.conflict, "network with name \(taken.networkName) already exists")
         }
         var network = Network(
-            id: id, createdAt: now, name: name, ipam: try addressing(in: snapshot), isInternal: isInternal ?? false,
+            id: id, createdAt: now, name: name, ipam: try addressing(in: view), isInternal: isInternal ?? false,
             attachable: attachable ?? false, ingress: ingress ?? false, options: options ?? [:], labels: labels ?? [:])
         network.enableIPv6 = hasIPv6
         return network
@@ -72,7 +73,8 @@ extension NetworkRequest {
     // MARK: Addresses
 
     /// Checks the subnets: at most one of each kind, and without overlaps. The one for IPv4 comes first, or later from the allocator.
-    private func addressing(in snapshot: Snapshot) throws -> IPAMConfiguration {
+    private func addressing(in view: AccessView) throws -> IPAMConfiguration {
+        let snapshot = view.snapshot
         var ipam = ipam ?? IPAMConfiguration()
         if let driver = ipam.driver, !driver.isEmpty, driver != "default" {
             throw ServiceValidation.unsupported("the IPAM driver '\(driver.prefix(80))'")
@@ -83,10 +85,10 @@ extension NetworkRequest {
         guard ipv6Pools.count <= 1, pools.count - ipv6Pools.count <= 1 else {
             throw ServiceValidation.unsupported("more than one subnet of a kind per network")
         }
-        let pool = try pools.first { !$0.isIPv6 }.map { try Self.checked($0, in: snapshot) }
+        let pool = try pools.first { !$0.isIPv6 }.map { try Self.checked($0, in: view) }
         if pool != nil || ingress != true {
             if pool == nil, snapshot.freeSubnet() == nil { throw HTTPError(.conflict, Self.exhaustion(snapshot)) }
-            let ipv6Pool = hasIPv6 ? try Self.ipv6Pool(ipv6Pools.first, beside: pool, in: snapshot) : nil
+            let ipv6Pool = hasIPv6 ? try Self.ipv6Pool(ipv6Pools.first, beside: pool, in: view) : nil
             let config = [pool, ipv6Pool].compactMap { $0 }
             ipam.config = config.isEmpty ? nil : config
             return ipam
@@ -98,8 +100,7 @@ extension NetworkRequest {
         return ipam
     }
 
-    private static func checked(_ pool: IPAMConfiguration.Pool, in snapshot: Snapshot) throws -> IPAMConfiguration.Pool
-    {
+    private static func checked(_ pool: IPAMConfiguration.Pool, in view: AccessView) throws -> IPAMConfiguration.Pool {
         guard let text = pool.subnet, !text.isEmpty else {
             throw HTTPError(.badRequest, "a gateway, an address range and auxiliary addresses need a subnet")
         }
@@ -119,11 +120,8 @@ extension NetworkRequest {
             return "\(range.network)"
         }
         for (_, address) in pool.auxiliaryAddresses ?? [:] { try check(address, in: subnet, "auxiliary address") }
-        for other in snapshot.all(Network.self) {
-            guard let taken = other.subnet, taken.overlaps(subnet) else { continue }
-            throw HTTPError(
-                .forbidden,
-                "Pool overlaps with other one on this address space: \(taken) of network \(other.networkName)")
+        for other in view.snapshot.all(Network.self) {
+            if let taken = other.subnet, taken.overlaps(subnet) { throw overlap(with: "\(taken)", of: other, in: view) }
         }
         return result
     }
@@ -131,6 +129,12 @@ extension NetworkRequest {
     private static func check(_ text: String, in subnet: IPv4Prefix, _ what: String) throws {
         guard let address = IPv4Address(text), subnet.contains(address), address != subnet.first, address != subnet.last
         else { throw HTTPError(.badRequest, "no matching subnet for \(what) \(text.prefix(60))") }
+    }
+
+    /// The refusal of a subnet that is taken. It names the other network only to a caller who may read it.
+    static func overlap(with subnet: String, of other: Network, in view: AccessView) -> HTTPError {
+        let name = view.shows(other) ? "network \(other.networkName)" : "another network"
+        return HTTPError(.forbidden, "Pool overlaps with other one on this address space: \(subnet) of \(name)")
     }
 
     /// The error for exhausted address pools. It names the network of a host if that uses them up.

@@ -74,8 +74,9 @@ struct NetworkRoutes: Sendable {
         try wish.check(level: await api.operations.commandLevel())
         let id = Identifier.random()
         try await api.update { transaction in
-            try AccessView(transaction.snapshot, for: request).check(.write, .network, with: wish.labels)
-            try transaction.put(try wish.network(id: id, at: transaction.now, in: transaction.snapshot))
+            let view = try AccessView(transaction.snapshot, for: request)
+            try view.check(.write, .network, with: wish.labels)
+            try transaction.put(try wish.network(id: id, at: transaction.now, in: view))
         }
         let subnet = wish.ipam?.config?.first { !$0.isIPv6 }?.subnet.flatMap { IPv4Prefix($0) }
         return Created(id: id, warning: subnet.flatMap { Self.warning(about: $0, api.snapshot) } ?? "")

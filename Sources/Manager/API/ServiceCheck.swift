@@ -124,7 +124,7 @@ extension ServiceCheck {
             try wish.check()
             try wish.check(level: level)
             try view.check(.write, .network, with: wish.labels)
-            let network = try wish.network(id: Identifier.random(), at: transaction.now, in: transaction.snapshot)
+            let network = try wish.network(id: Identifier.random(), at: transaction.now, in: view)
             try transaction.put(network)
         }
 

@@ -84,12 +84,9 @@ struct GroupValidation: Sendable {
         let name = member.service
         try ServiceValidation.checkServiceName(name)
         let found = member.mainNames(spec.labels).lazy
-            .compactMap { view.snapshot.named(Service.self, $0).first }.first
-        guard let found else {
-            // Whoever may change only some services must not claim a name that others take later.
-            guard view.isWhole else { throw refuse("there is no service \(name)") }
-            return nil
-        }
+            .compactMap { view.snapshot.named(Service.self, $0).first(where: view.shows) }.first
+        // A team's member joins only a service of that team (`ServiceGroups`), so it cannot claim a name that others take.
+        guard let found else { return nil }
         guard found.id != serviceID else { throw refuse("a service cannot belong to itself") }
         if let other = found.spec.group {
             throw refuse("\(name) itself belongs to \(other.service). Name that one")

@@ -118,7 +118,7 @@ struct TeamVolumes {
         throw Refusal(
             .forbidden,
             "Permission denied: token \(view.caller) cannot use the anonymous volumes of \(task.slotName), which do not have the "
-                + "label \(team). Give the stack or the service another name, or ask an administrator to remove these volumes"
+                + "label \(team). Give the stack or the service another name"
         )
     }
 
@@ -126,6 +126,6 @@ struct TeamVolumes {
         Refusal(
             .forbidden,
             "Permission denied: token \(view.caller) cannot use the volume \(name.prefix(200)), which is not a local volume with "
-                + "the label \(team). Give the volume another name, or ask an administrator to remove it")
+                + "the label \(team). Give the volume another name")
     }
 }

@@ -236,6 +236,16 @@ import Testing
         try world.settle()
         #expect(world.running("db").count == 1 && world.running("proxy").isEmpty)
     }
+
+    /// A stack creates the steps of `pre_start` before their service.
+    @Test(arguments: ["red", "blue"]) func initTaskMayComeFirstAndRunsOnlyForItsTeam(owner: String) throws {
+        var world = try cluster()
+        try world.write("migrate", as: "red", labels: [GroupLabels.beforeLabel: "db"])
+        try world.write("db", as: owner)
+        try world.settle()
+        #expect(world.snapshot.tasks(ofService: "migrate").isEmpty == (owner == "blue"))
+        if owner == "blue" { #expect(world.running("db").count == 1) }
+    }
 }
 
 extension World {
