@@ -15,7 +15,7 @@ RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
 # The quickest complete build, for the tests and the demo: whole modules at once, without index and debug information. It has its
 # own folder, so that `swift build` and `swift test` keep their incremental build in .build.
 QUICK := --scratch-path .build-quick --disable-index-store \
-	-Xswiftc -gnone -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -use-ld=lld
+	-Xswiftc -gnone -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo -Xswiftc -use-ld=lld
 
 .PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
