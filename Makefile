@@ -5,17 +5,19 @@ DEPS ?= deploy/install-dependencies
 PREFIX ?= /usr/local
 BUILT ?= .build/release
 SOURCES := Package.swift Sources Tests
-# The compiler spends much of its time in malloc. With huge pages and larger caches it takes about a fifth less.
+# The compiler spends much of its time in malloc. With huge pages and larger caches it takes a tenth to a quarter less.
 export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
 COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build
 # clusterd and clusterctl, side by side.
 PROGRAMS := MARTLET_BUILD=programs $(COMPILE)
 # Debug information would be stripped by the package, and takes time.
 RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
-# The quickest complete build, for the tests and the demo: whole modules at once, without index and debug information. It has its
-# own folder, so that `swift build` and `swift test` keep their incremental build in .build.
-QUICK := --scratch-path .build-quick --disable-index-store \
-	-Xswiftc -gnone -Xswiftc -wmo -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -no-emit-module-separately-wmo -Xswiftc -use-ld=lld
+# A complete build for the tests or the demo: whole modules at once, without debug information. Each has its own folder, so that
+# `swift build` and `swift test` keep their incremental build in .build.
+QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separately-wmo -use-ld=lld)
+# The discovery of tests needs an index, but not that of the system's modules.
+TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
+DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
 .PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
@@ -66,7 +68,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	SWIFT=$(SWIFT) BUILD_FLAGS='$(QUICK)' Tests/run
+	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 test-long: build
 	Tests/run-long
@@ -136,12 +138,12 @@ demo:
 	@echo '1/3 installing what is missing (the first time: half a minute)'
 	@$(DEPS) build run demo
 	@echo '2/3 building clusterd and clusterctl (the first time: nearly three minutes)'
-	@$(PROGRAMS) $(QUICK)
+	@$(PROGRAMS) $(DEMO_FLAGS)
 	@echo '3/3 starting five hosts and a service on them (20 seconds)'
-	@BIN=$(CURDIR)/.build-quick/debug deploy/demo/run
+	@BIN=$(CURDIR)/.build-demo/debug deploy/demo/run
 
 demo-down:
 	deploy/demo/down
 
 clean:
-	rm -rf .build .build-quick
+	rm -rf .build .build-test .build-demo
