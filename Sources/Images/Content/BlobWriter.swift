@@ -24,7 +24,10 @@ public final class BlobWriter: Sendable {
     }
 
     deinit {
-        if state.withLock({ $0.hasher != nil }) { unlink(path) }
+        guard state.withLock({ $0.hasher != nil }) else { return }
+        // The file is still open, so removing its name would not free its space yet.
+        ftruncate(descriptor.rawValue, 0)
+        unlink(path)
     }
 
     /// How much is written.
