@@ -5,7 +5,7 @@ DEPS ?= deploy/install-dependencies
 PREFIX ?= /usr/local
 BUILT ?= .build/release
 SOURCES := Package.swift Sources Tests
-# The compiler spends much of its time in malloc. With huge pages and larger caches it takes a tenth to a quarter less.
+# The compiler spends an eighth of its time in malloc. These settings give it huge pages and larger caches.
 export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
 COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build
 # clusterd and clusterctl, side by side.
