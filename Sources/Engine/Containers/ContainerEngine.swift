@@ -152,7 +152,7 @@ public actor ContainerEngine {
 
     nonisolated func monitorCgroupPath(_ id: String) -> String { "\(cgroupParent)/monitor-\(id)" }
 
-    /// From the hierarchy's root, with a slash before it.
+    /// The control group above all containers, as an absolute path in the hierarchy.
     private nonisolated var cgroupParent: String {
         (configuration.cgroupParent.hasPrefix("/") ? "" : "/") + configuration.cgroupParent
     }

@@ -9,7 +9,7 @@ final class ContainerTable {
 
     private let store: ContainerStore
     private var records: [String: ContainerRecord]
-    /// By container ID and ticket.
+    /// The waiting callers, by container ID and ticket.
     private var observers: [String: [UInt64: Observer]] = [:]
     private var lastTicket: UInt64 = 0
     private let log = Logger("containers")

@@ -9,7 +9,7 @@ final class ClosedPorts: Sendable {
         static let nodes = 10_000
     }
 
-    /// With the time up to which each counts as closed.
+    /// The nodes, each with the time up to which its port counts as closed.
     private let nodes = Mutex<[String: Duration]>([:])
     private let time: any TimeSource
 

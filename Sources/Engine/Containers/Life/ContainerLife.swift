@@ -58,7 +58,7 @@ struct ContainerLife: Sendable, Equatable {
         var isReleased = false
     }
 
-    /// Who stops a container.
+    /// The origin of a stop.
     enum Stopper: Sendable, Equatable {
         /// A user or a task. The restart policy is suspended until the next start.
         case client
