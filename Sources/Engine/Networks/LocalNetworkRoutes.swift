@@ -89,11 +89,11 @@ public struct LocalNetworkRoutes: Sendable {
     }
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(NetworkRequest.self)
-        if LocalNetwork.isPredefined(wish.name) {
-            throw HTTPError(.forbidden, "operation is not permitted on predefined \(wish.name) network")
+        let requested = try await request.decode(NetworkRequest.self)
+        if LocalNetwork.isPredefined(requested.name) {
+            throw HTTPError(.forbidden, "operation is not permitted on predefined \(requested.name) network")
         }
-        let network = try await networks.create(try wish.localNetwork(at: node.time.wall))
+        let network = try await networks.create(try requested.localNetwork(at: node.time.wall))
         return try .json(Created(id: network.id), status: .created)
     }
 
@@ -123,28 +123,28 @@ public struct LocalNetworkRoutes: Sendable {
     }
 
     private func connect(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(Connection.self)
+        let requested = try await request.decode(Connection.self)
         let name = try request.capture("id")
         if await networks.mayBeOfCluster(name) {
             try await node.containers.connect(
-                wish.container, toCluster: name, try wish.endpoint?.options() ?? EndpointOptions())
+                requested.container, toCluster: name, try requested.endpoint?.options() ?? EndpointOptions())
             return HTTPResponse(.ok)
         }
         let network = try await networks.find(name)
         try await node.containers.connect(
-            wish.container, to: network, try wish.endpoint?.options() ?? EndpointOptions())
+            requested.container, to: network, try requested.endpoint?.options() ?? EndpointOptions())
         return HTTPResponse(.ok)
     }
 
     private func disconnect(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(Connection.self)
+        let requested = try await request.decode(Connection.self)
         let name = try request.capture("id")
         if await networks.mayBeOfCluster(name) {
-            try await node.containers.disconnect(wish.container, fromCluster: name)
+            try await node.containers.disconnect(requested.container, fromCluster: name)
             return HTTPResponse(.ok)
         }
         let network = try await networks.find(name)
-        try await node.containers.disconnect(wish.container, from: network)
+        try await node.containers.disconnect(requested.container, from: network)
         return HTTPResponse(.ok)
     }
 }

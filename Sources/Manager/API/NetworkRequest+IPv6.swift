@@ -14,15 +14,15 @@ extension NetworkRequest {
     ///
     /// - Parameter pool: the IPv4 subnet; nil if the allocator chooses it.
     static func ipv6Pool(
-        _ wish: IPAMConfiguration.Pool?, beside pool: IPAMConfiguration.Pool?, in view: AccessView
+        _ requested: IPAMConfiguration.Pool?, beside pool: IPAMConfiguration.Pool?, in view: AccessView
     ) throws -> IPAMConfiguration.Pool {
         // Of a subnet that is yet to be chosen, only the size matters.
         let size = Int(view.snapshot.all(Cluster.self).first?.subnetSize ?? 24)
         let other = pool?.subnet.flatMap { IPv4Prefix($0) } ?? IPv4Prefix(address: .any, length: size)
         let gateway = pool?.gateway.flatMap { IPv4Address($0) } ?? other.first.advanced(by: 1)
-        let subnet = try wish.map { try checked($0, beside: other, in: view) } ?? ownSubnet(in: view.snapshot)
+        let subnet = try requested.map { try checked($0, beside: other, in: view) } ?? ownSubnet(in: view.snapshot)
         let ipv6Gateway = SubnetPair(other, subnet).address(like: gateway)
-        if let text = wish?.gateway, !text.isEmpty, IPv6Address(text) != ipv6Gateway {
+        if let text = requested?.gateway, !text.isEmpty, IPv6Address(text) != ipv6Gateway {
             throw ServiceValidation.unsupported(
                 "the IPv6 gateway \(text.prefix(60)) (only \(ipv6Gateway), which goes with the IPv4 gateway)")
         }

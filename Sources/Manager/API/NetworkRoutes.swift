@@ -69,16 +69,16 @@ struct NetworkRoutes: Sendable {
         }.map(NetworkDetail.init)
     }
 
-    private func create(_ wish: NetworkRequest, for request: HTTPRequest) async throws -> Created {
-        try wish.check()
-        try wish.check(level: await api.operations.commandLevel())
+    private func create(_ requested: NetworkRequest, for request: HTTPRequest) async throws -> Created {
+        try requested.check()
+        try requested.check(level: await api.operations.commandLevel())
         let id = Identifier.random()
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
-            try view.check(.write, .network, with: wish.labels)
-            try transaction.put(try wish.network(id: id, at: transaction.now, in: view))
+            try view.check(.write, .network, with: requested.labels)
+            try transaction.put(try requested.network(id: id, at: transaction.now, in: view))
         }
-        let subnet = wish.ipam?.config?.first { !$0.isIPv6 }?.subnet.flatMap { IPv4Prefix($0) }
+        let subnet = requested.ipam?.config?.first { !$0.isIPv6 }?.subnet.flatMap { IPv4Prefix($0) }
         return Created(id: id, warning: subnet.flatMap { Self.warning(about: $0, api.snapshot) } ?? "")
     }
 

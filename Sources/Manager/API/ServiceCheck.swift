@@ -119,12 +119,12 @@ extension ServiceCheck {
             }
         }
 
-        mutating func create(_ wish: NetworkRequest) throws {
-            guard try existing(Network.self, wish.name) == nil else { return }
-            try wish.check()
-            try wish.check(level: level)
-            try view.check(.write, .network, with: wish.labels)
-            let network = try wish.network(id: Identifier.random(), at: transaction.now, in: view)
+        mutating func create(_ requested: NetworkRequest) throws {
+            guard try existing(Network.self, requested.name) == nil else { return }
+            try requested.check()
+            try requested.check(level: level)
+            try view.check(.write, .network, with: requested.labels)
+            let network = try requested.network(id: Identifier.random(), at: transaction.now, in: view)
             try transaction.put(network)
         }
 
