@@ -33,7 +33,8 @@ struct OutputBufferTests {
         for release in [{ $0.lift() }, { $0.discard() }] as [@Sendable (OutputBuffer) -> Void] {
             let buffer = OutputBuffer()
             let writer = fill(buffer)
-            await buffer.put([1])
+            // The writer has begun, and the rest is more than fits.
+            _ = await buffer.take()
             release(buffer)
             #expect(await writer.value == 10)
         }
