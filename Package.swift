@@ -14,7 +14,7 @@ let strict: [SwiftSetting] = [
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
 let waiting: Set = [
     "clusterctl", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay",
-    "Transfers",
+    "Transfers", "Routes", "Proxy",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
@@ -46,30 +46,33 @@ let package = Package(
     targets: [
         // Executables: parse, build, run.
         executable("clusterd", on: ["Daemon", "Names", "Model", "Platform"]),
-        executable("clusterctl", on: ["Compose", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
+        executable("clusterctl", on: ["Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Builder", "Registry", "Raft", "Discovery", "Engine", "Access", "Images", "Names",
-                "Overlay",
-                "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
+                "Manager", "Agent", "Builder", "Registry", "Proxy", "Raft", "Discovery", "Engine", "Access", "Images",
+                "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
 
         // The two sides of the dispatcher protocol; neither imports the other.
         floor(
             "Manager",
-            on: ["Scheduler", "Access", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
-        floor("Agent", on: ["Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
+            on: [
+                "Proxy", "Scheduler", "Access", "Overlay", "Routes", "Store", "HTTP", "Model", "DockerAPI", "Channels",
+                "Platform",
+            ]),
+        floor("Agent", on: ["Proxy", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
-        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes.
+        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME.
         floor(
             "Builder",
             on: [
                 "Engine", "Access", "Images", "HTTP", "GRPC", "Model", "Transfers", "DockerAPI", "Platform", "CLinux",
             ]),
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
+        floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -81,14 +84,15 @@ let package = Package(
                 "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Channels", "DockerAPI",
                 "YAML", "Platform", "CLinux",
             ]),
-        floor("Compose", on: ["Model", "DockerAPI", "YAML", "Platform"]),
+        floor("Compose", on: ["Routes", "Model", "DockerAPI", "YAML", "Platform"]),
 
-        // Rights of routes; replicated tables and change feed; images; networks; names.
+        // Rights of routes; replicated tables and change feed; images; networks; names; the labels that give services host names.
         floor("Access", on: ["HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Store", on: ["Model", "Platform"]),
         floor("Images", on: ["DockerAPI", "Transfers", "Platform", "CArchive", "CCurl", "CLinux"]),
         floor("Overlay", on: ["Model", "Platform", "CLinux"]),
         floor("Names", on: ["Platform"]),
+        floor("Routes", on: ["Model", "DockerAPI", "Platform"]),
 
         // HTTP/1.1; calls over HTTP/2; the cluster's objects; what both halves of the Engine API share.
         floor("HTTP", on: ["Channels", "Platform"]),
@@ -139,6 +143,8 @@ let package = Package(
         tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
         tests("DiscoveryTests", of: ["Discovery", "Store", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
         tests("OverlayTests", of: ["Overlay", "Model", "Platform", "CLinux"]),
+        tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
+        tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(
@@ -178,8 +184,7 @@ let package = Package(
             "ManagerTests",
             of: [
                 "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
-                "HTTP",
-                "Model", "DockerAPI", "Channels", "Platform",
+                "Proxy", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
             ]),
         tests(
             "DaemonTests",

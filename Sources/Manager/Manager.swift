@@ -3,6 +3,7 @@ public import DockerAPI
 public import HTTP
 public import Model
 public import Platform
+public import Proxy
 public import Store
 internal import Synchronization
 
@@ -33,11 +34,14 @@ public final class Manager: Sendable {
     private let term = Mutex<Term?>(nil)
     private let redirects = Mutex(RedirectRate())
     private let admission: Admission
+    private let acme: ACMEEnvironment?
 
+    /// - Parameter acme: nil orders no certificates from outside the cluster.
     public init(
         store: Store, proposer: any Proposer, members: any MemberGroup, clock: any TimeSource = SystemTime(),
-        identifiers: any IdentifierSource = RandomIdentifiers()
+        identifiers: any IdentifierSource = RandomIdentifiers(), acme: ACMEEnvironment? = nil
     ) {
+        self.acme = acme
         self.store = store
         self.proposer = proposer
         self.members = members
@@ -47,8 +51,10 @@ public final class Manager: Sendable {
     }
 
     /// The Engine API's routes over the cluster's state; to be asked of the leader only.
-    public func router() -> Router {
-        ClusterAPI(store: store, proposer: proposer, operations: self, now: { [clock] in clock.wall }).router()
+    public func router(nodeClient: ClusterAPI.NodeClient? = nil) -> Router {
+        var api = ClusterAPI(store: store, proposer: proposer, operations: self, now: { [clock] in clock.wall })
+        api.nodeClient = nodeClient
+        return api.router()
     }
 
     // MARK: Leading
@@ -61,7 +67,15 @@ public final class Manager: Sendable {
         let rotation = RootRotationLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher)
         let roles = RoleLoop(
             store: store, proposer: proposer, clock: clock, dispatcher: dispatcher, members: members)
-        let scaling = ScalingLoop(store: store, proposer: proposer, clock: clock, usage: dispatcher.usage)
+        let scaling = ScalingLoop(store: store, proposer: proposer, clock: clock, usage: dispatcher.usage) {
+            await dispatcher.proxyStatus?.requestsByService ?? [:]
+        }
+        let errors = ErrorRateLoop(store: store, proposer: proposer, clock: clock, traffic: dispatcher.traffic)
+        let proxies = CertificateLoop.Proxies(
+            changes: dispatcher.proxyChanges, wantedHosts: { await dispatcher.plan?.proxies.wantedHosts },
+            awaitState: dispatcher.awaitProxies)
+        let certificates = CertificateLoop(
+            store: store, proposer: proposer, clock: clock, proxies: proxies, environment: acme)
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
@@ -69,7 +83,8 @@ public final class Manager: Sendable {
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = [
             Task { await planning() }, Task { await dispatcher.run() }, Task { await rotation.run() },
-            Task { await roles.run() }, Task { await scaling.run() },
+            Task { await roles.run() }, Task { await scaling.run() }, Task { await errors.run() },
+            Task { await certificates.run() },
         ]
         term.withLock { $0 = Term(dispatcher: dispatcher, tasks: tasks) }
     }
@@ -180,6 +195,11 @@ extension Manager: ClusterOperations {
 
     /// Present usage of nodes and tasks; empty if this manager does not lead.
     public var usage: UsageFigures { dispatcher?.usage.figures ?? UsageFigures() }
+
+    /// The routes and the proxies; nil if this manager does not lead.
+    public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? {
+        try await dispatcher?.proxyStatus(asOf: revision)
+    }
 
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }

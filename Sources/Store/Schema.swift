@@ -47,6 +47,11 @@ public struct Schema: Sendable {
                     guard task.status.state < .assigned else { return [] }
                     return [task.status.state == .new ? TaskIndex.unallocated : task.serviceID]
                 },
+                TaskIndex.routed: { task in
+                    guard let networkID = task.routing?.networkID, !task.status.state.isTerminal else { return [] }
+                    let isLeaving = task.status.state == .running && task.desiredState > .running
+                    return isLeaving ? [networkID, TaskIndex.leaving] : [networkID]
+                },
             ], decode: TaskRows.decode, advance: TaskRows.advance),
         TableSchema(of: Network.self),
         TableSchema(of: RemovedNode.self, uniqueNames: false),
@@ -67,6 +72,8 @@ public struct Schema: Sendable {
         TableSchema(of: TokenGrant.self, uniqueNames: false, level: CommandLevel.workloads),
         TableSchema(of: PreparedQuery.self, level: CommandLevel.preparedQueries),
         TableSchema(of: ClusterVolume.self, uniqueNames: false, level: CommandLevel.volumes, indexes: VolumeIndex.keys),
+        TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
+        TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {
@@ -123,6 +130,10 @@ public enum TaskIndex {
     public static let waiting = "waiting"
     /// The key of these in `waiting`.
     static let unallocated = ""
+    /// Tasks with routes that have not ended, by the network on which proxies reach them.
+    static let routed = "routed"
+    /// A second key in `routed` of those that run and are to stop.
+    static let leaving = ""
 }
 
 /// The names of the indexes of volumes.

@@ -106,8 +106,11 @@ public struct TransferResponse: Sendable {
     public func all(_ name: String) -> [String] { headers.filter { $0.name == name }.map(\.value) }
 
     /// When the content changed last, as the server says; nil if it does not (RFC 9110, 8.8.2).
-    public var lastModified: Timestamp? {
-        guard let date = self["last-modified"].map({ curl_getdate($0, nil) }), date >= 0 else { return nil }
+    public var lastModified: Timestamp? { date("last-modified") }
+
+    /// The first field of that name as a date; nil if it is none.
+    public func date(_ name: String) -> Timestamp? {
+        guard let date = self[name].map({ curl_getdate($0, nil) }), date >= 0 else { return nil }
         return Timestamp(seconds: Int64(date))
     }
 }

@@ -24,6 +24,7 @@ private struct VanishingContainers: TaskEngine {
         try await engine.start(id, contents: contents)
     }
     func connectionsAreAccepted(by id: String) async { await engine.connectionsAreAccepted(by: id) }
+    func openPorts(of id: String) async -> Set<UInt16> { await engine.openPorts(of: id) }
     func stop(_ id: String, grace: Duration?) async throws -> ContainerExit? {
         try await engine.stop(id, grace: grace)
     }

@@ -46,6 +46,22 @@ struct TaskStateMachineTests {
         #expect(states == [.preparing, .starting, .running, .complete])
     }
 
+    @Test(arguments: [false, true])
+    func taskWithRoutesRunsOnceItIsHealthyOrItsPortsAreOpen(hasHealthCheck: Bool) {
+        var machine = machine()
+        var task = machine.task
+        task.routing = TaskRouting(networkID: "app", ports: ["shop.test": TaskRouting.exposedPort])
+        _ = machine.handle(.assign(task))
+        _ = machine.handle(.prepared)
+        let actions = machine.handle(.started(pid: 7, isChecked: hasHealthCheck, exposedPorts: [8000]))
+        #expect(actions.contains(.awaitPorts) == !hasHealthCheck)
+        #expect(machine.status.state == .starting)
+        #expect(machine.status.resolve(port: TaskRouting.exposedPort) == 8000)
+        _ = machine.handle(.health(.healthy))
+        #expect(machine.status.state == .running)
+        #expect(machine.status.resolve(port: TaskRouting.exposedPort) == 8000)
+    }
+
     @Test("a failure says its exit code; nothing is restarted")
     func failure() {
         var machine = machine()

@@ -1,6 +1,7 @@
 extension Story {
     /// The stories of `make test`. The head of each script says what it shows.
     static let all = [
+        Story("acme", seconds: 35, needs: "haproxy", "python3", "openssl", "pebble", "knotd", "nsupdate"),
         Story("anywhere", seconds: 25, needs: "docker", "python3"),
         Story("api-tls", seconds: 20, needs: "docker", "openssl", "python3"),
         Story("at-rest", seconds: 30, needs: "docker", "openssl", "python3"),
@@ -43,6 +44,9 @@ extension Story {
         Story("restarts", seconds: 15, needs: "docker"),
         Story("roles", seconds: 40, needs: "docker", "openssl"),
         Story("root-rotation", seconds: 50, needs: "openssl"),
+        Story("route-options", seconds: 25, needs: "haproxy", "python3", "openssl"),
+        Story("route-updates", seconds: 70, needs: "haproxy", "python3"),
+        Story("routes", seconds: 40, needs: "haproxy", "python3", "openssl"),
         Story("scaling", seconds: 35),
         Story("secrets", seconds: 10, needs: "docker", "python3"),
         Story("service-volumes", seconds: 45, needs: "docker"),

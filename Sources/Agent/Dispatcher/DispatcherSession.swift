@@ -1,6 +1,7 @@
 import Engine
 public import Model
 public import Platform
+public import Proxy
 
 /// An agent's talk with its managers: registers, takes assignments, reports statuses, sends logs; and does it again with
 /// another manager whenever one is lost. Tasks go on meanwhile.
@@ -28,6 +29,7 @@ public actor DispatcherSession {
     let worker: Worker
     nonisolated var time: any TimeSource { worker.loop.time }
     private let volumes: (any NodeVolumes)?
+    private let proxy: NodeProxy?
     private let connector: any DispatcherConnector
     private let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
@@ -68,6 +70,7 @@ public actor DispatcherSession {
 
     /// - Parameters:
     ///   - volumes: those of the node, to report; nil reports none.
+    ///   - proxy: that of the node; nil runs none.
     ///   - onManagers: told all managers whenever they are others than before, so that the node finds them after a restart.
     ///   - onRenewal: told that a manager wants the node to ask for a certificate.
     ///   - onConnection: given a signal for each connection, to wake when the registration is to be sent again.
@@ -75,7 +78,7 @@ public actor DispatcherSession {
     ///   - registration: what the node says of itself; asked anew for every connection, statuses left to the session.
     public init(
         worker: Worker, connector: any DispatcherConnector, managers: [ManagerEndpoint] = [],
-        volumes: (any NodeVolumes)? = nil,
+        volumes: (any NodeVolumes)? = nil, proxy: NodeProxy? = nil,
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void = { _ in },
         onRenewal: @escaping @Sendable () -> Void = {},
         onConnection: @escaping @Sendable (Signal) async -> Void = { _ in },
@@ -86,7 +89,7 @@ public actor DispatcherSession {
         lastHeard = worker.loop.time.monotonic
         logs = LogSubscriptions(worker: worker)
         self.connector = connector
-        self.volumes = volumes
+        (self.volumes, self.proxy) = (volumes, proxy)
         known = ManagerList(managers)
         self.onManagers = onManagers
         self.onRenewal = onRenewal
@@ -134,6 +137,8 @@ public actor DispatcherSession {
         var words = await describe()
         words.statuses = await worker.statuses()
         words.volumes = await volumes?.report()
+        let proxyReports = await ProxyReporter(of: proxy)
+        words.runsProxy = await proxy?.isInUse == true ? true : nil
         try await connection.send(.register(words))
         lastHeard = time.monotonic
         sequence = nil
@@ -160,6 +165,7 @@ public actor DispatcherSession {
                 group.addTask { try await Self.report(images, connection) }
             }
             if let reporter { group.addTask { try await reporter.run() } }
+            if let proxyReports, features.contains(.routes) { group.addTask { try await proxyReports.run(connection) } }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
                     var meter = UsageMeter(worker, jitter: jitter)
@@ -247,6 +253,7 @@ public actor DispatcherSession {
         case .callContainers: serveContainerCalls(connection)
         case .serviceImages(let images): worker.images?.keep(images)
         case .attachmentRefused(let taskID, let reason): await worker.refuseAttachment(taskID, reason)
+        case .proxy(let changes): await proxy?.take(changes)
         }
     }
 
@@ -373,6 +380,7 @@ public actor DispatcherSession {
         var features = words.features ?? .current
         if worker.images == nil { features.remove(.images) }
         if volumes == nil { features.remove(.volumes) }
+        if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
         words.features = features
         ending?.add(to: &words)
         return words

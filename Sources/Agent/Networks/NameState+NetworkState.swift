@@ -3,7 +3,7 @@ public import Names
 import Platform
 
 extension NameState {
-    /// The names of the networks in a node's network state. The ingress network has none.
+    /// The names of the networks in a node's network state. The ingress network and the proxy's have none.
     ///
     /// On a network with IPv6, each task has an address of each kind, and a virtual address is IPv4 alone.
     ///
@@ -13,7 +13,7 @@ extension NameState {
     ///
     /// - Parameter nodeID: the node whose tasks get the names of `NameScope`.
     public init(_ state: NetworkState, nodeID: String) {
-        let networks = state.networks.filter { !$0.isIngress }
+        let networks = state.networks.filter { !$0.isIngress && $0.isForProxy != true }
         let scopes =
             NameScope.ofStacks(on: networks) + networks.flatMap { NameScope.ofUnreadyTasks(on: $0, nodeID: nodeID) }
         self.init(revision: state.revision, networks: networks.map { NetworkNames($0) } + scopes)

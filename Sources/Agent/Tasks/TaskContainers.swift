@@ -57,7 +57,8 @@ struct TaskContainers: Sendable {
         if task.spec.attachment != nil { return .started(pid: 0) }
         let id = Worker.containerID(task.id)
         let pid = try await engine.start(id, contents: contents)
-        return .started(pid: pid, isChecked: try await engine.record(id).health != nil)
+        let record = try await engine.record(id)
+        return .started(pid: pid, isChecked: record.health != nil, exposedPorts: record.exposedPorts)
     }
 
     /// The exit itself is the answer, so there is none if the container still runs.

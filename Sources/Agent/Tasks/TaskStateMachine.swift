@@ -18,7 +18,7 @@ struct TaskStateMachine: Sendable, Equatable {
         /// `prepare` is done: the container exists.
         case prepared
         /// `start` is done. A task whose health is checked runs, for the managers, once it is healthy.
-        case started(pid: Int32, isChecked: Bool = false)
+        case started(pid: Int32, isChecked: Bool = false, exposedPorts: [UInt16] = [])
         /// `prime` is done; the reason where a command has failed.
         case primed(String?)
         /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
@@ -55,6 +55,8 @@ struct TaskStateMachine: Sendable, Equatable {
         case start
         /// Run the commands that follow the start.
         case prime
+        /// Say `.health` of a container without a health check, by whether the ports of its routes are open.
+        case awaitPorts
         /// Give the nodes time to hear that it takes no more requests.
         case drain
         /// Ask the container to stop, then kill it.
@@ -85,7 +87,7 @@ struct TaskStateMachine: Sendable, Equatable {
     private var failedCheck: String?
     /// Its checks have failed, so that it has to go, whatever is wanted.
     private var isUnhealthy = false
-    /// Whether somebody checks its health.
+    /// Whether it runs, for the managers, only once its health check passes or the ports of its routes are open.
     private var isChecked = false
     /// Commands that follow the start are not done.
     private var isPriming = false
@@ -129,13 +131,15 @@ struct TaskStateMachine: Sendable, Equatable {
     mutating func resume(container: ContainerRecord?, at now: Timestamp) -> [Action] {
         if status.state.isTerminal { return step(at: now) }
         if isRunning, let container {
-            isChecked = container.health != nil
+            isChecked = container.health != nil || task.awaitsPorts && status.state < .running
+            note(container.exposedPorts)
             // Those that were under way run again.
             isPriming = hasHooks && status.state < .running && status.message != Self.awaitsHealth
             let isKnown = isChecked && status.state >= .running
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
             (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
-            return begun + followHealth(at: now) + step(at: now)
+            return begun + followHealth(at: now) + (isChecked && container.health == nil ? [.awaitPorts] : [])
+                + step(at: now)
         }
         if let exit = container?.exit, status.state >= .starting { return ended(exit, at: now) + step(at: now) }
         guard container == nil, status.state >= .ready else { return step(at: now) }
@@ -160,16 +164,18 @@ struct TaskStateMachine: Sendable, Equatable {
         case .prepared:
             underWay = nil
             if status.state < .ready { actions += become(.ready, "prepared", at: now) }
-        case .started(let pid, let isChecked):
+        case .started(let pid, let isChecked, let exposedPorts):
             underWay = nil
+            note(exposedPorts)
             if let exit = pendingExit {
                 pendingExit = nil
                 actions += become(.running, "started", pid: pid, at: now) + ended(exit, at: now)
             } else {
                 isRunning = true
-                self.isChecked = isChecked
+                self.isChecked = isChecked || task.awaitsPorts
                 isPriming = hasHooks
                 actions += nowStarted(pid, at: now) + followHealth(at: now)
+                if !isChecked, task.awaitsPorts { actions.append(.awaitPorts) }
             }
         case .primed(let failure):
             guard isPriming else { break }
@@ -203,6 +209,11 @@ struct TaskStateMachine: Sendable, Equatable {
             self.supply = supply
         }
         return actions + step(at: now)
+    }
+
+    /// A route may leave its port to the image. It cannot if there are many, so that the first few are enough for its message.
+    private mutating func note(_ exposedPorts: [UInt16]) {
+        status.containerStatus?.exposedPorts = exposedPorts.isEmpty ? nil : Array(exposedPorts.prefix(8))
     }
 
     private static let awaitsHealth = "waiting for the container to be healthy"

@@ -227,6 +227,8 @@ public actor Worker {
             case .prepare: begin(taskID) { worker in try await worker.prepare(task) }
             case .start: begin(taskID) { worker in try await worker.start(task) }
             case .prime: prime(task)
+            // Ends when the task runs or has ended.
+            case .awaitPorts: Task { await awaitPorts(of: taskID) }
             case .drain: drain(taskID)
             case .stop:
                 begin(taskID) { worker in

@@ -33,6 +33,17 @@ static inline int cossl_add_extension(X509 *certificate, X509 *issuer, int nid, 
     return result;
 }
 
+// Asks in a request for these alternative names, as openssl.cnf spells them; 0 where they could not be added.
+static inline int cossl_request_names(X509_REQ *request, const char *names) {
+    STACK_OF(X509_EXTENSION) *extensions = NULL;
+    X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, names);
+    int result = extension != NULL && X509v3_add_ext(&extensions, extension, -1) != NULL
+        && X509_REQ_add_extensions(request, extensions) == 1;
+    X509_EXTENSION_free(extension);
+    sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+    return result;
+}
+
 // X509_verify_cert over one root, of a certificate alone and for one purpose, at `seconds` since 1970 (0: now;
 // below: whenever). The result is X509_V_OK or why not (X509_verify_cert_error_string).
 static inline int cossl_verify(X509 *certificate, X509 *root, int purpose, time_t seconds) {

@@ -13,11 +13,14 @@ public final class CertificateRequest: Sendable {
     public let der: [UInt8]
 
     /// A request that this key signs.
-    public init(signedBy key: PrivateKey) {
+    ///
+    /// - Parameter host: the name of a web site, which must have only the characters of host names and wildcards.
+    public init(signedBy key: PrivateKey, host: String? = nil) {
         guard let pointer = X509_REQ_new() else { preconditionFailure("no memory for a request") }
         self.pointer = pointer
         let isMade =
             X509_REQ_set_version(pointer, 0) == 1 && X509_REQ_set_pubkey(pointer, key.pointer) == 1
+            && host.map { cossl_request_names(pointer, "critical,DNS:\($0)") == 1 } ?? true
             && X509_REQ_sign(pointer, key.pointer, EVP_sha256()) > 0
         precondition(isMade, "libcrypto made no request")
         der = OpenSSLBytes.written(limit: Self.sizeLimit) { i2d_X509_REQ_bio($0, pointer) }

@@ -1,6 +1,7 @@
 import DockerAPI
 import Model
 import Platform
+import Routes
 
 extension ServiceConversion {
     /// The container without its secrets, configs and share of the host.
@@ -9,7 +10,8 @@ extension ServiceConversion {
         // An entrypoint drops the image's command anyway.
         let command = entrypoint == nil ? words("command") : settings.list("command")
         var container = ContainerSpec(image: image, command: entrypoint, args: command, env: environment())
-        for (label, value) in settings.rest["labels"]?.fields?.entries ?? [] where label.hasPrefix(bytes: "martlet.") {
+        for (label, value) in settings.rest["labels"]?.fields?.entries ?? []
+        where label.hasPrefix(bytes: "martlet.") && !RouteLabels.isLabel(label) {
             note("\(label) has no effect on containers. Move it to deploy.labels", "labels", at: value.place)
         }
         container.labels = try names.labels(settings.pairs("labels"))

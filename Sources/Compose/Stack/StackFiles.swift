@@ -39,7 +39,8 @@ struct StackFiles {
             : FileReference(configID: nil, configName: name, file: file)
     }
 
-    private mutating func file(
+    /// The secret or config of a key under `secrets` or `configs`. It counts as used from then on.
+    mutating func file(
         _ kind: StackFile.Kind, _ key: String, at place: Place
     ) throws(ComposeError) -> StackFile {
         if let known = found["\(kind) \(key)"] { return known }

@@ -7,6 +7,7 @@ import HTTP
 import Manager
 import Model
 import Platform
+import Proxy
 import Registry
 
 /// Every route of a node: those about itself, those about containers, and those that the leader answers.
@@ -69,12 +70,16 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for its images.
-    static func containerHandler(for engine: NodeEngine, sharesImages: Bool) -> HTTPHandler {
+    /// Answers the leader's requests about containers of this node, and for its images and its access log.
+    static func containerHandler(for engine: NodeEngine, _ configuration: DaemonConfiguration, time: any TimeSource)
+        -> HTTPHandler
+    {
+        let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
         let table = Self.table(of: containerRoutes(of: engine))
         let images = DistributionRoutes(images: engine.images)
         return { request in
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
+            if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             guard let match = try? table.match(request) else {
                 throw HTTPError(.forbidden, "managers may only ask about single containers and for images here")
             }

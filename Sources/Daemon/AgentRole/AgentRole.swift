@@ -7,6 +7,7 @@ import Model
 import Names
 import Overlay
 import Platform
+import Proxy
 import Registry
 
 /// A member's agent at work: its tasks, the networks and names they need, and the session with the managers.
@@ -16,6 +17,7 @@ actor AgentRole {
     private let network: NodeNetwork
     private let resolver: ResolverClient
     private let session: DispatcherSession
+    private let proxy: NodeProxy
     private let search: ManagerSearch
     private let whereabouts: Whereabouts
     private var tasks: [Task<Void, Never>] = []
@@ -72,16 +74,20 @@ actor AgentRole {
             await network.peers().map { "\(SocketAddress.ipv4($0, port))" }
         }
         let disk = DiskWatch(directory: engine.configuration.dataDirectory, time: links.loop.time)
+        var places = configuration.proxyPlaces
+        places.cgroup = "\(engine.configuration.cgroupParent)/proxy"
+        let proxy = try await NodeProxy(places, loop: links.loop) { try await network.openProxySandbox() }
         let session = DispatcherSession(
             worker: worker,
             connector: ManagerConnector(
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
                 whereabouts: whereabouts,
                 search: search),
-            volumes: EngineVolumes(engine), onManagers: onManagers, onRenewal: onRenewal,
+            volumes: EngineVolumes(engine), proxy: proxy, onManagers: onManagers, onRenewal: onRenewal,
             onConnection: { changes in
                 await network.report(to: changes)
                 await disk.report(to: changes)
+                await proxy.reportInstallation(to: changes)
             },
             registration: {
                 var description = description
@@ -98,7 +104,7 @@ actor AgentRole {
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
-            search: search, whereabouts: whereabouts)
+            proxy: proxy, search: search, whereabouts: whereabouts)
         environment.images.connect(
             dial: { try await links.stream(.images, to: $0) }, leader: { [weak role] in await role?.leader() })
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
@@ -115,8 +121,9 @@ actor AgentRole {
 
     private init(
         worker: Worker, agent: NodeAgent, network: NodeNetwork, resolver: ResolverClient, session: DispatcherSession,
-        search: ManagerSearch, whereabouts: Whereabouts
+        proxy: NodeProxy, search: ManagerSearch, whereabouts: Whereabouts
     ) {
+        self.proxy = proxy
         self.search = search
         self.whereabouts = whereabouts
         self.worker = worker
@@ -127,7 +134,7 @@ actor AgentRole {
     }
 
     private func start(_ reach: ManagerReach, _ disk: DiskWatch) async {
-        let (session, resolver) = (session, resolver)
+        let (session, resolver, proxy) = (session, resolver, proxy)
         await agent.engine.use(
             ContainerAttachments(worker: worker, session: session) { try await reach.rename(container: $0, to: $1) })
         // Held in `tasks` and ended by `stop`: they live as long as the membership, which no scope encloses.
@@ -137,7 +144,7 @@ actor AgentRole {
                 if !Task.isCancelled { await self?.removeTasksAndNetworks() }
             },
             // The same holds for these.
-            Task { await resolver.supervise() }, Task { await disk.run() },
+            Task { await resolver.supervise() }, Task { await disk.run() }, Task { await proxy.run() },
         ]
     }
 
@@ -146,7 +153,9 @@ actor AgentRole {
         guard removal == nil else { return }
         for task in tasks { task.cancel() }
         // Goes on to its end whoever is cancelled; `leave` waits for it.
-        removal = Task { [agent, network, resolver] in await Self.endTasks(of: agent, network, resolver) }
+        removal = Task { [agent, network, resolver, proxy] in
+            await Self.endTasks(of: agent, network, resolver, proxy.places)
+        }
     }
 
     /// Has the managers told where this node is now, and its tunnels end there.
@@ -196,7 +205,7 @@ actor AgentRole {
         Self.log.warning("the managers have not confirmed this stop, they may replace the tasks of this node soon")
     }
 
-    /// Ends the session; containers, networks and names go on.
+    /// Ends the session; containers, networks, names and the proxy go on.
     func stop() async {
         for task in tasks { task.cancel() }
         tasks = []
@@ -206,7 +215,7 @@ actor AgentRole {
     func leave() async {
         await stop()
         await removal?.value
-        await Self.endTasks(of: agent, network, resolver)
+        await Self.endTasks(of: agent, network, resolver, proxy.places)
     }
 
     /// The same for a node whose keys nobody has unlocked: it has no session, but its tasks run.
@@ -220,13 +229,17 @@ actor AgentRole {
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
         _ = try await environment.agent.startTasks(
             nodeID: identity.nodeID, networking: NodeSandboxes(network: network, resolver: resolver))
-        await endTasks(of: environment.agent, network, resolver)
+        await endTasks(of: environment.agent, network, resolver, environment.configuration.proxyPlaces)
     }
 
-    private static func endTasks(of agent: NodeAgent, _ network: NodeNetwork, _ resolver: ResolverClient) async {
+    private static func endTasks(
+        of agent: NodeAgent, _ network: NodeNetwork, _ resolver: ResolverClient, _ proxy: NodeProxy.Places
+    ) async {
         await agent.engine.use(nil)
         await agent.endTasks(within: Limits.leave)
         do {
+            try await runOnThread(named: "proxy") { try proxy.removeProxy() }
+            proxy.accessLog.remove()
             try await network.removeAll()
             try await resolver.removeTasks()
         } catch {
@@ -244,4 +257,8 @@ actor AgentRole {
             executable: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self),
             cgroup: cgroup + "/resolver")
     }
+}
+
+extension DaemonConfiguration {
+    var proxyPlaces: NodeProxy.Places { NodeProxy.Places(runDirectory: runDirectory, dataDirectory: dataDirectory) }
 }

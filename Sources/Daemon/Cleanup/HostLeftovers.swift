@@ -4,6 +4,7 @@ import Glibc
 import Names
 import Overlay
 import Platform
+import Proxy
 
 /// An engine's objects on the host besides its data directory, and their removal. All calls block.
 ///
@@ -17,11 +18,13 @@ struct HostLeftovers: Sendable {
     let sockets: [String]
     /// Where Docker's clients look by default.
     private let dockerSocket: String
+    private let proxy: NodeProxy.Places
     private let log = Logger("cleanup")
 
     init(_ configuration: DaemonConfiguration) {
         dataDirectory = configuration.dataDirectory
         runDirectory = configuration.runDirectory
+        proxy = configuration.proxyPlaces
         // The unit's flags are not those of `clusterd cleanup`; the link says whose it is.
         dockerSocket = configuration.dockerSocket ?? DockerSocket.standardPath
         sockets = (configuration.hosts + [configuration.controlSocket]).compactMap {
@@ -77,6 +80,7 @@ struct HostLeftovers: Sendable {
             own = locked.identity.identity.nodeID
         }
         let former = try NodeNetworkConfiguration.nodes(in: runDirectory).filter { $0 != own }
+        if own == nil || !former.isEmpty { attempt("the proxy") { try proxy.removeProxy() } }
         for node in former {
             log.warning("removing the networks of a node that this host no longer is", ["node": node])
             attempt("the networks of node \(node)") { try network(of: node).removeNetwork() }
@@ -98,6 +102,7 @@ struct HostLeftovers: Sendable {
             }
         }
         endResolver()
+        attempt("the proxy") { try proxy.removeProxy() }
         attempt("the networks") {
             for node in try NodeNetworkConfiguration.nodes(in: runDirectory) { try network(of: node).removeNetwork() }
             for engine in try BridgeConfiguration.engines(in: runDirectory) { try bridges(of: engine).removeAll() }

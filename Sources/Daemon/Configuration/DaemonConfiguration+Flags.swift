@@ -195,7 +195,7 @@ extension DaemonConfiguration {
             help: "Proxy for registries that use plain HTTP (default: $http_proxy)"
         ) { $0.registries.httpProxy = $1 },
         Flag(
-            name: "https-proxy", value: "URL", help: "Proxy for registries (default: $https_proxy)"
+            name: "https-proxy", value: "URL", help: "Proxy for registries and ACME directories (default: $https_proxy)"
         ) { $0.registries.httpsProxy = $1 },
         Flag(
             name: "no-proxy", value: "LIST",

@@ -60,8 +60,7 @@ actor LocalNode {
         self.loops = loops
         containers = HTTPServer(
             loop: loops.cluster,
-            handler: EngineAPIRoutes.containerHandler(
-                for: agent.engine, sharesImages: configuration.sharesImages))
+            handler: EngineAPIRoutes.containerHandler(for: agent.engine, configuration, time: loops.time))
         builder = ImageBuilder(engine: agent.engine)
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)

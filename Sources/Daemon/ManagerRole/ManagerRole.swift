@@ -3,9 +3,11 @@ import Channels
 import Discovery
 import Engine
 import HTTP
+import Images
 import Manager
 import Model
 import Platform
+import Proxy
 import Raft
 import Store
 
@@ -114,7 +116,11 @@ actor ManagerRole {
         let proposer = LevelledProposer(RaftProposer(node: raft), schema: store.schema) { [members] in
             members.level()
         }
-        manager = Manager(store: store, proposer: proposer, members: members, clock: environment.time)
+        let outside = environment.configuration.registries
+        manager = Manager(
+            store: store, proposer: proposer, members: members, clock: environment.time,
+            acme: ACMEEnvironment(
+                proxy: outside.httpsProxy, withoutProxy: outside.withoutProxy, loop: environment.loops.cluster))
         self.proposer = proposer
         servers = ManagerServers(manager, store: store, ownID: identity.nodeID, environment)
     }

@@ -31,16 +31,10 @@ struct ContainerFiles: Sendable {
         }
     }
 
-    private static let flags = UInt(MS_NOSUID) | UInt(MS_NODEV)
-
     /// As large as it must be.
     private func mount(_ sizes: [Int]) throws {
         let pages = sizes.reduce(1) { $0 + ($1 + 4095) / 4096 }
-        let options = "mode=0700,size=\(pages * 4096),nr_inodes=\(sizes.count + 2)"
-        // Kernels before 6.4 have no tmpfs that is never swapped out.
-        if cl_mount("tmpfs", path, "tmpfs", Self.flags, options + ",noswap") == 0 { return }
-        guard errno == EINVAL else { throw SystemError.last("mount", path) }
-        try checked(cl_mount("tmpfs", path, "tmpfs", Self.flags, options), "mount", path)
+        try Mounts.mountMemory(at: path, options: "mode=0700,size=\(pages * 4096),nr_inodes=\(sizes.count + 2)")
     }
 
     private func write(_ content: [UInt8], _ file: ContainerFile, to path: String) throws {

@@ -1,7 +1,15 @@
+import Overlay
 import Platform
 
 extension ContainerEngine {
     private static let patienceWithPrograms: Duration = .seconds(3)
+
+    /// The TCP ports on which a container that runs accepts connections from others.
+    public func openPorts(of id: String) async -> Set<UInt16> {
+        guard let pid = table[id]?.process?.pid else { return [] }
+        let sockets = try? await runOnThread(named: "ports") { try ListeningSocket.all(in: "/proc/\(pid)/net") }
+        return Set((sockets ?? []).filter { !$0.isLoopback }.map(\.port))
+    }
 
     /// Waits until the programs of a container that runs have accepted their connections, or have had a few seconds for it: the kernel
     /// resets those that wait when a program ends its listening. One that is unhealthy gets no time.
@@ -14,5 +22,12 @@ extension ContainerEngine {
             guard let sockets, sockets.contains(where: { $0.pending > 0 }) else { return }
             do { try await time.pause(for: .milliseconds(50)) } catch { return }
         }
+    }
+}
+
+extension ContainerRecord {
+    /// The TCP ports that the image of a task's container exposes, sorted.
+    public var exposedPorts: [UInt16] {
+        (specification.network.place?.exposedPorts ?? []).filter { $0.transport == .tcp }.map(\.number)
     }
 }

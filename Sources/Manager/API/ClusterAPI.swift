@@ -11,6 +11,11 @@ public struct ClusterAPI: Sendable {
     let proposer: any Proposer
     let operations: any ClusterOperations
     let now: @Sendable () -> Timestamp
+    /// Nil where no node can be asked.
+    var nodeClient: NodeClient?
+
+    /// Gives the client for requests to a node, by the node's ID and its name for messages.
+    public typealias NodeClient = @Sendable (_ nodeID: String, _ name: String) -> HTTPClient
 
     public init(
         store: Store, proposer: any Proposer, operations: any ClusterOperations,
@@ -39,6 +44,7 @@ public struct ClusterAPI: Sendable {
         TokenRoutes.register(in: &leader)
         PlacementRoutes.register(in: &leader)
         ClusterVolumeRoutes.register(in: &leader)
+        ProxyRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in
             try .json(api.operations.clusterImages(named: request.query["name"]))
         }

@@ -28,6 +28,9 @@ public protocol ClusterOperations: Sendable {
     /// Usage of nodes and tasks, as far as their agents have told this leader.
     var usage: UsageFigures { get }
 
+    /// The routes and the proxies, once they show the state of this revision; nil if this manager does not lead.
+    func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus?
+
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -55,6 +58,8 @@ extension ClusterOperations {
     public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup { ImageLookup() }
     /// Without nodes there is no worker to wait for.
     public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] { [] }
+    /// Without a term there are no proxies.
+    public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? { nil }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

@@ -4,20 +4,22 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// `GET /cluster/usage`: what nodes, services or tasks use at present, for `clusterctl top`.
+/// `GET /cluster/usage`: what nodes, services, tasks or routes use at present, for `clusterctl top`.
 struct ClusterUsageRoutes: Sendable {
     let api: ClusterAPI
 
     static func register(in leader: inout LeaderRoutes) {
-        leader.on(.get, "/cluster/usage", rights: rights(for:)) { try .json(Self(api: $0).rows($1)) }
+        leader.on(.get, "/cluster/usage", rights: rights(for:)) { try .json(try await Self(api: $0).rows($1)) }
     }
 
     private static func rights(for request: HTTPRequest) -> RouteRights {
-        let kinds: [String: AccessPolicy.Kind] = ["nodes": .node, "services": .service, "tasks": .task]
+        let kinds: [String: AccessPolicy.Kind] = [
+            "nodes": .node, "services": .service, "tasks": .task, "routes": .service,
+        ]
         return .read(kinds[request.query["of"] ?? "nodes"] ?? .cluster, .byLabels)
     }
 
-    private func rows(_ request: HTTPRequest) throws -> [UsageRow] {
+    private func rows(_ request: HTTPRequest) async throws -> [UsageRow] {
         let view = try api.view(for: request)
         let usage = api.operations.usage
         var rows: [UsageRow]
@@ -25,15 +27,17 @@ struct ClusterUsageRoutes: Sendable {
         case "nodes": rows = nodes(view, usage)
         case "services": rows = services(view, usage)
         case "tasks": rows = tasks(view, usage)
+        case "routes": rows = routes(view, try await api.proxyStatus())
         case let other:
-            throw HTTPError(.badRequest, "'of' must be nodes, services or tasks, not '\(other.prefix(60))'")
+            throw HTTPError(.badRequest, "'of' must be nodes, services, tasks or routes, not '\(other.prefix(60))'")
         }
         switch request.query["sort"] ?? "name" {
         case "name": break
         case "cpu": rows = Self.sorted(rows, by: \.nanoCPUs)
         case "memory": rows = Self.sorted(rows, by: \.memoryBytes)
+        case "requests": rows = Self.sorted(rows, by: \.requests)
         case let other:
-            throw HTTPError(.badRequest, "'sort' must be name, cpu or memory, not '\(other.prefix(60))'")
+            throw HTTPError(.badRequest, "'sort' must be name, cpu, memory or requests, not '\(other.prefix(60))'")
         }
         let limit = request.query["limit"].map { Int($0) ?? -1 } ?? .max
         guard limit >= 0 else { throw HTTPError(.badRequest, "'limit' must be a number of rows") }
@@ -41,7 +45,9 @@ struct ClusterUsageRoutes: Sendable {
     }
 
     /// The greatest first; those of which nothing is known last.
-    private static func sorted(_ rows: [UsageRow], by field: KeyPath<UsageRow, Int64?>) -> [UsageRow] {
+    private static func sorted(_ rows: [UsageRow], by field: KeyPath<UsageRow, (some SignedNumeric & Comparable)?>)
+        -> [UsageRow]
+    {
         rows.enumerated().sorted { left, right in
             let (one, other) = (left.element[keyPath: field] ?? -1, right.element[keyPath: field] ?? -1)
             return one == other ? left.offset < right.offset : one > other
@@ -70,6 +76,18 @@ struct ClusterUsageRoutes: Sendable {
             var row = UsageRow(
                 id: service.id, name: service.name ?? "", state: "\(running.count)/\(wanted)", tasks: running.count)
             row.add(running, usage)
+            return row
+        }
+    }
+
+    private func routes(_ view: AccessView, _ status: ProxyStatus) -> [UsageRow] {
+        let rates = status.traffic.rates
+        return status.plan.table.routes.sorted { $0.key < $1.key }.compactMap { id, route in
+            guard status.plan.services[route.serviceID].map({ view.shows($0.service) }) == true else { return nil }
+            var row = UsageRow(id: id, name: id, state: route.serviceName, tasks: route.targets.count)
+            (row.requests, row.errors, row.milliseconds) = (
+                rates[id]?.requests ?? 0, rates[id]?.errors ?? 0, rates[id]?.milliseconds
+            )
             return row
         }
     }

@@ -3,6 +3,7 @@ import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
+internal import Routes
 internal import Store
 
 /// Engine API `/secrets` and `/configs`.
@@ -106,7 +107,7 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)
             let object = try view.find(Object.self, reference, for: .write)
-            let users = transaction.snapshot.all(Service.self).filter { $0.mayUse(object.id) }
+            let users = transaction.snapshot.all(Service.self).filter { $0.mayUse(object) }
                 .map { view.shows($0) ? $0.spec.name ?? $0.id : "another" }.sorted()
             guard users.isEmpty else {
                 throw ServiceValidation.invalid(
@@ -120,11 +121,14 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
 
 extension Service {
     /// Whether it uses a secret or config, or would after a rollback that may come by itself, or has tasks of its former version.
-    fileprivate func mayUse(_ fileID: String) -> Bool {
+    fileprivate func mayUse<Kind>(_ file: FileObject<Kind>) -> Bool {
         let mayRollBack =
             UpdateState.isUnderWay(updateStatus?.state) || updateStatus?.awaitsPromotion == true || serving != nil
         return [spec, mayRollBack ? previousSpec : nil].contains { spec in
-            spec?.taskTemplate.containerSpec?.files.contains { $0.id == fileID } == true
+            spec?.taskTemplate.containerSpec?.files.contains { $0.id == file.id } == true
+                || RouteLabels.files(Kind.kind, in: spec?.labels).contains {
+                    $0.lowercased() == file.spec.name.lowercased()
+                }
         }
     }
 }

@@ -1,6 +1,7 @@
 internal import HTTP
 internal import Model
 internal import Platform
+internal import Routes
 internal import Store
 
 /// Tries the changes of a `Deployment` on a copy of the state. Nothing is written.
@@ -85,6 +86,10 @@ extension ServiceCheck {
             for spec in deployment.services ?? [] {
                 attempt("service", spec.name ?? "", labels: spec.labels) { try $0.write(spec) }
             }
+            // One service may take a route before another gives it up, but in the end only one has it.
+            for (service, former) in accepted {
+                attempt("service", service.name ?? "") { try $0.checkRoutes(of: service, after: former) }
+            }
         }
 
         private mutating func attempt(
@@ -139,7 +144,7 @@ extension ServiceCheck {
         mutating func write(_ given: ServiceSpec) throws {
             try ServiceRoutes.checkLevel(of: given, level)
             var spec = try findingFiles(of: given)
-            let rules = ServiceRules(view: try view)
+            let rules = ServiceRules(view: try view, takesRoutes: true)
             var service: Service
             let former = try existing(Service.self, spec.name ?? "")
             if let former {
@@ -163,6 +168,15 @@ extension ServiceCheck {
             service.endpoint.ports?.removeAll { held in !wanted.contains { PublishedPorts.satisfies(held, $0) } }
             try transaction.put(service)
             accepted.append((service, former))
+        }
+
+        private func checkRoutes(of service: Service, after former: Service?) throws {
+            let routes = { (service: Service?) in
+                service.map { RouteSet(of: $0.spec, transaction.snapshot.proxySettings).routes } ?? []
+            }
+            let held = Set(routes(former).map(\.place))
+            try RouteRules(view: view).checkHolders(
+                of: routes(service).filter { !held.contains($0.place) }, besides: service.id)
         }
 
         /// The spec with IDs in references that have only a name.

@@ -3,6 +3,7 @@ import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
+internal import Routes
 internal import Store
 
 /// Engine API `/services`.
@@ -157,7 +158,8 @@ struct ServiceRoutes: Sendable {
         let (image, login) = (await resolvedImage(for: request), await api.login(of: request))
         let writer = await ServiceWriter(api, request)
         try await api.update { transaction in
-            let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
+            let rules = ServiceRules(
+                view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
             try VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot).checkIsNoRenamedCopy()
             try writer.write(service, after: nil, "created", rules, in: &transaction)
@@ -170,7 +172,7 @@ struct ServiceRoutes: Sendable {
     private func warnings(of serviceID: String) -> [String]? {
         let snapshot = api.store.snapshot
         guard let service = snapshot.get(Service.self, serviceID) else { return nil }
-        var warnings = ServiceWarnings.list(for: service, after: nil)
+        var warnings = ServiceWarnings.list(for: service, after: nil) + Self.routerWarnings(of: service, snapshot)
         if let member = service.spec.group,
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
@@ -179,6 +181,12 @@ struct ServiceRoutes: Sendable {
                     + "No task runs until there is")
         }
         return warnings.isEmpty ? nil : warnings
+    }
+
+    /// Why routers of Traefik's labels are not served.
+    private static func routerWarnings(of service: Service, _ snapshot: Snapshot) -> [String] {
+        let set = RouteSet(of: service.spec, snapshot.proxySettings)
+        return set.notes + Set(set.routes.compactMap(\.problem)).sorted()
     }
 
     /// - Returns: what the user is warned of.
@@ -199,7 +207,8 @@ struct ServiceRoutes: Sendable {
         // Sent with a number of replicas that is meant, not only repeated.
         let setsReplicas = request.query.flag("scale")
         return try await api.update { transaction in
-            let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
+            let rules = ServiceRules(
+                view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.view.find(Service.self, reference, for: .write)
             try api.check(service, isAt: seen)
             try transaction.keep(login, of: service.id)
@@ -212,7 +221,7 @@ struct ServiceRoutes: Sendable {
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
-                ServiceWarnings.list(for: kept, after: service)
+                ServiceWarnings.list(for: kept, after: service) + Self.routerWarnings(of: kept, transaction.snapshot)
                 + VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).lostBinding
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
@@ -257,6 +266,7 @@ struct ServiceRoutes: Sendable {
             (spec.taskTemplate.requestsDevices, CommandLevel.devices, "GPUs and other CDI devices for services"),
             (spec.taskTemplate.containerSpec?.hasHooks == true, CommandLevel.workloads, "PostStart and PreStop"),
             (spec.taskTemplate.mountsVolumeParts, CommandLevel.workloads, "parts of volumes"),
+            (RouteLabels.areIn(spec.labels), CommandLevel.routes, "routes"),
         ]
     }
 

@@ -12,6 +12,7 @@ struct TokenRoutes: Sendable {
         static let tokens = 10_000
         static let prefixBytes = 4_096
         static let labels = 16
+        static let domains = 256
         static let labelBytes = 512
         static let secretBytes = 32
         static let namedWorkers = 20
@@ -65,8 +66,10 @@ struct TokenRoutes: Sendable {
         try Self.check(wish.policy)
         // One that does not know them would take the rule for one without.
         let level =
-            wish.policy.namesCatalogOrKeys
-            ? CommandLevel.workloads : wish.policy.namesLabels ? CommandLevel.labelledPolicies : CommandLevel.first
+            wish.policy.rules.contains { $0.domains != nil }
+            ? CommandLevel.routes
+            : wish.policy.namesCatalogOrKeys
+                ? CommandLevel.workloads : wish.policy.namesLabels ? CommandLevel.labelledPolicies : CommandLevel.first
         if level > CommandLevel.first {
             guard await api.operations.commandLevel() >= level else {
                 throw HTTPError(
@@ -118,6 +121,7 @@ struct TokenRoutes: Sendable {
         }
         for rule in policy.rules {
             try check(labels: rule)
+            try check(domains: rule)
             guard rule.part == nil else {
                 throw HTTPError(
                     .badRequest,
@@ -137,6 +141,19 @@ struct TokenRoutes: Sendable {
                 throw HTTPError(
                     .badRequest, "a \(name) must have 1 to \(Limits.prefixBytes) bytes. Leave it out to match all keys")
             }
+        }
+    }
+
+    private static func check(domains rule: AccessPolicy.Rule) throws {
+        guard let domains = rule.domains else { return }
+        guard rule.labels != nil, rule.allows(.write, .service), domains.count <= Limits.domains else {
+            throw HTTPError(
+                .badRequest, "only a rule that writes services with labels can list domains, at most \(Limits.domains)")
+        }
+        if let wrong = domains.first(where: { RouteHost($0)?.isPattern != false }) {
+            throw HTTPError(
+                .badRequest,
+                "invalid domain '\(wrong.prefix(64))': a name such as example.com, which includes the names below it")
         }
     }
 

@@ -25,6 +25,9 @@ struct AccessView: Sendable {
         (policy, caller) = (token.policy, token.tokenName)
     }
 
+    /// As the managers themselves see it.
+    init(whole snapshot: Snapshot) { (self.snapshot, policy, caller) = (snapshot, nil, "") }
+
     /// Whether the caller may do everything.
     var isWhole: Bool { policy == nil }
 

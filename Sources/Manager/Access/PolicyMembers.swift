@@ -47,6 +47,8 @@ struct PolicyMembers: Decodable {
     /// - Throws: `HTTPError` 400 for an unknown member, with the name that was probably meant.
     func check() throws(HTTPError) {
         try members?.check("a policy", has: ["rules"])
-        for rule in rules { try rule.check("a rule", has: ["kind", "access", "labels", "prefix", "key", "part"]) }
+        for rule in rules {
+            try rule.check("a rule", has: ["kind", "access", "labels", "domains", "prefix", "key", "part"])
+        }
     }
 }

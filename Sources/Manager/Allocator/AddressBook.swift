@@ -9,7 +9,7 @@ struct AddressBook {
     enum Owner: Hashable {
         case task(String, ofService: String)
         case service(String)
-        case node(String)
+        case node(String, on: String)
     }
 
     private struct Holding: Equatable {
@@ -28,7 +28,10 @@ struct AddressBook {
     /// Forgets networks that are gone and takes up new ones, with what rests there.
     mutating func sync(networks objects: [Network], at now: Duration) {
         let ids = Set(objects.map(\.id))
-        networks = networks.filter { ids.contains($0.key) }
+        if networks.keys.contains(where: { !ids.contains($0) }) {
+            networks = networks.filter { ids.contains($0.key) }
+            holdings = holdings.filter { if case .node(_, let id) = $0.key { ids.contains(id) } else { true } }
+        }
         for network in objects where networks[network.id] == nil {
             guard let allocator = network.addressAllocator else { continue }
             networks[network.id] = allocator
@@ -138,12 +141,12 @@ struct AddressBook {
 
     mutating func sync(nodeAddresses: [String: String], networkID: String, at now: Duration) {
         for (nodeID, text) in nodeAddresses.sorted(by: { $0.key < $1.key }) {
-            if let prefix = IPv4Prefix(text) { set(.node(nodeID), [(networkID, prefix.address)], now) }
+            if let prefix = IPv4Prefix(text) { set(.node(nodeID, on: networkID), [(networkID, prefix.address)], now) }
         }
         let gone = holdings.keys.compactMap { owner in
-            if case .node(let nodeID) = owner, nodeAddresses[nodeID] == nil { nodeID } else { nil }
+            if case .node(let nodeID, networkID) = owner, nodeAddresses[nodeID] == nil { nodeID } else { nil }
         }
-        for nodeID in gone.sorted() { set(.node(nodeID), [], now) }
+        for nodeID in gone.sorted() { set(.node(nodeID, on: networkID), [], now) }
     }
 
     private mutating func set(_ owner: Owner, _ addresses: [(String, IPv4Address)], _ now: Duration) {

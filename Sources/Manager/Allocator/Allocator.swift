@@ -19,10 +19,11 @@ struct Allocator {
     private var book = AddressBook()
     /// Which nodes there are.
     private var nodes = Projection<Node, Bool> { _ in true }
-    /// The edition of `nodes` and the version of the ingress network when each node had its address there.
-    private var settledNodes: [UInt64] = []
-    /// The version of the ingress network whose addresses of nodes the book has, and no others.
-    private var bookedNodes: UInt64?
+    private var proxies = ProxyNodes()
+    /// By network: the edition of its nodes and its version when each of them had its address there.
+    private var settledNodes: [String: [UInt64]] = [:]
+    /// By network: the version whose addresses of nodes the book has, and no others.
+    private var bookedNodes: [String: UInt64] = [:]
 
     // MARK: Networks and nodes
 
@@ -46,34 +47,58 @@ struct Allocator {
         book.sync(networks: draft.snapshot.all(Network.self), at: draft.monotonic)
     }
 
-    /// Every node's own address on the ingress network.
+    /// Every node's own address on the ingress network, and that of each proxy on the networks with routes.
     mutating func planNodes(_ draft: inout Draft) {
-        guard var ingress = draft.snapshot.all(Network.self).first(where: { $0.ingress }), let subnet = ingress.subnet
-        else { return }
-        nodes.follow(draft.snapshot)
-        let stamps = [nodes.edition, ingress.version.index]
-        if stamps == settledNodes { return }
-        let ids = Set(nodes.entries.map(\.id))
-        let held = ingress.nodeAddresses ?? [:]
+        let routed = Set(draft.snapshot.routedNetworks)
+        let networks = draft.snapshot.all(Network.self) {
+            $0.ingress || $0.nodeAddresses != nil || routed.contains($0.id)
+        }
+        let ids = Set(networks.map(\.id))
+        (settledNodes, bookedNodes) = (
+            settledNodes.filter { ids.contains($0.key) }, bookedNodes.filter { ids.contains($0.key) }
+        )
+        if !routed.isEmpty { proxies.follow(draft.snapshot) }
+        for network in networks {
+            if network.ingress {
+                nodes.follow(draft.snapshot)
+                give(addressesOn: network, to: nodes.entries.lazy.map(\.id), edition: nodes.edition, &draft)
+            } else if routed.contains(network.id) {
+                give(addressesOn: network, to: proxies.ids, edition: proxies.edition, &draft)
+            } else {
+                give(addressesOn: network, to: [], edition: .max, &draft)
+            }
+        }
+    }
+
+    /// - Parameter edition: changes when the nodes do.
+    private mutating func give(
+        addressesOn given: Network, to nodeIDs: some Collection<String>, edition: UInt64, _ draft: inout Draft
+    ) {
+        var network = given
+        let stamps = [edition, network.version.index]
+        guard let subnet = network.subnet, stamps != settledNodes[network.id] else { return }
+        let ids = Set(nodeIDs)
+        let held = network.nodeAddresses ?? [:]
         var addresses = held.filter { ids.contains($0.key) }
         // Those of nodes that went before this leader looked are given up now, as far as anybody knows.
-        if bookedNodes != ingress.version.index {
-            book.sync(nodeAddresses: held, networkID: ingress.id, at: draft.monotonic)
+        if bookedNodes[network.id] != network.version.index {
+            book.sync(nodeAddresses: held, networkID: network.id, at: draft.monotonic)
         }
         if addresses.count < held.count {
-            book.sync(nodeAddresses: addresses, networkID: ingress.id, at: draft.monotonic)
+            book.sync(nodeAddresses: addresses, networkID: network.id, at: draft.monotonic)
         }
-        for node in nodes.entries where addresses[node.id] == nil {
-            guard let address = try? book.allocate(ingress.id, for: .node(node.id), at: draft.monotonic) else { break }
-            addresses[node.id] = "\(address)/\(subnet.length)"
+        for id in nodeIDs where addresses[id] == nil {
+            guard let address = try? book.allocate(network.id, for: .node(id, on: network.id), at: draft.monotonic)
+            else { break }
+            addresses[id] = "\(address)/\(subnet.length)"
         }
         let gone = held.keys.filter { addresses[$0] == nil }.sorted().compactMap { held[$0] }
-        if !gone.isEmpty { ingress.rest(gone, at: draft.now) }
+        if !gone.isEmpty { network.rest(gone, at: draft.now) }
         let isSame = addresses == held
-        bookedNodes = isSame ? ingress.version.index : nil
-        settledNodes = isSame && addresses.count == nodes.entries.count ? stamps : []
-        ingress.nodeAddresses = addresses
-        draft.put(ingress)
+        bookedNodes[network.id] = isSame ? network.version.index : nil
+        settledNodes[network.id] = isSame && addresses.count == ids.count ? stamps : nil
+        network.nodeAddresses = addresses.isEmpty && !network.ingress ? nil : addresses
+        draft.put(network)
     }
 
     // MARK: Services
@@ -183,6 +208,7 @@ struct Allocator {
         for config in task.spec.networks ?? [] {
             try attach(&task, config.target, aliases: config.aliases, &attachments, &draft)
         }
+        if let networkID = task.routing?.networkID { try attach(&task, networkID, aliases: nil, &attachments, &draft) }
         if service.publishesThroughIngress {
             guard let ingress = draft.snapshot.all(Network.self).first(where: { $0.ingress }) else {
                 throw AllocationProblem(reason: "no ingress network")

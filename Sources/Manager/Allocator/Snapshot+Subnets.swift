@@ -27,9 +27,11 @@ extension Snapshot {
     }
 
     /// A subnet from the pools that neither a network nor a host uses; nil if there is none.
-    func freeSubnet() -> IPv4Prefix? {
+    ///
+    /// - Parameter length: of its prefix; nil for the cluster's usual one.
+    func freeSubnet(length: Int? = nil) -> IPv4Prefix? {
         SubnetPool.subnet(
-            of: addressPools, length: Int(all(Cluster.self).first?.subnetSize ?? 24),
+            of: addressPools, length: length ?? Int(all(Cluster.self).first?.subnetSize ?? 24),
             avoiding: all(Network.self).compactMap(\.subnet) + hostSubnets)
     }
 

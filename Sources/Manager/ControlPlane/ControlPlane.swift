@@ -153,7 +153,8 @@ final class ControlPlane: Sendable {
         let draft = Phase.schedule.measure {
             reconciler.plan(
                 store.snapshot, scope, triesAll: hasRoom, storesVolumes: proposer.reaches(level: CommandLevel.volumes),
-                now: now, monotonic: monotonic, identifiers: identifiers)
+                plansRoutes: proposer.reaches(level: CommandLevel.routes), now: now, monotonic: monotonic,
+                identifiers: identifiers)
         }
         inbox.withLock { inbox in
             for (id, instant) in draft.deadlines {

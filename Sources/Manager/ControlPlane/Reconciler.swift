@@ -18,9 +18,11 @@ struct Reconciler {
     ///   - triesAll: whether waiting tasks of all services are tried again, because something may have become free. Else those of
     ///     other services are left alone: what did not fit before does not fit now.
     ///   - storesVolumes: whether all managers know `CommandLevel.volumes`.
+    ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
     mutating func plan(
-        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true, now: Timestamp,
-        monotonic: Duration,
+        _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
+        plansRoutes: Bool = true,
+        now: Timestamp, monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
@@ -40,6 +42,7 @@ struct Reconciler {
             planTasks(of: id, &draft)
         }
         rebalancer.plan(&draft)
+        if plansRoutes { planRoutes(of: Set(serviceIDs).union(draft.snapshot.newTasks.map(\.serviceID)), &draft) }
         let waiting = triesAll || scope.isWide ? nil : serviceIDs
         allocator.planTasks(&draft, of: waiting)
         if scope.isAll { draft.stops.forgetEnded(in: snapshot) }
@@ -57,6 +60,15 @@ struct Reconciler {
         }
         draft.finish()
         return draft
+    }
+
+    private mutating func planRoutes(of serviceIDs: Set<String>, _ draft: inout Draft) {
+        let (routed, networks) = (draft.snapshot.routedNetworks, draft.snapshot.count(Network.self))
+        for id in serviceIDs.sorted() {
+            if let service = draft.snapshot.get(Service.self, id) { RoutingPlan.plan(service, &draft) }
+        }
+        if draft.snapshot.count(Network.self) != networks { allocator.planNetworks(&draft) }
+        if draft.snapshot.routedNetworks != routed { allocator.planNodes(&draft) }
     }
 
     private func planTasks(of id: String, _ draft: inout Draft) {

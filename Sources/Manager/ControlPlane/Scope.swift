@@ -43,7 +43,7 @@ extension Scope {
             guard old?.matters != new?.matters, let record = new ?? old else { break }
             hasVolumeChanges = true
             nodes.insert(record.nodeID)
-        case Cluster.table: self = .all
+        case Cluster.table, ProxyConfiguration.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.
             add(change.id)

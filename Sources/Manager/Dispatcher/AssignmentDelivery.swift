@@ -43,6 +43,10 @@ struct AssignmentDelivery {
         if !features.contains(.ipv6) {
             assignment.networks.parts.removeAll { $0.entry.content.network.ipv6Subnet != nil }
         }
+        // Every task could connect to the others there.
+        if !features.contains(.routes) {
+            assignment.networks.parts.removeAll { $0.entry.content.network.isForProxy == true }
+        }
         defer { considered = plan.revision }
         let files = plan.messages(with: assignment.files.filter { told?.files.contains($0) != true })
             .map { ManagerMessage.files($0) }

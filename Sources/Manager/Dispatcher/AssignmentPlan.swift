@@ -29,20 +29,25 @@ struct AssignmentPlan: Sendable {
     private let endpoints: NetworkEndpoints
     let networks: SharedNetworks
     let taskSizes: TaskSizes
+    let proxies: ProxyPlan
     /// Ports in ingress mode, which are open on every node.
     private let ingressPorts: [PublishedPort]
     /// Running tasks that are to stop and that others may still send traffic to.
     let leaving: Set<String>
 
-    /// - Parameter former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
-    ///   and most changes are of a few tasks.
-    init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil) {
+    /// - Parameters:
+    ///   - former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
+    ///     and most changes are of a few tasks.
+    ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
+    init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil, plansRoutes: Bool = true) {
         self.snapshot = snapshot
         taskSizes = former?.taskSizes ?? TaskSizes()
         let services = snapshot.all(Service.self)
         endpoints = NetworkEndpoints(snapshot, services: services, after: former?.endpoints)
         leaving = endpoints.leaving(in: snapshot)
         networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
+        proxies = ProxyPlan(
+            snapshot, services: plansRoutes ? services : [], endpoints: endpoints, after: former?.proxies)
         let ports = Self.ingressPorts(of: services)
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
     }
@@ -64,6 +69,9 @@ struct AssignmentPlan: Sendable {
         var ids: Set<String> = []
         for id in networks.changed {
             snapshot.taskSet(onNetwork: id).each { if let nodeID = $0.nodeID { ids.insert(nodeID) } }
+            for entry in [networks[id], former.networks[id]] {
+                ids.formUnion((entry?.content.nodeAddresses ?? [:]).keys)
+            }
         }
         return .some(ids)
     }
@@ -82,7 +90,8 @@ struct AssignmentPlan: Sendable {
         for task in tasks {
             for attachment in task.networksAttachments ?? [] { needed.insert(attachment.network.id) }
         }
-        let parts = needed.union(networks.ingressIDs).sorted().compactMap { id in
+        let parts = needed.union(networks.ingressIDs).union(networks.ids(withProxyOf: nodeID)).sorted().compactMap {
+            id in
             networks[id].map { NodeNetworks.Part(entry: $0, hasTasks: needed.contains(id)) }
         }
         return Assignment(

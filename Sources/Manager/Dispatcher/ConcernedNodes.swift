@@ -35,6 +35,8 @@ enum ConcernedNodes: Equatable {
             case Service.table, ServiceVersion.table, Network.table: break
             // Nodes hear of the registry's content by themselves.
             case RepositoryManifest.table: break
+            // The table of the proxies is compared from plan to plan too.
+            case SiteCertificate.table: break
             default:
                 self = .all
                 return

@@ -18,12 +18,18 @@ extension Dispatcher {
         for await _ in signal.wakes {
             let begin = clock.monotonic
             let former = plan
-            let current = AssignmentPlan(store.snapshot, after: former)
+            let current = AssignmentPlan(
+                store.snapshot, after: former, plansRoutes: proposer.reaches(level: CommandLevel.routes))
             plan = current
             let woken = concerned
             concerned = .none
             lookAtLeavingTasks()
             wakeSessions(of: woken, current, since: former)
+            if current.proxies.stamps != former?.proxies.stamps
+                || current.proxies.table.revision != former?.proxies.table.revision
+            {
+                proxyChanges.wake()
+            }
             let took = clock.monotonic - begin
             try? await clock.pause(
                 for: max(Limits.assignmentPause, min(took * Limits.assignmentShare, Limits.longestPause)))
@@ -39,6 +45,7 @@ extension Dispatcher {
         // A task is told to stop when every node has considered that, also those that are not on its networks.
         if !plan.leaving.isSubset(of: former.leaving) { return wake(.all) }
         wake(nodes)
+        wake(proxyNodes(concernedBy: plan.proxies, since: former.proxies))
         wake(plan.nodesWithOtherNetworks(than: former)) { isUrgent || deliveries[$0.id]?.isWaiting != true }
     }
 
@@ -50,17 +57,21 @@ extension Dispatcher {
         }
     }
 
+    /// The tasks that are to stop, and whose nodes are not told so yet.
+    private var held: Set<String> { proxyDrain.held.isEmpty ? drain.held : drain.held.union(proxyDrain.held) }
+
     /// Tells nodes of tasks that are to stop once the others have heard that these take no more traffic.
     func lookAtLeavingTasks() {
         guard let plan else { return }
-        let before = drain.held
+        let before = held
         // A task that took no traffic leaves without a change that others have to hear of.
-        let wait = drain.update(plan.leaving, revision: plan.networks.urgent, at: clock.monotonic) { revision in
+        let networkWait = drain.update(plan.leaving, revision: plan.networks.urgent, at: clock.monotonic) { revision in
             sessions.values.allSatisfy {
                 plan.hasLeft($0.nodeID) || deliveries[$0.id]?.hasApplied(revision) ?? true
             }
         }
-        if drain.held != before { wake(.all) }
+        let wait = [networkWait, updateProxyDrain(plan.proxies)].compactMap(\.self).min()
+        if held != before { wake(.all) }
         drainTimer?.cancel()
         guard let wait else { return }
         // Replaced by the next look; the end of the term cancels it.
@@ -83,12 +94,16 @@ extension Dispatcher {
                 }
                 if plan.hasLeft(session.nodeID) { continue }
                 let step = deliveries[session.id]?.next(
-                    plan, for: session.nodeID, holding: drain.held, at: clock.monotonic)
+                    plan, for: session.nodeID, holding: held, at: clock.monotonic)
+                var messages: [ManagerMessage] = []
                 switch step {
                 case .rest, nil: break
                 case .wait(let pause): resume(session, after: pause)
-                case .send(let messages): for message in messages { try await session.connection.send(message) }
+                case .send(let assignments): messages = assignments
                 }
+                // After the networks, so that the proxy reaches its new targets.
+                if step != nil { messages += proxyMessages(for: session.nodeID, plan.proxies) }
+                for message in messages { try await session.connection.send(message) }
                 // It may be the last node that others wait for, with nothing to acknowledge.
                 if drain.isSpreading { lookAtLeavingTasks() }
             } catch ChannelError.frameTooLong(let length) {

@@ -32,6 +32,12 @@ actor Dispatcher {
     nonisolated let images: ImageBroker
     /// What nodes and tasks use.
     nonisolated let usage = UsageBoard()
+    /// The requests that proxies serve.
+    nonisolated let traffic = TrafficBoard()
+    /// Woken when the table of the proxies or their settings have changed.
+    nonisolated let proxyChanges = Signal()
+    /// Of the connected agents that take `.routes`, by node id.
+    var proxies: [String: ProxySession] = [:]
     /// Images that each agent was told to keep, by session id.
     var keptImages: [String: [ServiceImage]] = [:]
     /// Wakes the rounds of assignments.
@@ -51,6 +57,7 @@ actor Dispatcher {
     /// Nodes that the next round may concern.
     var concerned = ConcernedNodes.all
     var drain = DrainPause()
+    var proxyDrain = ProxyDrain()
     var drainTimer: Task<Void, Never>?
     private var isOver = false
     private var arrivals: UInt64 = 0
@@ -112,7 +119,7 @@ actor Dispatcher {
         try await register(nodeID, registration)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
-        guard !isOver, enter(session, registration.features ?? []) else { return }
+        guard !isOver, enter(session, registration) else { return }
         defer { end(session) }
         await reports.add(registration.statuses, from: nodeID)
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -135,14 +142,16 @@ actor Dispatcher {
     }
 
     /// Takes the place of the node's earlier session, if there is one; false if a later one is here already.
-    private func enter(_ session: AgentSession, _ features: DispatchFeatures) -> Bool {
+    private func enter(_ session: AgentSession, _ registration: Registration) -> Bool {
         if let other = sessions[session.nodeID], other.arrival > session.arrival { return false }
         if let previous = sessions.updateValue(session, forKey: session.nodeID) {
             previous.connection.close()
             deliveries[previous.id] = nil
-            logs.lost(session.nodeID)
-            images.forget(session.nodeID)
-            usage.forget(session.nodeID)
+            forgetReports(of: session.nodeID)
+        }
+        let features = registration.features ?? []
+        if features.contains(.routes) {
+            proxies[session.nodeID] = ProxySession(cameWithProxy: registration.runsProxy == true)
         }
         deliveries[session.id] = AssignmentDelivery(features: features)
         concerned.add(session.nodeID)
@@ -157,9 +166,15 @@ actor Dispatcher {
         keptImages[session.id] = nil
         guard sessions[session.nodeID]?.id == session.id else { return }
         sessions[session.nodeID] = nil
-        logs.lost(session.nodeID)
-        images.forget(session.nodeID)
-        usage.forget(session.nodeID)
+        forgetReports(of: session.nodeID)
+    }
+
+    private func forgetReports(of nodeID: String) {
+        logs.lost(nodeID)
+        images.forget(nodeID)
+        usage.forget(nodeID)
+        traffic.forget(nodeID)
+        proxies[nodeID] = nil
     }
 
     private func listen(to session: AgentSession) async throws {
@@ -205,6 +220,13 @@ actor Dispatcher {
         case .usage(let report):
             guard sessions[session.nodeID]?.id == session.id else { return }
             usage.apply(report, from: session.nodeID)
+        case .proxy(let report):
+            if sessions[session.nodeID]?.id == session.id { note(report, from: session.nodeID) }
+        case .traffic(let report):
+            // Only a proxy has traffic to tell of.
+            guard sessions[session.nodeID]?.id == session.id, plan?.proxies.nodeIDs.contains(session.nodeID) == true
+            else { return }
+            traffic.apply(report, from: session.nodeID)
         }
     }
 

@@ -82,6 +82,20 @@ struct NetworkEndpoints: Sendable {
     /// Sorted by task id.
     subscript(networkID: String) -> [Endpoint] { networks[networkID]?.endpoints ?? [] }
 
+    /// The task's place on a network.
+    func endpoint(of taskID: String, on networkID: String) -> Endpoint? {
+        var range = self[networkID][...]
+        while let first = range.first, first.taskID != taskID {
+            let middle = range.startIndex + range.count / 2
+            if range[middle].taskID == taskID { return range[middle] }
+            range = range[middle].taskID < taskID ? range[(middle + 1)...] : range[..<middle]
+        }
+        return range.first
+    }
+
+    /// Whether the readiness of a service's tasks can change while these tasks and their nodes do not.
+    func dependsOnOthers(_ serviceID: String) -> Bool { dependent.contains(serviceID) }
+
     /// Running tasks of existing services that are to stop, and that others may still send traffic to.
     func leaving(in snapshot: Snapshot) -> Set<String> {
         Set(networks.values.flatMap(\.leaving).filter { snapshot.has(Service.self, $0.serviceID) }.map(\.taskID))

@@ -55,7 +55,7 @@ struct NodeNetworks: Sendable {
         if let old {
             let shared = new.entry.difference(from: old.entry)
             let isShared =
-                !new.entry.content.network.isIngress
+                !new.entry.content.hasNodes && !old.entry.content.hasNodes
                 || shared.hasSamePeers && shared.changes?.settings == nil && old.hasTasks == new.hasTasks
             if isShared { return shared.changes }
         }

@@ -50,24 +50,28 @@ struct SharedNetworks: Sendable {
 
         /// Without what differs from node to node.
         var network: OverlayNetwork
-        /// The nodes' own addresses on it, by node id.
+        /// The addresses of the nodes' ingress routers or proxies on it, by node id.
         var nodeAddresses: [String: IPv4Address] = [:]
         /// The same with the nodes' tunnels, sorted by node id.
         var peers: [NodePeer] = []
 
+        /// Whether it differs from node to node.
+        var hasNodes: Bool { network.isIngress || !nodeAddresses.isEmpty }
+
         /// The network as one node sees it. Only tasks send packets to nodes: they answer requests that came in there.
         func network(for nodeID: String, hasTasks: Bool) -> OverlayNetwork {
-            guard network.isIngress else { return network }
+            guard hasNodes else { return network }
             var own = network
             own.nodeAddress = nodeAddresses[nodeID]
-            own.nodePeers = hasTasks ? peers.filter { $0.nodeID != nodeID } : acquaintances(of: nodeID)
+            own.nodePeers =
+                hasTasks ? peers.filter { $0.nodeID != nodeID } : network.isIngress ? acquaintances(of: nodeID) : []
             return own
         }
 
         /// How many other nodes one is told of.
         func peerCount(for nodeID: String, hasTasks: Bool) -> Int {
             let others = peers.count - (peers[..<position(after: nodeID)].last?.nodeID == nodeID ? 1 : 0)
-            return hasTasks ? others : min(others, Self.acquaintances)
+            return hasTasks ? others : min(others, network.isIngress ? Self.acquaintances : 0)
         }
 
         private func position(after nodeID: String) -> Int {
@@ -101,6 +105,8 @@ struct SharedNetworks: Sendable {
     let urgent: UInt64
     /// The ids of those that every node is on.
     private(set) var ingressIDs: Set<String> = []
+    /// The ids of those that proxies are on.
+    private var routedIDs: [String] = []
     private var entries: [String: Entry] = [:]
 
     /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
@@ -115,7 +121,11 @@ struct SharedNetworks: Sendable {
                     network, snapshot, endpoints.hosts, endpoints: endpoints[network.id],
                     services: services[network.id] ?? [], source: source, former: old)
             else { continue }
-            if network.ingress { ingressIDs.insert(network.id) }
+            if network.ingress {
+                ingressIDs.insert(network.id)
+            } else if content.hasNodes {
+                routedIDs.append(network.id)
+            }
             if let old, old.content == content {
                 entries[network.id] = old.confirmed(by: source)
             } else {
@@ -130,6 +140,11 @@ struct SharedNetworks: Sendable {
     }
 
     subscript(id: String) -> Entry? { entries[id] }
+
+    /// The networks on which the node's proxy has a leg.
+    func ids(withProxyOf nodeID: String) -> [String] {
+        routedIDs.filter { entries[$0]?.content.nodeAddresses[nodeID] != nil }
+    }
 
     /// - Parameter former: has the places of the nodes already, or much of them, where these are the same.
     private static func content(
@@ -147,13 +162,14 @@ struct SharedNetworks: Sendable {
             services: network.ingress ? [] : services)
         if network.isEncrypted {
             overlay.vni |= OverlayNetwork.encryptionMark
-            overlay.encryptedPeers = encryptedPeers(of: endpoints, snapshot)
+            overlay.encryptedPeers = encryptedPeers(
+                Set(endpoints.map(\.nodeID)).union((network.nodeAddresses ?? [:]).keys), snapshot)
         }
-        overlay.ipv6Subnet = network.ipv6Subnet
+        (overlay.ipv6Subnet, overlay.isForProxy) = (network.ipv6Subnet, network.isForProxy)
         overlay.details = OverlayNetwork.Details(
             createdAt: network.createdAt, isAttachable: network.attachable, options: network.options,
             labels: network.labels)
-        guard network.ingress else { return Content(network: overlay) }
+        guard network.ingress || network.nodeAddresses != nil else { return Content(network: overlay) }
         let known = former?.source.network == source.network ? former?.content : nil
         if let known, former?.source == source {
             return Content(network: overlay, nodeAddresses: known.nodeAddresses, peers: known.peers)
@@ -167,10 +183,10 @@ struct SharedNetworks: Sendable {
         return Content(network: overlay, nodeAddresses: addresses, peers: peers)
     }
 
-    /// The nodes with tasks on an encrypted network that have said how they encrypt, sorted by id.
-    private static func encryptedPeers(of endpoints: [Endpoint], _ snapshot: Snapshot) -> [EncryptedPeer] {
+    /// Those of the nodes with tasks or a proxy on an encrypted network that have said how they encrypt, sorted by id.
+    private static func encryptedPeers(_ nodeIDs: Set<String>, _ snapshot: Snapshot) -> [EncryptedPeer] {
         var nodes: [IPv4Address: Node] = [:]
-        for id in Set(endpoints.map(\.nodeID)) {
+        for id in nodeIDs {
             guard let node = snapshot.get(Node.self, id), node.description.tunnelEnd != nil,
                 let address = node.dataPathAddress.flatMap({ IPv4Address($0) })
             else { continue }
@@ -204,8 +220,8 @@ struct SharedNetworks: Sendable {
 
     /// Whether nodes may hear of the change a little later, together with others. More capacity for a service that has some
     /// already can wait, and so can the place of a task that took no traffic. Everything else cannot: a task that takes no more
-    /// traffic, the first one that does, and a new task's place, without which its packets get no answer. The nodes' own addresses on
-    /// the ingress network matter once a task is on it.
+    /// traffic, the first one that does, and a new task's place, without which its packets get no answer. The addresses of nodes
+    /// on a network matter once a task is on it.
     private static func mayWait(from old: Content, to new: Content) -> Bool {
         let isUsed = !new.network.endpoints.isEmpty || !old.network.endpoints.isEmpty
         guard !isUsed || old.peers == new.peers && old.nodeAddresses == new.nodeAddresses else { return false }

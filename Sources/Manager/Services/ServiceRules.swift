@@ -6,6 +6,10 @@ internal import Store
 /// The rules for creating and changing services. Whoever writes a service follows them: the API, stacks, staged updates.
 struct ServiceRules: Sendable {
     let view: AccessView
+    /// See `RouteRules.takesRoutes`.
+    var takesRoutes = false
+
+    var routes: RouteRules { RouteRules(view: view, takesRoutes: takesRoutes) }
 
     /// A new service. It gets a name where it has none.
     ///
@@ -19,7 +23,7 @@ struct ServiceRules: Sendable {
         }
         var service = Service(id: id, createdAt: now, spec: try ServiceValidation(view).checked(given, serviceID: id))
         if service.spec.isJob { service.jobStatus = JobStatus() }
-        return try limiting(service, after: nil, changesContainers: true)
+        return try limiting(routes.checked(service, after: nil), after: nil, changesContainers: true)
     }
 
     /// The service with another spec. Its name and mode stay.
@@ -145,6 +149,7 @@ struct ServiceRules: Sendable {
         if spec.group != service.spec.group || !spec.effectiveTaskSpec.means(service.spec.effectiveTaskSpec)
             || (spec.endpointSpec ?? EndpointSpec()).completed
                 != (service.spec.endpointSpec ?? EndpointSpec()).completed
+            || spec.needsProxyNetwork && !service.spec.needsProxyNetwork
         {
             result.specVersion = service.version
             // Another number of completions goes on with the present run, and what has a schedule waits for it unless it is forced.
@@ -155,7 +160,9 @@ struct ServiceRules: Sendable {
         if worked(spec, in: service) { result.promotedVersion = result.specVersion }
         result.specBase = service.version
         result.updateStatus = Self.continuedUpdate(of: service, in: result)
-        return try limiting(result, after: service.spec, changesContainers: !spec.hasSameContainers(as: service.spec))
+        return try limiting(
+            routes.checked(result, after: service), after: service.spec,
+            changesContainers: !spec.hasSameContainers(as: service.spec))
     }
 
     /// The status of an update that goes on after a change which needs no other tasks; nil if the planners are to begin again.

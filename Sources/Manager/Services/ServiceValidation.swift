@@ -187,6 +187,11 @@ struct ServiceValidation: Sendable {
             guard !network.ingress else {
                 throw Self.invalid("Service cannot be explicitly attached to the ingress network \"ingress\"")
             }
+            guard network.isForProxy != true else {
+                throw Self.invalid(
+                    "the network \(network.networkName) belongs to the proxy. A service with a route and no network joins it"
+                )
+            }
             guard seen.insert(network.id).inserted else {
                 throw Self.invalid("network \(network.networkName) is listed twice")
             }

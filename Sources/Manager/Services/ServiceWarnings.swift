@@ -1,5 +1,6 @@
 internal import Model
 internal import Platform
+internal import Routes
 internal import Scheduler
 
 /// Finds settings that are accepted but have no effect. Most of them are typing errors.
@@ -15,6 +16,7 @@ enum ServiceWarnings {
             ScheduleLabel.overlap,
             ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
+            UpdateLabel.maxErrors, RouteLabels.main,
         ] + ScaleLabel.all).sorted()
 
     /// - Parameter former: the service before the change; nil for a new one.
@@ -34,7 +36,7 @@ enum ServiceWarnings {
     private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
         let unknown = (spec.labels ?? [:]).keys.filter {
             $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
-                && !knownLabels.contains($0)
+                && !knownLabels.contains($0) && !RouteLabels.isLabel($0)
         }
         return unknown.sorted().prefix(limit).map { label in
             let meant =
@@ -52,6 +54,8 @@ enum ServiceWarnings {
             (ScheduleLabel.timeZone, spec.isScheduled, schedule), (ScheduleLabel.overlap, spec.isScheduled, schedule),
             (ScheduleLabel.deadline, spec.isScheduled, schedule),
             (UpdateLabel.keep, spec.asksForBlueGreen, "\(UpdateLabel.strategy)=blue-green"),
+            (ScaleLabel.requests, RouteSet.mayBeIn(spec), "a route"),
+            (UpdateLabel.maxErrors, RouteSet.mayBeIn(spec), "a route"),
             (ScaleLabel.timeZone, spec.labels?[ScaleLabel.schedule] != nil, "the label \(ScaleLabel.schedule)"),
         ]
         return needs.filter { label, isMet, _ in !isMet && spec.labels?[label] != nil }

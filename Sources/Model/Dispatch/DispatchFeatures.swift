@@ -53,11 +53,15 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let usage = DispatchFeatures(rawValue: 1 << 10)
     /// An agent reports all of its volumes, and enforces `VolumeLimit`. A manager takes `volumes`.
     public static let volumes = DispatchFeatures(rawValue: 1 << 29)
+    /// An agent takes `proxy`, and admits only proxies on their own network. A manager takes `proxy` and `traffic`.
+    public static let routes = DispatchFeatures(rawValue: 1 << 23)
+    /// An agent's node has HAProxy. Only such nodes get routes and certificates.
+    public static let proxy = DispatchFeatures(rawValue: 1 << 24)
 
-    /// All that this version takes.
+    /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
-        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop,
+        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes,
     ]
 }

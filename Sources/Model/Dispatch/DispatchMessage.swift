@@ -26,6 +26,9 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case usage(UsageReport)
     /// All volumes of the node, after a change. For managers that take `.volumes`.
     case volumes(VolumeReport)
+    /// The state of the node's proxy, after a change. For managers that take `.routes`, as is the next.
+    case proxy(ProxyReport)
+    case traffic(TrafficReport)
 }
 
 /// A message from a manager to an agent.
@@ -56,6 +59,8 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     case serviceImages([ServiceImage])
     /// A container does not get what `attach` asked for.
     case attachmentRefused(taskID: String, reason: String)
+    /// What the node's proxy is to serve. For agents that take `.routes`.
+    indirect case proxy(ProxyChanges)
 }
 
 /// The bounds and periods of the dispatcher protocol.
@@ -122,6 +127,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var isShuttingDown: Bool?
     /// True if the node's daemon is about to stop while its tasks keep running. Managers that take `.plannedStop` wait for it.
     public var isStopping: Bool?
+    /// True if the node runs a proxy, which it stops only when it is told so.
+    public var runsProxy: Bool?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,

@@ -31,9 +31,9 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     public var isInternal: Bool
     /// Carries published ports to nodes without a local backend.
     public var isIngress: Bool
-    /// This node's own address on the ingress network; nil on others.
+    /// This node's own address on the ingress network, or that of its proxy on a network with routes.
     public var nodeAddress: IPv4Address?
-    /// The other nodes' own addresses on the ingress network (they must be reachable as peers), sorted by node id.
+    /// The same of other nodes, which tasks must be able to answer. Sorted by node id.
     public var nodePeers: [NodePeer]
     /// Sorted by task id; those of this node and of all others. Thousands of nodes get the same, which are encoded once.
     @Shared public var endpoints: [Endpoint]
@@ -45,6 +45,8 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     public var encryptedPeers: [EncryptedPeer]?
     /// Where its containers have IPv6 addresses, which follow from the IPv4 addresses; nil on networks that have IPv4 only.
     public var ipv6Subnet: IPv6Prefix?
+    /// Whether only proxies can connect to the tasks on it; nil for no. For agents that take `.routes`.
+    public var isForProxy: Bool?
 
     /// Both subnets of a network that has IPv6 as well.
     public var subnets: SubnetPair? { ipv6Subnet.map { SubnetPair(subnet, $0) } }
@@ -97,7 +99,7 @@ public struct OverlayNetwork: Codable, Sendable, Equatable {
     }
 }
 
-/// Another node's own leg on the ingress network.
+/// The leg of another node's ingress router or proxy.
 public struct NodePeer: Codable, Sendable, Equatable {
     public var nodeID: String
     /// Where its VXLAN device listens.

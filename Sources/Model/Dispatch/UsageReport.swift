@@ -6,6 +6,8 @@ public struct TaskUsage: Codable, Sendable, Equatable {
     public var memory: Int64
     /// The metric that its service is scaled by; nil if there is none, or where it could not be read.
     public var metric: Double?
+    /// Its share of the requests a second that the routes of its service get. The leader fills it in.
+    public var requests: Double?
 
     public init(milliCPUs: Int, memory: Int64, metric: Double? = nil) {
         self.milliCPUs = milliCPUs

@@ -1,8 +1,8 @@
-/// Usage of a node, a service or a task, as in `GET /cluster/usage`.
+/// Usage of a node, a service, a task or a route, as in `GET /cluster/usage`.
 public struct UsageRow: Codable, Sendable, Equatable {
     public var id: String
     public var name: String
-    /// A node's or a task's state; of a service, how many tasks run of those that should: `2/3`.
+    /// A node's or a task's state; of a service, how many tasks run of those that should: `2/3`; of a route, its service.
     public var state: String
     /// Of a task, the name of its node.
     public var node: String?
@@ -15,6 +15,10 @@ public struct UsageRow: Codable, Sendable, Equatable {
     /// Bytes.
     public var memoryBytes: Int64?
     public var memoryLimit: Int64?
+    /// Of a route: requests and answers from 500 up in a second, and the mean time until an answer begins.
+    public var requests: Double?
+    public var errors: Double?
+    public var milliseconds: Double?
 
     public init(id: String, name: String, state: String, node: String? = nil, tasks: Int? = nil) {
         self.id = id
@@ -34,5 +38,8 @@ public struct UsageRow: Codable, Sendable, Equatable {
         case cpuLimit = "CPULimit"
         case memoryBytes = "MemoryBytes"
         case memoryLimit = "MemoryLimit"
+        case requests = "Requests"
+        case errors = "Errors"
+        case milliseconds = "Milliseconds"
     }
 }

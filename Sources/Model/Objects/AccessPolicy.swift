@@ -65,6 +65,8 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         /// Of the catalog and of sessions: only what `prefix` or `key` names, one of which is set then. Managers of former versions allow
         /// nothing by such a rule.
         public var part: Part?
+        /// Of services with labels: the domains that their routes may use, each with all names below it.
+        public var domains: [String]?
 
         public init(
             kind: Kind, access: Access, prefix: String? = nil, key: String? = nil, labels: [String]? = nil,
@@ -117,6 +119,18 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
     /// Whether it is allowed with the service, node or query of this name, or with sessions of the node of this name.
     public func allows(_ access: Access, _ part: Part, named name: String) -> Bool {
         allows(access, part.kind) || rules.contains { $0.covers(access, part, named: name) }
+    }
+
+    /// Whether a service with these labels may have a route on this host.
+    public func allows(routeOn host: RouteHost, labels: [String: String]) -> Bool {
+        if host.isPattern { return allows(.admin, .service) }
+        return allows(.write, .service) || domains(for: labels).contains(where: host.isWithin)
+    }
+
+    /// The domains that the rules for a service with these labels list, in lower case.
+    public func domains(for labels: [String: String]) -> [String] {
+        rules.filter { AccessPolicy(rules: [$0]).allows(.write, .service, labels: labels) }
+            .flatMap { $0.domains ?? [] }.compactMap { RouteHost($0)?.text }
     }
 
     /// Whether there are labels with which an object of this kind would be allowed.

@@ -51,6 +51,8 @@ public struct ClusterTask: ClusterObject {
     public var mainTask: MainTask?
     /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
     public var neededMembers: [String]?
+    /// Set while its service has routes. An extra field.
+    public var routing: TaskRouting?
 
     public var name: String? { nil }
 
@@ -110,6 +112,7 @@ public struct ClusterTask: ClusterObject {
         case volumeLimit = "VolumeLimit"
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"
+        case routing = "Routing"
     }
 }
 
@@ -160,6 +163,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var containerID: String?
         public var pid: Int?
         public var exitCode: Int?
+        /// The TCP ports that its image exposes, sorted; nil if there are none. An extra field.
+        public var exposedPorts: [UInt16]?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -171,6 +176,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case containerID = "ContainerID"
             case pid = "PID"
             case exitCode = "ExitCode"
+            case exposedPorts = "ExposedPorts"
         }
     }
 

@@ -6,6 +6,8 @@ public struct Network: ClusterObject {
 
     /// The name of the network that carries published ports to nodes without a local backend.
     public static let ingressName = "ingress"
+    /// The name of the network on which the proxy reaches services that have none of their own.
+    public static let proxyName = "martlet-proxy"
 
     public var id: String
     public var version = ObjectVersion()
@@ -23,10 +25,12 @@ public struct Network: ClusterObject {
     public var labels: [String: String]
     /// VXLAN network identifier, 24 bits; nil until the allocator gave one.
     public var vni: UInt32?
-    /// On the ingress network: each node's own address, by node id.
+    /// By node ID: each node's own address on the ingress network, and that of its proxy on networks with routes.
     public var nodeAddresses: [String: String]?
     /// Addresses that were given up lately, and when: a leader who was not there lets them rest all the same.
     public private(set) var restingAddresses: [String: Timestamp]?
+    /// Whether only proxies can connect to the tasks on it; nil for no. An extra field.
+    public var isForProxy: Bool?
 
     public var name: String? { networkName }
 
@@ -77,6 +81,7 @@ public struct Network: ClusterObject {
         case vni = "VNI"
         case nodeAddresses = "NodeAddresses"
         case restingAddresses = "RestingAddresses"
+        case isForProxy = "ForProxy"
     }
 
     /// How long an address that was given up is remembered: no shorter than it rests.

@@ -39,6 +39,8 @@ public struct Service: SpecifiedObject {
     public var volumeLimit: VolumeLimit?
     /// For a member of a group: the name of the main service that it found in its own stack. It joins no service of another name.
     public var mainName: String?
+    /// Hosts in Traefik's labels that their writer had no right to. They are not served when these labels are turned on.
+    public var deniedHosts: [RouteHost]?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -74,6 +76,7 @@ public struct Service: SpecifiedObject {
         case displacesOtherTeams = "DisplacesOtherTeams"
         case volumeLimit = "VolumeLimit"
         case mainName = "MainName"
+        case deniedHosts = "DeniedHosts"
         case serviceStatus = "ServiceStatus"
     }
 }
@@ -179,6 +182,8 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
     public var awaitsPromotion: Bool?
     /// Whether it has had more replicas than canaries. It then needs a promotion, however the service is scaled later. An extra field.
     public var hasCanaryStage: Bool?
+    /// Set when the new tasks have answered too many requests with errors, in words. An extra field.
+    public var errorRate: String?
 
     public init(state: String, startedAt: Timestamp? = nil, completedAt: Timestamp? = nil, message: String? = nil) {
         self.state = state
@@ -194,6 +199,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
         case message = "Message"
         case awaitsPromotion = "AwaitsPromotion"
         case hasCanaryStage = "HasCanaryStage"
+        case errorRate = "ErrorRate"
     }
 }
 

@@ -4,12 +4,6 @@ import Platform
 
 /// The ingress router: how a published port without a task on this node leads to tasks on others.
 extension NodeNetwork {
-    /// The router's port on the ingress network's bridge, with its address there.
-    func routerPort(on network: OverlayNetwork) -> (name: String, address: IPv4Address)? {
-        guard network.isIngress, let address = network.nodeAddress else { return nil }
-        return (NodeNetworkConfiguration.overlayPort(IngressRules.sandboxID), address)
-    }
-
     /// Makes the router while this node takes part in the ingress network.
     func reconcileRouter(_ state: NetworkState, isRepair: Bool) throws -> NetworkReport {
         var report = NetworkReport()

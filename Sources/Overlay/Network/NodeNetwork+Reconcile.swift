@@ -22,7 +22,7 @@ extension NodeNetwork {
                 NamespaceSetting.raiseNeighbourLimits(in: "/proc/sys/net/\(family)/neigh/default")
             }
         }
-        for taskID in try configuration.pinned().tasks + [IngressRules.sandboxID] {
+        for taskID in try configuration.pinned().tasks + NodeNetworkConfiguration.ownSandboxes {
             let sandbox = sandbox(taskID)
             guard sandbox.namespace.exists else {
                 // A file without its namespace: the machine was started anew, or a process was killed in between.
@@ -90,6 +90,9 @@ extension NodeNetwork {
             } catch {
                 report.problems.append("sandbox of task \(taskID): \(error)")
             }
+        }
+        do { report.add(try reconcileProxy(state, isRepair: isRepair)) } catch {
+            report.problems.append("the proxy's sandbox: \(error)")
         }
         // Right before the host's rules: those of an earlier version lead past the router, and end with its former leg.
         do {
@@ -165,8 +168,10 @@ extension NodeNetwork {
         mixedSegments.remove(network.id)
         let oldMTU = segments[network.id]?.mtu
         segments[network.id] = desire
-        // The router's legs have to follow.
-        if network.isIngress, oldMTU != desire.mtu { router = nil }
+        // The legs of the router and the proxy have to follow.
+        if oldMTU != desire.mtu {
+            if network.isIngress { router = nil } else if network.nodeAddress != nil { proxyLegs = nil }
+        }
         if let oldMTU, oldMTU != desire.mtu {
             for (taskID, sandbox) in sandboxes.sorted(by: { $0.key < $1.key })
             where sandbox.legs.contains(where: { $0.networkID == network.id }) {
@@ -192,7 +197,8 @@ extension NodeNetwork {
                 remotes[leg.address.address] = nil
             }
         }
-        if let router = routerPort(on: network) { ports[router.name] = router.address }
+        let own = network.isIngress ? IngressRules.sandboxID : Self.proxyID
+        ports[NodeNetworkConfiguration.overlayPort(own)] = network.nodeAddress
         let usual = network.isEncrypted ? mtu - Underlay.encryptionOverhead : mtu
         let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
         return Segment.Desire(

@@ -109,7 +109,12 @@ extension NodeNetwork {
                 services[address] = (ready[service.id] ?? []).map(\.address).sorted()
             }
         }
-        return SandboxRules(services: services)
+        var rules = SandboxRules(services: services)
+        if let network = state.networks.first(where: { $0.isForProxy == true && networks.contains($0.id) }) {
+            let proxies = network.nodePeers.map(\.address) + [network.nodeAddress].compactMap(\.self)
+            rules.proxies = .init(subnet: network.subnet, addresses: proxies.sorted())
+        }
+        return rules
     }
 
     /// The published ports of the task's service; nil where the task is not on the ingress network, or not in the state.

@@ -27,6 +27,8 @@ public actor NodeNetwork {
     /// The ingress router's leg on the ingress network, while this process has made or found it.
     var router: AttachedSandbox.Attachment?
     var ingressRules: IngressRules?
+    /// The legs of the proxy's sandbox as this process made them; nil if they have to be compared with the kernel's.
+    var proxyLegs: [AttachedSandbox.Attachment]?
     /// Whether all objects of an earlier version are gone from the host.
     var isUpgraded = false
     var reservations = PortReservations()
@@ -266,7 +268,7 @@ public actor NodeNetwork {
     /// Deletes the bridge ports of sandboxes that are no more. Returns how many.
     func removeStrayPorts() throws -> Int {
         let kept = try configuration.pinned()
-        let sandboxIDs = kept.tasks + [IngressRules.sandboxID]
+        let sandboxIDs = kept.tasks + NodeNetworkConfiguration.ownSandboxes
         var count = 0
         for networkID in kept.networks {
             let present = sandboxIDs.filter { !hasLeft($0, networkID) }
@@ -284,7 +286,7 @@ public actor NodeNetwork {
         try configuration.removeNetwork()
         (state, gateway, gatewayAllocator, hostRules) = (nil, nil, nil, nil)
         (segments, sandboxes, gatewayAddresses) = ([:], [:], [:])
-        (router, ingressRules) = (nil, nil)
+        (router, ingressRules, proxyLegs) = (nil, nil, nil)
         (tunnelEnd, wireGuardSettings) = (nil, nil)
     }
 

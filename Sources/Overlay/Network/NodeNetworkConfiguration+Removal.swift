@@ -16,7 +16,7 @@ extension NodeNetworkConfiguration {
     /// are none. The node's containers must have ended.
     public func removeNetwork() throws {
         let pinned = try pinned()
-        for taskID in pinned.tasks + [IngressRules.sandboxID] { try sandboxNamespace(taskID).remove() }
+        for taskID in pinned.tasks + Self.ownSandboxes { try sandboxNamespace(taskID).remove() }
         for networkID in pinned.networks {
             try Segment(namespace: networkNamespace(networkID), host: host).remove()
         }

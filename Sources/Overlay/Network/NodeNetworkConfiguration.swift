@@ -89,14 +89,17 @@ public struct NodeNetworkConfiguration: Sendable {
         id.hasPrefix(containerPrefix) ? String(id.dropFirst(containerPrefix.count)) : nil
     }
 
-    /// The ids of the networks and tasks whose namespaces are pinned here, ordered. The ingress router is none of them.
+    /// The sandboxes that belong to the node itself.
+    static let ownSandboxes = [IngressRules.sandboxID, NodeNetwork.proxyID]
+
+    /// The ids of the networks and tasks whose namespaces are pinned here, ordered, without `ownSandboxes`.
     func pinned() throws -> (networks: [String], tasks: [String]) {
         guard Files.isDirectory(namespaceDirectory) else { return ([], []) }
         let names = try Files.list(namespaceDirectory).sorted()
         func ids(_ prefix: String) -> [String] {
             names.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
         }
-        return (ids(Self.networkPrefix), ids(Self.sandboxPrefix).filter { $0 != IngressRules.sandboxID })
+        return (ids(Self.networkPrefix), ids(Self.sandboxPrefix).filter { !Self.ownSandboxes.contains($0) })
     }
 
     /// The bridge port of a task in each of its networks' namespaces.

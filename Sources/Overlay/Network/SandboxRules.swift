@@ -18,6 +18,15 @@ struct SandboxRules: Sendable, Equatable {
     var services: [IPv4Address: [IPv4Address]]
     /// Nil for a sandbox that is not on the ingress network.
     var ingress: Ingress?
+    /// Nil for a sandbox that is not on the proxy's own network.
+    var proxies: Proxies?
+
+    /// The proxy's own network, and the only addresses on it that may connect.
+    struct Proxies: Sendable, Equatable {
+        var subnet: IPv4Prefix
+        /// Ordered.
+        var addresses: [IPv4Address]
+    }
 
     /// Addresses and ports of a sandbox on the ingress network.
     struct Ingress: Sendable, Equatable {
@@ -79,7 +88,24 @@ struct SandboxRules: Sendable, Equatable {
             .init("filter", .filter, .output, priority: FilterTable.Priority.filter, [lookup("unserved")]),
         ]
         if let ingress { add(ingress, to: &table) }
+        if let proxies { add(proxies, to: &table) }
         return table
+    }
+
+    private func add(_ proxies: Proxies, to table: inout FilterTable) {
+        table.maps.append(.init(name: "proxies", key: .address, elements: proxies.addresses.map { .init($0, .accept) }))
+        let source: [FilterExpression] = [.payload(.network, offset: 12, length: 4, into: 1)]
+        table.chains += [
+            // Dropped, not refused: a new proxy that this node has not heard of yet sends its packet again.
+            .init("proxy", [.init(source + [.verdictMap("proxies", register: 1)]), .init([.verdict(.drop)])]),
+            .init(
+                "proxy-input", .filter, .input, priority: FilterTable.Priority.filter,
+                [
+                    .init(
+                        .input(not: "lo") + .source(in: proxies.subnet) + .isNewConnection + [.verdict(.goto("proxy"))],
+                        comment: "only proxies connect on their network")
+                ]),
+        ]
     }
 
     private func add(_ ingress: Ingress, to table: inout FilterTable) {

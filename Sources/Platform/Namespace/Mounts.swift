@@ -9,6 +9,20 @@ public enum Mounts {
         return points(below: directory, mountinfo: text)
     }
 
+    /// Mounts a tmpfs for secrets, which is never swapped out where the kernel can promise that (6.4 and later).
+    public static func mountMemory(at path: String, options: String) throws(SystemError) {
+        let flags = UInt(MS_NOSUID) | UInt(MS_NODEV)
+        if cl_mount("tmpfs", path, "tmpfs", flags, options + ",noswap") == 0 { return }
+        guard errno == EINVAL else { throw SystemError.last("mount", path) }
+        try checked(cl_mount("tmpfs", path, "tmpfs", flags, options), "mount", path)
+    }
+
+    /// Whether another file system than that of its parent is mounted on a directory.
+    public static func isMountPoint(_ path: String) -> Bool {
+        var (own, parent) = (stat(), stat())
+        return stat(path, &own) == 0 && stat(Files.parent(of: path), &parent) == 0 && own.st_dev != parent.st_dev
+    }
+
     /// Detaches a mount, also while it is in use. Does nothing if nothing is mounted.
     public static func detach(_ path: String) throws(SystemError) {
         if cl_umount2(path, Int32(MNT_DETACH)) == 0 || errno == EINVAL || errno == ENOENT { return }

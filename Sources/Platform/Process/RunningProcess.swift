@@ -32,6 +32,12 @@ public struct RunningProcess: Sendable {
         return theirs == Self.link("/proc/self/ns/mnt")
     }
 
+    /// Whether one of its descriptors is the socket with this inode.
+    public func holds(socket inode: UInt64) -> Bool {
+        let wanted = "socket:[\(inode)]".utf8.map { CChar(bitPattern: $0) }
+        return ((try? Files.list("/proc/\(pid)/fd")) ?? []).contains { Self.link("/proc/\(pid)/fd/\($0)") == wanted }
+    }
+
     private static func link(_ path: String) -> [CChar]? {
         var buffer = [CChar](repeating: 0, count: 256)
         let count = readlink(path, &buffer, buffer.count)

@@ -15,6 +15,10 @@ public struct ListeningSocket: Hashable, Sendable {
     public let port: UInt16
     /// Connections that the kernel has accepted, and the program has not yet; for UDP, bytes that it has not read yet.
     public let pending: UInt32
+    /// Whether it is bound to 127.0.0.0/8 or ::1.
+    public let isLoopback: Bool
+    /// The number in `socket:[N]`, which the descriptors of its processes link to.
+    public let inode: UInt64?
 
     /// Those of both IP versions in the tables of a folder such as `/proc/self/net`. Tables that are missing count as empty.
     ///
@@ -41,11 +45,16 @@ public struct ListeningSocket: Hashable, Sendable {
     }
 
     private init?(_ line: Substring, in state: String) {
-        let fields = line.split(byte: " ", maxSplits: 5)
+        let fields = line.split(byte: " ", maxSplits: 10)
         guard fields.count > 4, fields[3] == state,
             let port = fields[1].cut(byte: ":").after, port.utf8.count == 4, let number = UInt16(port, radix: 16),
             let queue = fields[4].cut(byte: ":").after, queue.utf8.count == 8, let count = UInt32(queue, radix: 16)
         else { return nil }
         (self.port, pending) = (number, count)
+        // Each 32 bits of an address are in the byte order of the host.
+        let address = fields[1].cut(byte: ":").before
+        let isIPv4 = address.utf8.count == 8 || address.hasPrefix("0000000000000000FFFF0000")
+        isLoopback = isIPv4 ? address.hasSuffix("7F") : address == "00000000000000000000000001000000"
+        inode = fields.count > 9 ? UInt64(fields[9]) : nil
     }
 }

@@ -45,6 +45,8 @@ public enum CommandLevel {
     public static let runKeys = 13
     /// The level from which managers keep records of volumes.
     public static let volumes = 13
+    /// The level from which managers plan routes and keep their certificates.
+    public static let routes = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

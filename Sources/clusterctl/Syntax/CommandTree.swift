@@ -14,6 +14,7 @@ enum CommandTree {
         ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,
         StackDeploy.self, StackPlan.self, StackList.self, StackServices.self, StackTasks.self, StackLogs.self,
         StackConfig.self, StackRemove.self,
+        RouteList.self, RouteLogs.self, ProxyUpdate.self, ProxyInspect.self, ProxyCA.self,
         TaskList.self, TaskInspect.self, TaskLogs.self,
         JobStart.self, JobList.self, JobHistory.self, JobStop.self,
         NodeList.self, NodeInspect.self, NodeUpdate.self, NodeDrain.self, NodeActivate.self, NodePause.self,

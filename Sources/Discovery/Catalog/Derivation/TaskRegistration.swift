@@ -86,7 +86,9 @@ struct TaskRegistration {
 
     /// On its first network; empty if it is on none, which is its node's.
     private var ownAddress: String {
-        let own = (task.networksAttachments ?? []).first { $0.network.spec.name != Network.ingressName }
+        let own = (task.networksAttachments ?? []).first {
+            ![Network.ingressName, Network.proxyName].contains($0.network.spec.name)
+        }
         return own?.addresses.first.map { String($0.cut(byte: "/").before) } ?? ""
     }
 

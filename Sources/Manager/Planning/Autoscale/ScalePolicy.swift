@@ -5,7 +5,7 @@ internal import Platform
 struct ScalePolicy {
     /// Something that the tasks use, and how much of it each should.
     struct Target {
-        enum Measure { case processor, memory, metric }
+        enum Measure { case processor, memory, metric, requests }
 
         let measure: Measure
         /// In thousandths of a CPU, bytes, or as the metric counts.
@@ -20,6 +20,7 @@ struct ScalePolicy {
             case .processor: Double(usage.milliCPUs)
             case .memory: Double(usage.memory)
             case .metric: usage.metric
+            case .requests: usage.requests
             }
         }
 
@@ -59,12 +60,13 @@ enum ScaleLabel {
     static let memory = prefix + "memory"
     static let metric = ScaleMetric.label
     static let metricTarget = prefix + "metric.target"
+    static let requests = prefix + "requests"
     static let schedule = prefix + "schedule"
     static let timeZone = prefix + "schedule.timezone"
     static let cooldown = prefix + "cooldown"
 
     static let all: Set<String> = [
-        min, max, processor, memory, metric, metricTarget, schedule, timeZone, cooldown,
+        min, max, processor, memory, metric, metricTarget, requests, schedule, timeZone, cooldown,
     ]
 }
 
@@ -92,7 +94,7 @@ extension ServiceSpec {
             throw JobSchedule.Failure(
                 description:
                     "the labels \(ScaleLabel.prefix)* need one of \(ScaleLabel.processor), \(ScaleLabel.memory), "
-                    + "\(ScaleLabel.metric) and \(ScaleLabel.schedule)")
+                    + "\(ScaleLabel.requests), \(ScaleLabel.metric) and \(ScaleLabel.schedule)")
         }
         guard let highest = try number(ScaleLabel.max) ?? (targets.isEmpty ? Self.mostReplicas : nil) else {
             throw JobSchedule.Failure(description: "the label \(ScaleLabel.max) is missing: the most replicas")
@@ -150,6 +152,12 @@ extension ServiceSpec {
                     "needs memory that is reserved or limited, such as --reserve-memory 256M or deploy.resources")
             }
             targets.append(.init(measure: .memory, perTask: Double(bytes) * share, name: "memory", share: share))
+        }
+        if let text = labels?[ScaleLabel.requests] {
+            guard let target = Double(text), target > 0, target.isFinite else {
+                throw Self.wrong(ScaleLabel.requests, "must be the requests a second that each task should get")
+            }
+            targets.append(.init(measure: .requests, perTask: target, name: "requests a second", share: nil))
         }
         if let text = labels?[ScaleLabel.metric] {
             let metric: ScaleMetric

@@ -14,6 +14,8 @@ struct ScalingLoop: Sendable {
     let proposer: any Proposer
     let clock: any TimeSource
     let usage: UsageBoard
+    /// The requests a second that the routes of each service get, by its ID.
+    var requests: @Sendable () async -> [String: Double] = { [:] }
 
     /// Until the task is cancelled: the term's end.
     func run() async {
@@ -28,7 +30,7 @@ struct ScalingLoop: Sendable {
     ///
     /// - Parameter scalers: what is remembered of each, by its ID.
     func look(_ scalers: inout [String: Autoscaler]) async {
-        let (snapshot, figures) = (store.snapshot, usage.figures)
+        let (requests, snapshot, figures) = (await requests(), store.snapshot, usage.figures)
         var notes: [String: String] = [:]
         var known: [String: Autoscaler] = [:]
         for service in snapshot.all(Service.self) where service.spec.isScaled {
@@ -38,10 +40,15 @@ struct ScalingLoop: Sendable {
             let running = snapshot.tasks(ofService: service.id).filter {
                 $0.status.state == .running && $0.desiredState == .running
             }
+            let used = running.compactMap(figures.of).map { own in
+                var own = own
+                own.requests = requests[service.id].map { $0 / Double(running.count) }
+                return own
+            }
             let verdict = scaler.decide(
                 policy,
                 .init(
-                    replicas: Int(clamping: replicas), usage: running.compactMap(figures.of),
+                    replicas: Int(clamping: replicas), usage: used,
                     isUpdating: UpdateState.isUnderWay(service.updateStatus?.state),
                     lastChange: service.scaling?.decisions.first?.at, heldSince: service.scaling?.heldSince,
                     now: clock.wall, monotonic: clock.monotonic))

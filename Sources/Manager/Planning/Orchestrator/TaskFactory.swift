@@ -21,6 +21,7 @@ enum TaskFactory {
             serviceID: service.id, serviceName: service.spec.name ?? service.id, slot: slot, nodeID: nodeID,
             desiredState: .ready, specVersion: model?.specVersion ?? service.specVersion)
         task.labels = model.map(\.labels) ?? service.spec.labels
+        task.routing = model?.routing
         task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
         if let run = service.jobStatus?.iteration {
             task.jobIteration = run
@@ -45,8 +46,12 @@ enum TaskFactory {
         // The service has joined a group or left one, which changes the network namespace of its tasks.
         if (task.mainTask == nil) != (service.spec.group == nil) { return true }
         if !service.asks(forHostPorts: task.hostPorts) { return true }
-        // A task gets its place on the ingress network when it is made.
-        if service.publishesThroughIngress, task.status.state >= .pending, !task.isOnIngress { return true }
+        // A task gets its places on the ingress network and on the proxy's when it is made.
+        if task.status.state >= .pending {
+            let proxy = task.proxyAttachment(in: snapshot)?.network.id
+            if service.publishesThroughIngress, !task.isOnIngress(besides: proxy) { return true }
+            if proxy == nil, service.spec.needsProxyNetwork { return true }
+        }
         let wanted = service.spec.effectiveTaskSpec
         if task.spec.means(wanted) { return false }
         // Where only the placement changed, a task whose node still fits goes on running.
@@ -62,10 +67,11 @@ extension ClusterTask {
 }
 
 extension ClusterTask {
-    /// Whether the task is on the ingress network: the one that its specification does not name.
-    fileprivate var isOnIngress: Bool {
+    /// Whether the task is on the ingress network: the one that its specification does not name, and that is not the proxy's.
+    fileprivate func isOnIngress(besides proxyNetworkID: String?) -> Bool {
         let asked = Set((spec.networks ?? []).map(\.target))
-        return networksAttachments?.contains { !asked.contains($0.network.id) } ?? false
+        return networksAttachments?.contains { !asked.contains($0.network.id) && $0.network.id != proxyNetworkID }
+            ?? false
     }
 }
 

@@ -123,7 +123,9 @@ enum StartGate {
             return nil
         }
         let begin = draft.stops.begin(of: task.id, at: draft.monotonic)
-        let limit = stopLimit(of: task) + membersLimit(of: task, draft.snapshot)
+        // Its requests get the grace period before its node is told.
+        let held = task.routing == nil ? .zero : stopLimit(of: task)
+        let limit = held + stopLimit(of: task) + membersLimit(of: task, draft.snapshot)
         let rest = begin + limit + Defaults.stopTimeout - draft.monotonic
         return rest > .zero ? draft.now + rest : nil
     }

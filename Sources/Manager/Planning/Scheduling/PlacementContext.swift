@@ -12,6 +12,7 @@ struct PlacementContext {
     private let groups: ServiceGroups
     private let encryptedNetworks: Set<String>
     private let ipv6Networks: Set<String>
+    private let proxyNetworks: Set<String>
 
     init(_ snapshot: Snapshot) {
         self.snapshot = snapshot
@@ -19,6 +20,7 @@ struct PlacementContext {
         let networks = snapshot.all(Network.self)
         encryptedNetworks = Set(networks.filter(\.isEncrypted).map(\.id))
         ipv6Networks = Set(networks.filter(\.enableIPv6).map(\.id))
+        proxyNetworks = Set(networks.filter { $0.isForProxy == true }.map(\.id))
         let labelled = snapshot.all(Service.self).filter { PlacementLabels.areIn($0.spec.labels) }
         for service in labelled { labels[service.id] = try? PlacementLabels(service.spec) }
         for service in labelled {
@@ -69,6 +71,8 @@ struct PlacementContext {
         pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)
         if isOn(ipv6Networks, task) { pending.features.insert(.ipv6) }
+        // An earlier version would let other tasks connect to it.
+        if isOn(proxyNetworks, task) { pending.features.insert(.routes) }
         return pending
     }
 

@@ -9,6 +9,8 @@ enum UpdateLabel {
     static let strategy = "martlet.update.strategy"
     /// How long the former tasks stay after a blue-green update.
     static let keep = "martlet.update.keep"
+    /// The percentage of answers from 500 up above which an update is taken back.
+    static let maxErrors = "martlet.update.max-errors"
 
     static let defaultKeep: Duration = .seconds(600)
     static let longestKeep: Duration = .seconds(7 * 86_400)
@@ -29,6 +31,12 @@ extension ServiceSpec {
         labels?[UpdateLabel.keep].flatMap(Quantity.nanoseconds).map { .nanoseconds($0) } ?? UpdateLabel.defaultKeep
     }
 
+    /// The percentage of `UpdateLabel.maxErrors`; nil without a valid one.
+    var maxErrorShare: Double? {
+        labels?[UpdateLabel.maxErrors].flatMap { Double($0.hasSuffix("%") ? $0.dropLast() : $0[...]) }
+            .flatMap { (0..<100).contains($0) ? $0 : nil }
+    }
+
     /// Whether a manager of an earlier version would update the service in another way than its labels say.
     var hasStagedUpdates: Bool { canaries != nil || asksForBlueGreen }
 
@@ -37,6 +45,12 @@ extension ServiceSpec {
         if let text = labels?[VolumeLabel.allowsOverlap], !["true", "false"].contains(text) {
             throw Refusal(
                 .invalid, "the label \(VolumeLabel.allowsOverlap) must be true or false, not '\(text.prefix(60))'")
+        }
+        if let text = labels?[UpdateLabel.maxErrors], maxErrorShare == nil {
+            throw Refusal(
+                .invalid,
+                "the label \(UpdateLabel.maxErrors) must be a percentage below 100, such as 5%, not '\(text.prefix(60))'"
+            )
         }
         let given = [UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep].filter { labels?[$0] != nil }
         guard let first = given.first else { return }

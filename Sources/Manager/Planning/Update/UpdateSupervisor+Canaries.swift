@@ -29,7 +29,8 @@ extension UpdateSupervisor {
         // The numbers change when the service is scaled.
         let message = UpdateState.awaitsPromotion(service.spec.name ?? service.id, canaries: updated, of: slots.count)
         write(&draft) { $0.updateStatus?.message = message }
-        guard plan.failureAction == .rollback, service.previousSpec != nil else { return }
+        guard plan.failureAction == .rollback || service.updateStatus?.errorRate != nil, service.previousSpec != nil
+        else { return }
         _ = failed(slots, &draft)
     }
 }

@@ -221,16 +221,27 @@ struct UpdateSupervisor {
 
     // MARK: The whole
 
-    /// Looks for new tasks that ended during the update; true when the update stops for it.
+    /// Looks for new tasks that ended during the update, or answered with errors; true when the update stops for it.
     func failed(_ slots: [Slot], _ draft: inout Draft) -> Bool {
+        if let rate = service.updateStatus?.errorRate {
+            stop("because \(rate)", rollsBack: !plan.isRollback, &draft)
+            return true
+        }
         guard plan.failureAction != .carryOn else { return false }
         let failures = slots.compactMap { failedTasks(in: $0, draft).first }
         let tried = min(plan.canaries ?? slots.count, slots.count)
         guard let first = failures.first, tried > 0, Double(failures.count) / Double(tried) > plan.maxFailureRatio
         else { return false }
-        let reason = "due to failure or early termination of task \(first.id)"
+        stop(
+            "due to failure or early termination of task \(first.id)", rollsBack: plan.failureAction == .rollback,
+            &draft)
+        return true
+    }
+
+    /// Takes the update back, or pauses it.
+    private func stop(_ reason: String, rollsBack: Bool, _ draft: inout Draft) {
         // A version that all other nodes have had since then is not taken back for one that returns.
-        let mayRollBack = plan.failureAction == .rollback && service.updateStatus?.completedAt == nil
+        let mayRollBack = rollsBack && service.updateStatus?.completedAt == nil
         let former = mayRollBack ? service.previousSpec : nil
         // Its tasks could not start: better keep what still runs.
         let missing = former.map { VersionHistory.missing($0, in: draft.snapshot) } ?? []
@@ -241,8 +252,8 @@ struct UpdateSupervisor {
             if !missing.isEmpty {
                 status?.message? += ". The former version needs what was removed: \(missing.joined(separator: ", "))"
             }
-            setStatus(status, &draft)
-            return true
+            status?.errorRate = nil
+            return setStatus(status, &draft)
         }
         var reverted = draft.snapshot.get(Service.self, service.id) ?? service
         // The version that failed is not one to go back to.
@@ -257,7 +268,6 @@ struct UpdateSupervisor {
         draft.put(reverted)
         draft.noteVersion(of: reverted, after: service, "rollback \(reason)")
         draft.wake(service.id, at: draft.now)
-        return true
     }
 
     /// The new tasks of a slot that failed during the update, oldest first.

@@ -1,6 +1,7 @@
 import HTTP
 import Model
 import Platform
+import Routes
 
 /// The cluster on one screen.
 enum Status: Command {
@@ -42,10 +43,14 @@ enum Status: Command {
             // Earlier managers keep no records of volumes, and a token may lack the right to list them.
             volumes = (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         }
-        session.console.write(text(info.value, nodes.map(\.value), services.map(\.value), volumes))
+        let routes = services.contains { RouteSet.mayBeIn($0.value.spec) } ? try? await session.routes().value : nil
+        session.console.write(text(info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes))
     }
 
-    static func text(_ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary]) -> String {
+    static func text(
+        _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary],
+        routes: RouteListing? = nil
+    ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
         let leader = managers.first { $0.managerStatus?.leader == true }
@@ -60,6 +65,10 @@ enum Status: Command {
             rows = [["nodes", "the token may read \(nodes.isEmpty ? "none" : "\(nodes.count)") of them"]]
         }
         rows += ServiceOverview(services).rows
+        if let all = routes?.routes, !all.isEmpty {
+            let served = all.count { $0.problem == nil && ($0.redirect != nil || !$0.tasks.isEmpty) }
+            rows.append(["routes", "\(served) of \(all.count) served"])
+        }
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
         let nodeRows = nodes.sorted { $0.displayName < $1.displayName }.map { node in
@@ -84,6 +93,7 @@ enum Status: Command {
         let warnings =
             warnings(info).filter { !reported.contains($0) }
             + ClusterWarnings(nodes: nodes, services: services, volumes: volumes).lines
+            + (routes?.warnings ?? []).map { Terminal.harmless($0) }
         if !warnings.isEmpty { text += "\n" + warnings.map { "Warning: \($0)\n" }.joined() }
         return text
     }

@@ -67,6 +67,7 @@ extension ServiceSpec {
 
     /// Gives references that name a secret or config, as `spec(from:)` makes them, its id.
     mutating func findFiles(_ session: Session) async throws {
+        try await findRouteFiles(session)
         for kind in [FileKind.secret, .config] {
             guard var container = taskTemplate.containerSpec else { return }
             let references = kind.references(container)
@@ -82,8 +83,17 @@ extension ServiceSpec {
         }
     }
 
+    /// Has routes name the newest versions of their secrets and configs. The managers refuse those that are missing.
+    private mutating func findRouteFiles(_ session: Session) async throws {
+        for kind in [FileKind.secret, .config] where !kind.names(inRoutesOf: self).isEmpty {
+            let files = try await StoredFiles.load(kind, session)
+            kind.rename(inRoutesOf: &self) { files.versions(of: $0).last?.spec.name ?? $0 }
+        }
+    }
+
     /// Takes away what `--secret-rm` and `--config-rm` name, and adds what is to be added, in the place of what has its path.
     mutating func editFiles(with arguments: Arguments, _ session: Session) async throws {
+        if arguments.flag("route-opt") || arguments.flag("label-add") { try await findRouteFiles(session) }
         for kind in [FileKind.secret, .config] {
             let (added, removed) = (arguments.values(kind.rawValue + "-add"), arguments.values(kind.rawValue + "-rm"))
             guard !added.isEmpty || !removed.isEmpty, var container = taskTemplate.containerSpec else { continue }

@@ -84,7 +84,9 @@ enum FileCommands {
                 return session.console.line(name)
             }
             let services = try await session.engine.fetch([Service].self, ["services"])
-                .filter { FileUpdate.uses(kind, $0.spec, Set(versions.map(\.id))) }.map { $0.name ?? $0.id }
+                .filter { service in versions.contains { FileUpdate.uses(kind, service.spec, $0) } }.map {
+                    $0.name ?? $0.id
+                }
             guard services.isEmpty else {
                 throw Failure(
                     "\(kind.rawValue) '\(name)' is in use by \(services.sorted().joined(separator: ", ")). Nothing was removed",

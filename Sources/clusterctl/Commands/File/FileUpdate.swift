@@ -53,9 +53,10 @@ enum FileUpdate {
         _ session: Session
     ) async throws {
         let known = try await StoredFiles.load(kind, session).versions(of: base)
-        let versions = Set(known.filter { $0.number <= new.number }.map(\.id))
+        let former = known.filter { $0.number <= new.number && $0.id != new.id }
+        let versions = Set(former.map(\.id))
         let services = try await session.engine.fetch([Service].self, ["services"])
-            .filter { service in uses(kind, service.spec, versions.subtracting([new.id])) }
+            .filter { service in former.contains { uses(kind, service.spec, $0) } }
             .sorted { ($0.name ?? "") < ($1.name ?? "") }
         for service in services {
             try await Retry.outOfSequence {
@@ -68,6 +69,7 @@ enum FileUpdate {
                 kind.set(references, in: &container)
                 var spec = current.spec
                 spec.taskTemplate.containerSpec = container
+                kind.rename(inRoutesOf: &spec) { name in former.contains { $0.spec.name == name } ? new.name : name }
                 try await current.update(to: spec, session)
             }
             session.console.line("\(service.name ?? service.id) updated")
@@ -75,16 +77,17 @@ enum FileUpdate {
         try await ConvergenceWait.run(services.map(\.id), arguments, in: session)
     }
 
-    /// Whether a specification uses one of these objects.
-    static func uses(_ kind: FileKind, _ spec: ServiceSpec?, _ ids: Set<String>) -> Bool {
-        kind.references(spec?.taskTemplate.containerSpec).contains { ids.contains($0.id ?? "") }
+    /// Whether the containers or the routes of a specification use a file.
+    static func uses(_ kind: FileKind, _ spec: ServiceSpec?, _ file: StoredFile) -> Bool {
+        kind.references(spec?.taskTemplate.containerSpec).contains { $0.id == file.id }
+            || kind.names(inRoutesOf: spec).contains(file.spec.name)
     }
 
     private static func prune(_ kind: FileKind, _ base: String, before number: Int, _ session: Session) async throws {
         let services = try await session.engine.fetch([Service].self, ["services"])
         for version in try await StoredFiles.load(kind, session).versions(of: base) where version.number < number {
             let isUsed = services.contains {
-                uses(kind, $0.spec, [version.id]) || uses(kind, $0.previousSpec, [version.id])
+                uses(kind, $0.spec, version) || uses(kind, $0.previousSpec, version)
             }
             guard !isUsed else { continue }
             try await session.engine.call(.delete, [kind.plural, version.id])

@@ -2,6 +2,7 @@ import Compose
 import HTTP
 import Model
 import Platform
+import Routes
 
 /// Waits until a service is as wanted, showing what happens meanwhile.
 enum ConvergenceWait {
@@ -106,6 +107,9 @@ enum ConvergenceWait {
                 }
                 if let note = await noteOfNodesBehind(service, convergence, session) { session.console.warn(note) }
                 for warning in service.portWarnings(nodes: nodes) { session.console.warn("Warning: \(warning)") }
+                if RouteSet.mayBeIn(service.spec) {
+                    await session.reportRoutes(of: service, isQuiet: arguments.flag("quiet") || isScaling)
+                }
                 return
             case .promotable(let text):
                 if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }

@@ -1,8 +1,9 @@
 import HTTP
 import Model
 import Platform
+import Routes
 
-/// Ports and networks that a service loses because a new `deploy` leaves out their options.
+/// Routes, ports and networks that a service loses because a new `deploy` leaves out their options.
 enum LostConnections {
     /// Says what will be removed. On a terminal it asks first; scripts go on.
     ///
@@ -28,6 +29,9 @@ enum LostConnections {
     /// - Parameter networks: names by ID.
     static func list(_ old: ServiceSpec, _ new: ServiceSpec, networks: [String: String]) -> [String] {
         var lines: [String] = []
+        if !RouteLabels.areIn(new.labels) {
+            lines += RouteSet(of: old, ProxySettings()).routes.map { "route \($0.id)" }
+        }
         if new.endpointSpec?.ports?.isEmpty != false {
             lines += (old.endpointSpec?.ports ?? []).map { "port \($0.text)" }
         }

@@ -9,7 +9,7 @@ enum ServiceDeploy: Command {
         positionals: [.init("NAME", "Service name, also its DNS name on its networks")],
         options: [
             .required("image", "IMAGE", "Container image"),
-            .flag("yes", short: "y", "Do not ask before published ports or networks are removed"),
+            .flag("yes", short: "y", "Do not ask before routes, published ports or networks are removed"),
         ] + ServiceSpec.options + [PlannedChange.option] + ConvergenceWait.options,
         trailing: "COMMAND ARG...",
         notes: [
@@ -18,6 +18,9 @@ enum ServiceDeploy: Command {
             "The command waits until all tasks run. If they fail to start, it prints the reason and exits with status 1.",
         ],
         examples: [
+            .init(
+                "clusterctl service deploy web --image web:1 --replicas 3 --route shop.example.com:8000",
+                "Serve port 8000 of three replicas as https://shop.example.com on every node"),
             .init(
                 "clusterctl service deploy web --image web:1 --replicas 3 --publish 8080:80",
                 "Run three replicas and publish port 80 of the containers as port 8080 of every node"),

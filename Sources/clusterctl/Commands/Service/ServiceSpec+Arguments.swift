@@ -68,7 +68,7 @@ extension ServiceSpec {
                     + "(default 3), or syslog-address"),
             .repeated("cap-add", "NAME", "Linux capability to add"),
             .repeated("cap-drop", "NAME", "Linux capability to drop"),
-        ] + UpdateArguments.options + HealthArguments.options + fileOptions
+        ] + RouteArguments.options + UpdateArguments.options + HealthArguments.options + fileOptions
 
     /// The log driver that is asked for; nil if none of its options is given.
     static func logDriver(_ arguments: Arguments) throws(UsageError) -> LogDriver? {
@@ -100,7 +100,7 @@ extension ServiceSpec {
         if let zone = arguments.value("timezone") { labels["martlet.schedule.timezone"] = zone }
         if let priority = try arguments.integer("priority", in: 0...100) { labels["martlet.priority"] = "\(priority)" }
         try addScaling(arguments, task.resources, to: &labels)
-        let staged = try UpdateArguments.labels(labels, arguments)
+        let staged = try RouteArguments.labels(UpdateArguments.labels(labels, arguments), arguments)
         var spec = ServiceSpec(name: name, labels: staged, taskTemplate: task)
         spec.mode = try mode(arguments, previous: previous?.mode)
         spec.updateConfig = try UpdateArguments.config("update", arguments)
@@ -114,7 +114,7 @@ extension ServiceSpec {
     ) throws(UsageError) {
         let hasCPUs = [resources?.reservations, resources?.limits].contains { ($0?.nanoCPUs ?? 0) > 0 }
         let advice = "Use --reserve-cpu or --limit-cpu"
-        let measures = ["cpu", "memory", "metric"].map { "martlet.scale.\($0)" }
+        let measures = ["cpu", "memory", "requests", "metric"].map { "martlet.scale.\($0)" }
         if let text = arguments.value("scale") {
             let bounds = text.split(byte: "-", omittingEmptySubsequences: false).map { UInt64($0) }
             guard bounds.count == 2, let least = bounds[0], let most = bounds[1], least <= most else {

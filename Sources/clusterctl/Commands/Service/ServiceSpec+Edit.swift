@@ -26,7 +26,7 @@ extension ServiceSpec {
             .repeated("publish-rm", "TARGET", "Container port to stop publishing"),
             .repeated("mount-add", "MOUNT", "Mount to add"),
             .repeated("mount-rm", "TARGET", "Mount to remove, by its path in the container"),
-        ] + fileEditOptions
+        ] + RouteArguments.editOptions + fileEditOptions
 
     /// Changes what the command line names and leaves the rest.
     ///
@@ -40,6 +40,7 @@ extension ServiceSpec {
         try editContainer(arguments)
         try editPolicies(arguments)
         labels = try UpdateArguments.labels(try Self.edited(labels, arguments, "label"), arguments)
+        labels = try RouteArguments.labels(labels, arguments)
         if let priority = try arguments.integer("priority", in: 0...100) {
             labels = (labels ?? [:]).merging(["martlet.priority": "\(priority)"]) { $1 }
         }

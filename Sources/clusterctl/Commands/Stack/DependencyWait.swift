@@ -18,7 +18,8 @@ enum DependencyWait {
         }
     }
 
-    private static func wait(
+    /// Waits for one service.
+    static func wait(
         for name: String, _ condition: StackService.Condition, isUpdated: Bool, _ dependent: String,
         _ arguments: Arguments, _ session: Session
     ) async throws {

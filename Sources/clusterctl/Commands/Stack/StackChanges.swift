@@ -199,6 +199,7 @@ extension StackState {
     func naming(_ spec: ServiceSpec) -> ServiceSpec {
         var spec = spec.naming(networks.namesByID)
         for kind in [FileKind.secret, .config] {
+            kind.rename(inRoutesOf: &spec) { files(kind).versions(of: $0).last?.spec.name ?? $0 }
             guard var container = spec.taskTemplate.containerSpec else { continue }
             let references = kind.references(container).map { reference in
                 guard reference.id == nil, let newest = files(kind).versions(of: reference.name ?? "").last else {

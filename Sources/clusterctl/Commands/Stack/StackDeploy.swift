@@ -57,21 +57,18 @@ enum StackDeploy: Command {
         await HealthConditions.warn(stack, session)
         StackFolders.create(for: stack, session)
         let rollout = StackRollout(stack: stack, arguments: arguments, session: session, built: built)
-        // First, because a service with another name may need their ports.
-        for service in changes.leftOver {
-            let name = service.name ?? service.id
-            guard prunes else {
-                session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
-                continue
-            }
-            do { try await session.engine.call(.delete, ["services", service.id]) } catch let error as EngineError {
-                // Another deployment was quicker.
-                guard error.isNotFound else { throw error }
-                continue
-            }
-            session.console.line("service \(name) removed")
+        for name in changes.leftOver.compactMap(\.name) where !prunes {
+            session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
         }
+        // First, because a service with another name may need their ports. Those that pass routes on serve them until the end.
+        let pruned = prunes ? changes.leftOver : []
+        for service in pruned where !RouteHandover.canWait(service, in: stack) { try await remove(service, session) }
         let ids = try await rollout.run(changes)
+        for service in pruned where RouteHandover.canWait(service, in: stack) {
+            let written = Set(stack.services.compactMap(\.spec.name))
+            try await RouteHandover.waitForTakers(from: service, in: stack, written: written, arguments, session)
+            try await remove(service, session)
+        }
         let unfinished = changes.unfinished.map(\.id).filter { !ids.contains($0) }
         try await ConvergenceWait.run(ids + unfinished, arguments, in: session)
         await AnonymousVolumeWarnings.warnOfBindings(changes, session)
@@ -82,6 +79,15 @@ enum StackDeploy: Command {
         if changes.isEmpty, changes.leftOver.isEmpty, paused.isEmpty {
             session.console.line("\(stack.name) is up to date")
         }
+    }
+
+    private static func remove(_ service: Service, _ session: Session) async throws {
+        do { try await session.engine.call(.delete, ["services", service.id]) } catch let error as EngineError {
+            // Another deployment was quicker.
+            guard error.isNotFound else { throw error }
+            return
+        }
+        session.console.line("service \(service.name ?? service.id) removed")
     }
 
     /// The services whose update was paused before this deployment, and which it has not resumed.

@@ -67,8 +67,8 @@ struct StackPorts {
         if !ranges.isEmpty { spec.endpointSpec?.ports = ports }
     }
 
-    /// The services of a stack in the order for a deployment. A service that takes a port from another one comes after it, unless
-    /// `depends_on` says otherwise.
+    /// The services of a stack in the order for a deployment. A service that takes a port from another one comes after it, and one
+    /// that takes a route comes before it, unless `depends_on` says otherwise.
     static func ordered(_ stack: Stack, _ state: StackState) -> [StackService] {
         let present = Dictionary(state.services(of: stack.name).map { ($0.name ?? "", $0) }) { first, _ in first }
         var earlier: [String: Set<String>] = [:]
@@ -77,7 +77,8 @@ struct StackPorts {
             let holders = stack.services.filter { other in
                 other.key != service.key && ports.contains { present[other.spec.name ?? ""]?.blocks($0) == true }
             }
-            earlier[service.key] = Set(service.dependencies.keys).union(holders.map(\.key))
+            let takers = present[service.spec.name ?? ""].map { RouteHandover.takers(from: $0, in: stack) } ?? []
+            earlier[service.key] = Set(service.dependencies.keys).union((holders + takers).map(\.key))
         }
         var waiting = stack.services
         var placed: Set<String> = []

@@ -2,6 +2,7 @@ import Compose
 import HTTP
 import Model
 import Platform
+import Routes
 
 /// Makes the changes of a stack.
 struct StackRollout {
@@ -70,11 +71,19 @@ struct StackRollout {
             _ = try await unlessOvertaken { try await FileCommands.create(FileKind(file.kind), file.spec, session) }
             session.console.line("\(file.kind.rawValue) \(file.spec.name) created")
         }
-        var updated: Set<String> = []
+        var (updated, written) = (Set<String>(), Set<String>())
         // The services that have given up ports, as the managers show them since.
         var released: [String: Service] = [:]
         for var change in changes.services {
             try await DependencyWait.run(for: change.service, in: stack, updated: updated, arguments, session)
+            // Where two services swap routes, one of the routes has no service now.
+            let isAwaited = changes.services.compactMap(\.existing).contains { other in
+                updated.contains(other.name ?? "")
+                    && RouteHandover.takers(from: other, in: stack).contains { $0.key == change.service.key }
+            }
+            if let holder = change.existing, !isAwaited {
+                try await RouteHandover.waitForTakers(from: holder, in: stack, written: written, arguments, session)
+            }
             for release in change.releases {
                 guard let holder = release.existing else { continue }
                 released[holder.id] = try await unlessOvertaken {
@@ -89,6 +98,7 @@ struct StackRollout {
             do { try await applyWithFiles(change) } catch let error as EngineError where error.isAboutSettings {
                 throw Failure(DeploymentObjection(service: change.spec, error).text(in: stack))
             }
+            written.insert(change.spec.name ?? "")
             if change.existing != nil, let name = change.spec.name { updated.insert(name) }
         }
     }
@@ -152,9 +162,11 @@ struct StackRollout {
         session.console.line("service \(name) \(isRerun ? "has failed and runs again" : "updated")")
     }
 
-    /// Has the manager take its own image, even if another node has one of that name with a later time.
+    /// Has the manager take its own image, even if another node has one of that name with a later time. `StackCheck` has made
+    /// sure that a service which still has one of the routes gives it up.
     private func query(for spec: ServiceSpec) -> [(String, String?)] {
-        spec.namesImage(among: built) ? [("justBuilt", "1")] : []
+        (spec.namesImage(among: built) ? [("justBuilt", "1")] : [])
+            + (RouteSet.mayBeIn(spec) ? [("takeRoutes", "1")] : [])
     }
 
     private func update(_ existing: Service, to spec: ServiceSpec) async throws {

@@ -54,7 +54,7 @@ struct StackState: Sendable {
                 file.spec.labels?[Stack.nameLabel] == stack.name && file.spec.labels?[Stack.fileLabel] != nil
                     && !wanted.contains(file.spec.name)
                     && !services.contains {
-                        FileUpdate.uses(kind, $0.spec, [file.id]) || FileUpdate.uses(kind, $0.previousSpec, [file.id])
+                        FileUpdate.uses(kind, $0.spec, file) || FileUpdate.uses(kind, $0.previousSpec, file)
                     }
             }.map { (kind, $0) }
         }

@@ -28,11 +28,12 @@ enum TokenCreate: Command {
             'kind' is service, task, node, network, secret, config, container, image, volume, key, session, catalog, cluster or
             '*' for all. 'access' is read, write, which includes read, or admin, which includes both. 'prefix' limits a rule to
             keys. 'labels', each KEY=VALUE or KEY, limits it to services, networks, nodes, volumes, secrets and configs that have
-            these labels, and to the tasks of such services. What the token creates or changes must have them, too.
+            these labels, and to the tasks of such services. What the token creates or changes must have them, too. 'domains'
+            lists the host names that the routes of such services may use, each with the names below it.
             """,
             """
             Some actions need admin access. For 'service' and 'container': privileged containers, and files, devices and other rights
-            of the node. For 'volume': driver options. For 'node': promoting,
+            of the node; for 'service' also wildcard and default routes. For 'volume': driver options. For 'node': promoting,
             demoting and removing nodes. For 'cluster': tokens, certificates and backups. A service can use the secrets, configs
             and networks that the token can read.
             """,

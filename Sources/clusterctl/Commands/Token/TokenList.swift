@@ -23,7 +23,8 @@ enum TokenList: Command {
                     let kind = rule.part?.rawValue ?? rule.kind.rawValue
                     let name = rule.key.map { "=" + $0 } ?? rule.prefix.map { ":" + $0 } ?? ""
                     let labels = rule.labels.map { "[" + $0.joined(separator: " ") + "]" } ?? ""
-                    return "\(kind)\(name)\(labels) \(rule.access.rawValue)"
+                    let domains = rule.domains.map { " on " + $0.joined(separator: " ") } ?? ""
+                    return "\(kind)\(name)\(labels) \(rule.access.rawValue)\(domains)"
                 }
                 return .init(
                     cells: [

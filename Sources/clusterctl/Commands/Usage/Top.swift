@@ -11,18 +11,19 @@ enum Top: Command {
 
     static let syntax = Syntax(
         path: ["top"],
-        summary: "Show the CPU and memory use of nodes, services and tasks, or the processes of a container",
+        summary:
+            "Show the CPU and memory use of nodes, services and tasks, the requests of routes, or the processes of a container",
         positionals: [
             .init("CONTAINER", "Container name or ID, or a task such as web.1, to list its processes", .optional)
         ],
         options: [
-            .value("of", "WHAT", "What to show first: nodes (default), services or tasks"),
+            .value("of", "WHAT", "What to show first: nodes (default), services, tasks or routes"),
             .value("sort", "FIELD", "Order: cpu (default), memory or name"),
             .flag("once", "Print the figures once, also on a terminal"),
         ], trailing: "PS-OPTIONS", passesOn: true,
         notes: [
-            "Keys: n, s and t show nodes, services and tasks; c, m and a sort by CPU, memory and name; q ends. Agents measure every "
-                + "10 seconds. 'clusterctl stats' shows single containers each second."
+            "Keys: n, s, t and r show nodes, services, tasks and routes; c, m and a sort by CPU, memory and name; q ends. "
+                + "Routes are sorted by their requests or by name. Agents measure every 10 seconds. 'clusterctl stats' shows single containers each second."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -44,7 +45,7 @@ enum Top: Command {
         try await session.engine.fetch(
             [Fetched<UsageRow>].self, ["cluster", "usage"],
             query: [
-                ("of", view.subject.rawValue), ("sort", view.order.rawValue), ("limit", limit.map { "\($0)" }),
+                ("of", view.subject.rawValue), ("sort", view.sortField), ("limit", limit.map { "\($0)" }),
             ].filter { $0.1 != nil })
     }
 

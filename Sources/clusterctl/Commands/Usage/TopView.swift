@@ -3,12 +3,15 @@ import Platform
 
 /// The present screen of `clusterctl top`. Pure: keys in, text out.
 struct TopView: Equatable {
-    enum Subject: String, CaseIterable { case nodes, services, tasks }
+    enum Subject: String, CaseIterable { case nodes, services, tasks, routes }
     enum Order: String, CaseIterable { case cpu, memory, name }
     enum Action { case nothing, redraw, end }
 
     var subject = Subject.nodes
     var order = Order.cpu
+
+    /// As the API names it. Routes use no CPU and no memory.
+    var sortField: String { subject == .routes && order != .name ? "requests" : order.rawValue }
 
     mutating func press(_ key: UInt8) -> Action {
         let former = self
@@ -16,6 +19,7 @@ struct TopView: Equatable {
         case UInt8(ascii: "n"): subject = .nodes
         case UInt8(ascii: "s"): subject = .services
         case UInt8(ascii: "t"): subject = .tasks
+        case UInt8(ascii: "r"): subject = .routes
         case UInt8(ascii: "c"): order = .cpu
         case UInt8(ascii: "m"): order = .memory
         case UInt8(ascii: "a"): order = .name
@@ -31,7 +35,13 @@ struct TopView: Equatable {
             let value = row.value
             var cells = [value.name, value.state, Self.processors(value), Self.memory(value)]
             if subject == .tasks { cells += [value.node ?? "", value.id.shortened] }
-            if subject == .nodes { cells.append(value.tasks.map { "\($0)" } ?? "") }
+            if subject == .routes {
+                cells[2...] = [
+                    Self.tenths(value.requests), Self.tenths(value.errors),
+                    value.milliseconds.map { "\(Self.tenths($0)) ms" } ?? "-",
+                ]
+            }
+            if subject == .nodes || subject == .routes { cells.append(value.tasks.map { "\($0)" } ?? "") }
             return Listing.Row(cells: cells, object: row.raw, id: value.id)
         }
         return switch subject {
@@ -45,12 +55,19 @@ struct TopView: Equatable {
                 [
                     "TASK": "Name", "STATE": "State", "CPUS": "CPU", "MEMORY": "Memory", "NODE": "Node", "ID": "ID",
                 ], rows: rows)
+        case .routes:
+            Listing(
+                [
+                    "ROUTE": "Name", "SERVICE": "State", "REQUESTS/S": "Requests", "ERRORS/S": "Errors",
+                    "LATENCY": "Milliseconds", "TASKS": "Tasks",
+                ],
+                rows: rows)
         }
     }
 
     /// The whole screen, drawn over the last one. A raw terminal needs both ends of a line.
     func screen(_ table: String, columns: Int) -> String {
-        let headline = "\(subject.rawValue) by \(order.rawValue)   show: n s t   sort: c m a   quit: q"
+        let headline = "\(subject.rawValue) by \(sortField)   show: n s t r   sort: c m a   quit: q"
         let lines = [Terminal.truncated(headline, to: columns)] + table.lines.map(String.init)
         return "\u{1b}[H" + lines.joined(separator: "\u{1b}[K\r\n") + "\u{1b}[J"
     }
@@ -65,6 +82,8 @@ struct TopView: Equatable {
         let used = row.memoryBytes.map(ByteSize.binary) ?? "-"
         return row.memoryLimit.map { "\(used) / \(ByteSize.binary($0))" } ?? used
     }
+
+    private static func tenths(_ value: Double?) -> String { "\(((value ?? 0) * 10).rounded() / 10)" }
 
     private static func hundredths(_ nanoCPUs: Int64) -> String {
         let value = max(0, nanoCPUs) / 10_000_000

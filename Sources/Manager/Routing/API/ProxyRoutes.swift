@@ -1,0 +1,75 @@
+internal import Access
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Store
+
+/// `/cluster/routes` and `/cluster/proxy`: the routes of services, and the settings of the proxy that serves them.
+struct ProxyRoutes: Sendable {
+    let api: ClusterAPI
+
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/routes", .read(.service, .byLabels)) { api, request in
+            let view = try api.view(for: request)
+            let overview = RouteOverview(status: try await api.proxyStatus(), view: view, now: api.now())
+            return try .json(overview.listing(of: try view.serviceIDs(named: request.query.values(of: "service"))))
+        }
+        leader.get("/cluster/routes/logs", .read(.service, .byLabels)) { try await RequestLogs($0, $1).response() }
+        leader.get("/cluster/proxy", .read(.cluster, .all)) { api, _ in try .json(try await Self(api: api).detail()) }
+        leader.post("/cluster/proxy/update", .admin(.cluster, .all)) { api, request in
+            try await Self(api: api).update(try await request.decode(ProxySettings.self))
+            return HTTPResponse(.ok)
+        }
+    }
+
+    private func detail() async throws -> ProxyDetail {
+        let (status, snapshot) = (try await api.proxyStatus(), api.snapshot)
+        let running = status.plan.nodeIDs.filter { status.reports[$0]?.isRunning == true }
+        return ProxyDetail(
+            settings: snapshot.proxySettings.shown,
+            nodes: running.compactMap { snapshot.read(Node.self, $0, \.description.hostname) }.sorted(),
+            localRoot: LocalAuthority.root(in: snapshot))
+    }
+
+    private func update(_ changes: ProxySettings) async throws {
+        guard await api.operations.commandLevel() >= CommandLevel.routes else {
+            throw HTTPError(
+                .serviceUnavailable, "not all managers support routes yet. Upgrade clusterd on all managers first")
+        }
+        try await api.update { transaction in
+            var configuration = transaction.proxyConfiguration
+            let former = configuration.settings
+            configuration.settings = try former.updated(by: changes)
+            guard configuration.settings != former else { return }
+            // An account has the contact and the binding that it was created with.
+            if (former.email, former.bindingID) != (configuration.settings.email, configuration.settings.bindingID) {
+                configuration.account = nil
+            }
+            try transaction.put(configuration)
+            // The change may be what failed orders need.
+            for var row in transaction.snapshot.all(SiteCertificate.self, where: { $0.failure != nil }).prefix(
+                Command.writesLimit - 1)
+            {
+                row.failure = nil
+                try transaction.put(row)
+            }
+        }
+    }
+}
+
+extension ClusterAPI {
+    /// The proxies as of the present state.
+    func proxyStatus() async throws -> ProxyStatus {
+        guard let status = try await operations.proxyStatus(asOf: snapshot.revision) else {
+            throw HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
+        }
+        return status
+    }
+}
+
+extension AccessView {
+    /// The IDs of these services; nil without any.
+    func serviceIDs(named references: [String]) throws -> Set<String>? {
+        references.isEmpty ? nil : Set(try references.map { try find(Service.self, $0).id })
+    }
+}

@@ -1,0 +1,160 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// The routes that a caller may see, with their state in words. Pure.
+struct RouteOverview {
+    private enum Limits {
+        /// Of nodes with the same problem.
+        static let namedNodes = 5
+        /// A certificate from a secret that ends sooner needs a person.
+        static let expiry: Duration = .seconds(14 * 86_400)
+    }
+
+    let status: ProxyStatus
+    let view: AccessView
+    let now: Timestamp
+
+    private var plan: ProxyPlan { status.plan }
+    private var snapshot: Snapshot { view.snapshot }
+
+    /// - Parameter serviceIDs: nil for all services.
+    func listing(of serviceIDs: Set<String>?) -> RouteListing {
+        let services = plan.services.values.filter {
+            view.shows($0.service) && serviceIDs?.contains($0.service.id) != false
+        }
+        .sorted { $0.service.name ?? "" < $1.service.name ?? "" }
+        let routes = services.flatMap { service in service.routes.map { summary(of: $0, service.service) } }
+        var warnings = services.flatMap { service in service.claims.notes.map { "\(service.service.name ?? ""): \($0)" }
+        }
+        // A missing setting concerns many hosts at once.
+        var hosts: [String: Set<String>] = [:]
+        for (route, entry) in zip(routes, services.lazy.flatMap(\.routes)) {
+            if let problem = route.problem { warnings.append("\(route.id) of \(route.service): \(problem)") }
+            if let problem = route.certificate?.problem { hosts[problem, default: []].insert(entry.route.host.text) }
+        }
+        warnings += hosts.map { "the certificate of \(Self.list($0.value.sorted())): \($0.key)" }.sorted()
+        return RouteListing(
+            routes: routes.sorted { ($0.id, $0.service) < ($1.id, $1.service) },
+            warnings: (routes.isEmpty ? [] : proxyWarnings) + warnings)
+    }
+
+    private func summary(of entry: ProxyRoute, _ service: Service) -> RouteSummary {
+        let route = entry.route
+        let url = plan.table.listeners.origin(
+            of: route.host.text, isSecure: route.tls != .off && (route.host != .any || route.tls == .required))
+        var summary = RouteSummary(
+            id: route.id, url: url + route.path, tls: route.tls, serviceID: service.id, service: entry.serviceName)
+        summary.tasks = entry.targets.map { "\(entry.serviceName).\($0.slot):\($0.port)" }.sorted()
+        summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
+        summary.isInMaintenance = route.options.isInMaintenance == true
+        summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
+        summary.problem = route.problem ?? rival(of: entry) ?? taskProblem(of: entry)
+        return summary
+    }
+
+    private func rival(of entry: ProxyRoute) -> String? {
+        guard plan.table.routes[entry.route.id]?.serviceID != entry.serviceID else { return nil }
+        let holder = [entry.route.place, "http://\(entry.route.place)"].lazy.compactMap { plan.table.routes[$0] }.first
+        let service = holder.flatMap { plan.services[$0.serviceID]?.service }.flatMap { view.shows($0) ? $0.name : nil }
+        return "\(service.map { "the service \($0)" } ?? "another service") has the same route and serves it"
+    }
+
+    /// Why tasks that run get no requests.
+    private func taskProblem(of entry: ProxyRoute) -> String? {
+        guard entry.route.reachesTasks, entry.targets.isEmpty,
+            let task = snapshot.taskSet(ofService: entry.serviceID).filter(\.isServing).first
+        else { return nil }
+        guard task.routing != nil else {
+            return task.spec.networks == nil && task.proxyAttachment(in: snapshot) == nil && !entry.expectsTask
+                ? "its tasks are on no network. Run 'clusterctl service update \(entry.serviceName) --force'" : nil
+        }
+        guard task.port(of: entry.route) == nil else { return nil }
+        let exposed = task.status.containerStatus?.exposedPorts?.prefix(8).map(String.init).joined(separator: ", ")
+        return
+            "the image exposes \(exposed.map { "the ports \($0)" } ?? "no port"). Name the port, as in \(entry.route.place):\(task.status.containerStatus?.exposedPorts?.first ?? 8000)"
+    }
+
+    private func certificate(of given: RouteHost) -> RouteSummary.Certificate? {
+        let isCovered =
+            plan.table.certificates[given.text] == nil && plan.table.certificates[given.wildcard?.text ?? ""] != nil
+        let host = isCovered ? given.wildcard ?? given : given
+        if let own = plan.ownCertificates[host] {
+            let problem =
+                own.notAfter - now < Limits.expiry
+                ? "it \(own.notAfter < now ? "has expired" : "expires soon"). Update the secret" : nil
+            return .init(issuer: "secret \(own.secret)", expiresAt: own.notAfter, problem: problem)
+        }
+        guard host != .any else { return nil }
+        let (row, settings) = (snapshot.get(SiteCertificate.self, host.text), snapshot.proxySettings)
+        // The one that the proxies have.
+        let issued = plan.table.certificates[host.text] == nil ? nil : row?.issued
+        guard !host.isLocal else { return .init(issuer: "cluster", expiresAt: issued?.notAfter) }
+        let issuer = (issued?.directory ?? settings.directoryURL).cut(bytes: "://").after?.cut(byte: "/").before ?? ""
+        let isDue = RenewalPolicy.isDue(row?.issued, from: settings.directoryURL, at: now)
+        let problem =
+            isDue ? RenewalPolicy.obstacle(to: host, settings) ?? row?.failure.map { words(of: $0, host) } : nil
+        return .init(issuer: String(issuer), expiresAt: issued?.notAfter, problem: problem)
+    }
+
+    private func words(of failure: SiteCertificate.Failure, _ host: RouteHost) -> String {
+        let next = Timestamp(seconds: max(failure.retryAt, now).seconds)
+        guard let wrong = failure.wrongAddresses else { return "\(failure.message). The next attempt is at \(next)" }
+        let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter(view.shows).compactMap(
+            \.status.address)
+        return (wrong.isEmpty ? "\(host) has no address in DNS" : "\(host) points to \(Self.list(wrong))")
+            + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes.sorted()))")
+            + ". The authority says: \(failure.message). The next attempt is at \(next), or when the name is corrected"
+    }
+
+    // MARK: Proxies
+
+    private var proxyWarnings: [String] {
+        var nodes: [String: [String]] = [:]
+        func add(_ problem: String, _ id: String) {
+            guard let node = snapshot.get(Node.self, id), node.status.state != .down else { return }
+            nodes[problem, default: []].append(view.shows(node) ? node.description.hostname : "a node")
+        }
+        for id in plan.nodes.lacking {
+            let isCurrent = snapshot.read(Node.self, id) { $0.features?.contains(.routes) } == true
+            add(
+                isCurrent
+                    ? "HAProxy is not installed. Run 'apt install haproxy' there"
+                    : "its version has none. Upgrade clusterd there", id)
+        }
+        for id in plan.nodes.ids { if let problem = status.reports[id]?.problem { add(problem, id) } }
+        let warnings = nodes.map { "the proxy on \(Self.list(Set($0.value).sorted())): \($0.key)" }.sorted()
+        let isNowhere = plan.nodes.ids.isEmpty && plan.nodes.lacking.isEmpty
+        return (isNowhere ? ["no node meets the constraints of the proxy. See 'clusterctl proxy inspect'"] : [])
+            + portWarnings + warnings
+            + addressWarnings
+    }
+
+    private var portWarnings: [String] {
+        guard plan.nodes.ids.contains(where: { status.reports[$0].map { $0.problem != nil } ?? true }) else {
+            return []
+        }
+        return plan.table.listeners.ports.flatMap { port in
+            snapshot.all(Service.self) { $0.spec.publishes(port) }.map { service in
+                "port \(port) of the proxy is published by \(view.shows(service) ? "the service \(service.name ?? "")" : "another service")"
+            }
+        }
+    }
+
+    private var addressWarnings: [String] {
+        snapshot.routedNetworks.compactMap { id in
+            guard let network = snapshot.get(Network.self, id), view.shows(network),
+                let addresses = network.nodeAddresses,
+                addresses.count < plan.nodes.ids.count, network.updatedAt + Allocator.retryDelay < now
+            else { return nil }
+            return
+                "the network \(network.networkName) has addresses for only \(addresses.count) of \(plan.nodes.ids.count) proxies. "
+                + "Choose fewer nodes with 'clusterctl proxy update --constraint', or use a larger network"
+        }
+    }
+
+    private static func list(_ names: [String]) -> String {
+        let more = names.count - Limits.namedNodes
+        return names.prefix(Limits.namedNodes).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
+    }
+}

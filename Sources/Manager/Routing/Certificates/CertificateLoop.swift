@@ -1,0 +1,115 @@
+internal import Model
+internal import Platform
+internal import Proxy
+internal import Store
+
+/// The leader's loop that obtains and renews the certificates of routes. All that it has to remember is in `SiteCertificate`.
+actor CertificateLoop {
+    enum Limits {
+        /// Between two rounds when nothing changes.
+        static let interval: Duration = .seconds(5)
+        static let ordersAtOnce = 4
+        /// Between two lookups of a name that points elsewhere.
+        static let lookupInterval: Duration = .seconds(15)
+        /// Local certificates in one write.
+        static let batch = 64
+    }
+
+    /// What the loop needs of the proxies.
+    struct Proxies: Sendable {
+        /// Woken when `wantedHosts` may have changed.
+        let changes: Signal
+        /// Nil until they are known in this term.
+        let wantedHosts: @Sendable () async -> [RouteHost]?
+        /// Waits until all that can be reached have the state of a revision. False if none runs.
+        let awaitState: @Sendable (_ revision: UInt64) async throws -> Bool
+    }
+
+    private let store: Store
+    private let proposer: any Proposer
+    private let clock: any TimeSource
+    private let proxies: Proxies
+    private let orders: CertificateOrders?
+    private let log = Logger("certificates")
+    private var busy: Set<RouteHost> = []
+    /// When a host is next looked at, whatever its row says: its last attempt may not have been stored.
+    private var pauses: [RouteHost: Duration] = [:]
+
+    /// - Parameter environment: nil orders nothing from outside.
+    init(store: Store, proposer: any Proposer, clock: any TimeSource, proxies: Proxies, environment: ACMEEnvironment?) {
+        (self.store, self.proposer, self.clock, self.proxies) = (store, proposer, clock, proxies)
+        orders = environment.map {
+            CertificateOrders(
+                store: store, proposer: proposer, clock: clock, environment: $0, awaitProxies: proxies.awaitState)
+        }
+    }
+
+    /// Runs until the term ends.
+    func run() async {
+        var timer: Task<Void, Never>?
+        defer { timer?.cancel() }
+        await withDiscardingTaskGroup { group in
+            for await _ in proxies.changes.wakes {
+                guard let wanted = await proxies.wantedHosts() else { continue }
+                do { try await keepRows(for: wanted) } catch {
+                    if !Task.isCancelled { log.warning("cannot store certificates yet", ["error": "\(error)"]) }
+                }
+                for host in due(among: wanted).prefix(Limits.ordersAtOnce - busy.count) {
+                    busy.insert(host)
+                    group.addTask { await self.attend(to: host) }
+                }
+                timer?.cancel()
+                guard !wanted.isEmpty || store.snapshot.count(SiteCertificate.self) > 0 else { continue }
+                // Replaced in each round; the end of the loop cancels the last one.
+                timer = Task { [clock, proxies] in
+                    if (try? await clock.sleep(for: Limits.interval)) != nil { proxies.changes.wake() }
+                }
+            }
+        }
+    }
+
+    /// Issues the certificates of local names, and deletes those that have no route and have expired.
+    private func keepRows(for wanted: [RouteHost]) async throws {
+        let (snapshot, now, names) = (store.snapshot, clock.wall, Set(wanted.map(\.text)))
+        let local = wanted.filter {
+            $0.isLocal && RenewalPolicy.isDue(snapshot.get(SiteCertificate.self, $0.text)?.issued, from: nil, at: now)
+        }
+        // A failure is kept for its pause, or removing and adding a route would get round it.
+        let expired = snapshot.all(SiteCertificate.self) { row in
+            !names.contains(row.id) && max(row.issued?.notAfter ?? .zero, row.failure?.retryAt ?? .zero) < now
+        }
+        guard !local.isEmpty || !expired.isEmpty else { return }
+        try await store.update(through: proposer, at: now) { transaction in
+            if !local.isEmpty { try LocalAuthority.issue(for: local.prefix(Limits.batch), in: &transaction) }
+            for row in expired.prefix(Limits.batch) { transaction.delete(SiteCertificate.self, row.id) }
+        }
+        proxies.changes.wake()
+    }
+
+    /// The hosts to order a certificate for, or to look up again. Orders come first.
+    private func due(among wanted: [RouteHost]) -> [RouteHost] {
+        let (snapshot, now) = (store.snapshot, clock.wall)
+        let settings = snapshot.proxySettings
+        pauses = pauses.filter { $0.value > clock.monotonic }
+        var (toOrder, toLookUp) = ([RouteHost](), [RouteHost]())
+        for host in wanted where orders != nil && !host.isLocal && !busy.contains(host) {
+            let row = snapshot.get(SiteCertificate.self, host.text)
+            guard RenewalPolicy.isDue(row?.issued, from: settings.directoryURL, at: now),
+                RenewalPolicy.obstacle(to: host, settings) == nil, pauses[host] == nil
+            else { continue }
+            if row?.failure?.retryAt ?? now <= now {
+                toOrder.append(host)
+            } else if row?.failure?.wrongAddresses != nil {
+                toLookUp.append(host)
+            }
+        }
+        return toOrder + toLookUp
+    }
+
+    private func attend(to host: RouteHost) async {
+        let ordered = await orders?.attend(to: host) ?? false
+        pauses[host] = clock.monotonic + (ordered ? RenewalPolicy.temporaryPauses.first / 2 : Limits.lookupInterval)
+        busy.remove(host)
+        proxies.changes.wake()
+    }
+}

@@ -1,0 +1,49 @@
+internal import Model
+internal import Platform
+internal import Proxy
+
+/// When the certificate of a host is ordered, and when again after a failure. Pure.
+enum RenewalPolicy {
+    /// The pauses after failures that count at the authority. Let's Encrypt allows five failed validations of a name in an hour.
+    static let pauses: [Duration] = [300, 900, 3600, 4 * 3600, 12 * 3600].map { .seconds($0) }
+    /// After other failures, the pause doubles from the first of these to the second.
+    static let temporaryPauses = (first: Duration.seconds(5), longest: Duration.seconds(3600))
+
+    /// Whether the host needs a new certificate from this directory, or with nil from the cluster's own authority.
+    static func isDue(_ issued: SiteCertificate.Issued?, from directory: String?, at now: Timestamp) -> Bool {
+        issued.map { $0.directory != directory || now >= $0.renewal } ?? true
+    }
+
+    /// Why no order can be placed for a host that is not local; nil if one can.
+    static func obstacle(to host: RouteHost, _ settings: ProxySettings) -> String? {
+        guard host.isPublic else {
+            return
+                "no authority issues certificates for such a name. Give the route a certificate, or the option tls=off"
+        }
+        guard settings.acceptsTerms == true else {
+            let terms =
+                settings.directory.map { "the terms of \($0)" }
+                ?? "the terms of Let's Encrypt (https://letsencrypt.org/repository/)"
+            return "read \(terms), then run 'clusterctl proxy update --accept-terms --email ADDRESS'"
+        }
+        guard host.isPattern, !settings.hasDNS else { return nil }
+        return "a wildcard is validated by DNS. Run 'clusterctl proxy update' with --dns-server or --dns-command"
+    }
+
+    static func failure(_ error: ACMEError, after former: SiteCertificate.Failure?, at now: Timestamp)
+        -> SiteCertificate.Failure
+    {
+        let count = former?.count ?? 0
+        let isCounted = error.kind == .validation || error.kind == .refused
+        let pause =
+            isCounted
+            ? pauses[min(count, pauses.count - 1)]
+            : min(temporaryPauses.first * (1 << min(count, 16)), temporaryPauses.longest)
+        return .init(message: error.description, count: count + 1, retryAt: now + max(pause, error.retryAfter ?? .zero))
+    }
+
+    /// Whether a name that pointed elsewhere was corrected, so that the pause can end. Names of a CDN change their addresses all the time.
+    static func isCorrected(from wrong: [String], to present: [String], nodes: Set<String>) -> Bool {
+        wrong.isEmpty ? !present.isEmpty : !nodes.isDisjoint(with: present)
+    }
+}

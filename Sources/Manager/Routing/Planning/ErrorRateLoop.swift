@@ -1,0 +1,62 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Marks an update as failed when its new tasks answer too many requests with errors. `UpdateSupervisor` then takes it back.
+struct ErrorRateLoop: Sendable {
+    enum Limits {
+        /// Proxies report as often during such an update.
+        static let interval: Duration = .seconds(1)
+        /// Fewer requests say too little.
+        static let leastRequests: Int64 = 20
+    }
+
+    let store: Store
+    let proposer: any Proposer
+    let clock: any TimeSource
+    let traffic: TrafficBoard
+
+    /// Runs until the term ends.
+    func run() async {
+        for await _ in traffic.taskReports.wakes {
+            await check()
+            try? await clock.pause(for: Limits.interval / 2)
+        }
+    }
+
+    func check() async {
+        let snapshot = store.snapshot
+        var watched: Set<String> = []
+        for service in snapshot.all(Service.self, where: \.watchesErrors) {
+            let new = snapshot.tasks(ofService: service.id).filter { $0.specVersion == service.specVersion }.map(\.id)
+            watched.formUnion(new)
+            let count = traffic.total(ofTasks: new)
+            guard let limit = service.spec.maxErrorShare, count.requests >= Limits.leastRequests,
+                Double(count.errors) > Double(count.requests) * limit / 100
+            else { continue }
+            do {
+                try await store.update(through: proposer, at: clock.wall) { transaction in
+                    guard var current = transaction.get(Service.self, service.id), current.watchesErrors,
+                        current.specVersion == service.specVersion
+                    else { return }
+                    current.updateStatus?.errorRate =
+                        "the new tasks answered \(count.errors) of \(count.requests) requests with errors"
+                    try transaction.put(current)
+                }
+            } catch {
+                Logger("updates").warning(
+                    "cannot stop an update yet", ["service": service.name ?? "", "error": "\(error)"])
+            }
+        }
+        traffic.forgetTasks(besides: watched)
+    }
+}
+
+extension Service {
+    /// Whether an update is under way that too many errors would take back.
+    var watchesErrors: Bool {
+        guard let status = updateStatus, status.errorRate == nil, spec.maxErrorShare != nil else { return false }
+        return status.state == UpdateState.updating
+            || status.state == UpdateState.paused && status.awaitsPromotion == true
+    }
+}

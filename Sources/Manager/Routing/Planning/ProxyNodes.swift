@@ -1,0 +1,28 @@
+internal import Model
+internal import Scheduler
+internal import Store
+
+/// The nodes that the settings choose for the proxy. They are looked for again only when nodes or settings change.
+struct ProxyNodes: Sendable {
+    /// Those that have HAProxy, sorted. A node that is down or drained stays one: names in DNS still point to it.
+    private(set) var ids: [String] = []
+    /// Those that lack it, or whose version knows no routes.
+    private(set) var lacking: [String] = []
+    /// Changes when `ids` does.
+    private(set) var edition: UInt64 = 0
+    private var stamps: [UInt64] = []
+
+    mutating func follow(_ snapshot: Snapshot) {
+        let stamps = [snapshot.stamp(of: Node.self), snapshot.stamp(of: ProxyConfiguration.self)]
+        guard stamps != self.stamps else { return }
+        // Constraints that cannot be read were refused by the API.
+        let constraints = snapshot.proxySettings.constraints.flatMap { try? ConstraintSet($0) }
+        let chosen = snapshot.all(Node.self) {
+            !$0.status.hasLeft && constraints?.isSatisfied(by: NodeTraits($0)) != false
+        }
+        let hasProxy = { (node: Node) in node.features?.contains([.routes, .proxy]) == true }
+        let present = chosen.filter(hasProxy).map(\.id)
+        if present != ids { edition += 1 }
+        (ids, lacking, self.stamps) = (present, chosen.filter { !hasProxy($0) }.map(\.id), stamps)
+    }
+}

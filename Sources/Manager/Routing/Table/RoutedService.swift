@@ -1,0 +1,123 @@
+internal import Channels
+internal import Model
+internal import Platform
+internal import Routes
+internal import Store
+
+/// The routes of one service, with their files and their tasks. Pure.
+final class RoutedService: Sendable {
+    /// What follows from the service's labels.
+    struct Claims: Sendable {
+        /// A certificate from secrets.
+        struct OwnCertificate: Sendable {
+            let secret: String
+            let pem: Base64Bytes
+            let notAfter: Timestamp
+        }
+
+        var routes: [WebRoute] = []
+        var certificates: [RouteHost: OwnCertificate] = [:]
+        /// Why labels give no route.
+        var notes: [String] = []
+
+        init(of service: Service, _ snapshot: Snapshot) {
+            let set = RouteSet(of: service.spec, snapshot.proxySettings)
+            notes = set.notes + [set.mistake?.description].compactMap(\.self)
+            if let obstacle = service.spec.routingObstacle, !set.routes.isEmpty {
+                notes.append(obstacle)
+                return
+            }
+            let denied = service.deniedHosts ?? []
+            notes += denied.filter { host in set.routes.contains { $0.host == host } }.map {
+                "\($0) is not served: the token that wrote its labels may not use this host. Remove them and add them again"
+            }
+            for var route in set.routes where !denied.contains(route.host) {
+                do {
+                    if let site = try route.readFiles(in: AccessView(whole: snapshot)), certificates[route.host] == nil
+                    {
+                        certificates[route.host] = OwnCertificate(
+                            secret: route.files.certificate?.first ?? "", pem: Base64Bytes(site.pem),
+                            notAfter: site.certificate.notAfter)
+                    }
+                } catch { (route.options, route.problem) = (RouteOptions(), error.description) }
+                routes.append(route)
+            }
+        }
+    }
+
+    let service: Service
+    let claims: Claims
+    /// In the order of `claims.routes`.
+    let routes: [ProxyRoute]
+    /// Of what the claims and the targets were computed from.
+    private let stamps: (claims: [UInt64], tasks: [UInt64])
+
+    /// Returns `former` itself if nothing that it follows from has changed.
+    static func make(
+        _ service: Service, _ snapshot: Snapshot, _ endpoints: NetworkEndpoints, after former: RoutedService?
+    ) -> RoutedService {
+        let hasFiles = former?.claims.routes.contains { $0.files != RouteFiles() } ?? true
+        let files = [snapshot.stamp(of: Secret.self), snapshot.stamp(of: Config.self)]
+        let claims = [service.version.index, snapshot.proxySettingsVersion] + files
+        let tasks = [snapshot.taskSet(ofService: service.id).stamp, endpoints.hosts.edition]
+        guard let former, former.stamps.claims.prefix(hasFiles ? 4 : 2) == claims.prefix(hasFiles ? 4 : 2) else {
+            return RoutedService(service, Claims(of: service, snapshot), snapshot, endpoints, (claims, tasks))
+        }
+        if former.stamps.tasks == tasks, !endpoints.dependsOnOthers(service.id) { return former }
+        return RoutedService(service, former.claims, snapshot, endpoints, (claims, tasks))
+    }
+
+    private init(
+        _ service: Service, _ claims: Claims, _ snapshot: Snapshot, _ endpoints: NetworkEndpoints,
+        _ stamps: (claims: [UInt64], tasks: [UInt64])
+    ) {
+        (self.service, self.claims, self.stamps) = (service, claims, stamps)
+        let wanted = snapshot.taskSet(ofService: service.id).filter {
+            $0.routing != nil && $0.desiredState <= .running && !$0.status.state.isTerminal
+        }
+        var ready = wanted.compactMap { task in
+            endpoints.endpoint(of: task.id, on: task.routing?.networkID ?? "").flatMap { endpoint in
+                endpoint.isReady ? (task: task, address: endpoint.address) : nil
+            }
+        }
+        let isRollback = service.updateStatus?.state == UpdateState.rollbackStarted
+        let old =
+            service.openCanaries == nil && !isRollback
+            ? [] : Set(ready.filter { TaskFactory.isDirty($0.task, in: service, snapshot) }.map(\.task.id))
+        // A version that is being taken back gets no requests once the other tasks are enough to serve them.
+        if isRollback, 2 * old.count <= ready.count { ready.removeAll { old.contains($0.task.id) } }
+        // Requests wait for a replacement, but not for a task that has crashed or finds no node.
+        let isOnItsWay = wanted.contains {
+            $0.notBefore == nil && $0.status.error == nil && ($0.status.state < .running || $0.neededMembers != nil)
+        }
+        routes = claims.routes.map { route in
+            var entry = ProxyRoute(route, serviceID: service.id, serviceName: service.name ?? service.id)
+            entry.route.files = RouteFiles()
+            guard route.reachesTasks else { return entry }
+            entry.targets = ready.compactMap { task, address in
+                task.port(of: route).map { port in
+                    .init(
+                        taskID: task.id, slot: task.slot.map(String.init) ?? task.nodeID ?? "0", address: address,
+                        port: port,
+                        isCanary: !isRollback && !old.isEmpty && !old.contains(task.id))
+                }
+            }
+            (entry.expectsTask, entry.isWatched) = (entry.targets.isEmpty && isOnItsWay, service.watchesErrors)
+            return entry
+        }
+    }
+}
+
+extension ClusterTask {
+    /// Nil if the route leaves the port to an image that does not expose exactly one.
+    func port(of route: WebRoute) -> UInt16? {
+        status.resolve(port: routing?.ports[route.id] ?? route.port ?? TaskRouting.exposedPort)
+    }
+}
+
+extension Snapshot {
+    /// 0 while the cluster has the default settings.
+    fileprivate var proxySettingsVersion: UInt64 {
+        read(ProxyConfiguration.self, ProxyConfiguration.onlyID, \.version.index) ?? 0
+    }
+}

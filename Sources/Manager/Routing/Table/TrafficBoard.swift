@@ -1,0 +1,79 @@
+internal import Model
+internal import Platform
+internal import Synchronization
+
+/// The leader's memory of the requests that proxies serve. It is in no replicated state.
+final class TrafficBoard: Sendable {
+    /// The requests of a route on all nodes.
+    struct Rate: Equatable {
+        /// In a second.
+        var requests = 0.0
+        var errors = 0.0
+        /// The mean of the nodes, weighted by their requests.
+        var milliseconds = 0.0
+    }
+
+    private enum Limits {
+        static let tasks = 100_000
+    }
+
+    private struct State {
+        /// The last report of each node.
+        var nodes: [String: TrafficReport] = [:]
+        /// The sums of all reports.
+        var tasks: [String: TrafficReport.Count] = [:]
+    }
+
+    /// Woken by each report with counts of tasks.
+    let taskReports = Signal()
+    private let state = Mutex(State())
+
+    func apply(_ report: TrafficReport, from nodeID: String) {
+        guard report.seconds > 0, report.seconds.isFinite else { return }
+        state.withLock { state in
+            state.nodes[nodeID] = report
+            for (id, count) in report.tasks where state.tasks.count < Limits.tasks {
+                state.tasks[id, default: .init()].add(count)
+            }
+        }
+        if !report.tasks.isEmpty { taskReports.wake() }
+    }
+
+    func forget(_ nodeID: String) { state.withLock { $0.nodes[nodeID] = nil } }
+
+    /// By the ID of the route. Routes without requests are left out.
+    var rates: [String: Rate] {
+        var rates: [String: Rate] = [:]
+        for report in state.withLock({ $0.nodes.values }) {
+            for (id, count) in report.routes where count.requests > 0 {
+                var rate = rates[id] ?? Rate()
+                let requests = Double(count.requests) / report.seconds
+                rate.milliseconds +=
+                    (Double(count.milliseconds) - rate.milliseconds) * requests / (rate.requests + requests)
+                rate.requests += requests
+                rate.errors += Double(count.errors) / report.seconds
+                rates[id] = rate
+            }
+        }
+        return rates
+    }
+
+    func total(ofTasks ids: [String]) -> TrafficReport.Count {
+        state.withLock { state in ids.reduce(into: .init()) { $0.add(state.tasks[$1] ?? .init()) } }
+    }
+
+    func forgetTasks(besides kept: Set<String>) {
+        state.withLock { $0.tasks = $0.tasks.filter { kept.contains($0.key) } }
+    }
+}
+
+extension ProxyStatus {
+    /// The requests a second of all routes of each service, by its ID. Empty until a proxy has reported to this leader.
+    var requestsByService: [String: Double] {
+        guard !reports.isEmpty else { return [:] }
+        let rates = traffic.rates
+        return plan.table.routes.reduce(into: [:]) {
+            $0[$1.value.serviceID, default: 0] += rates[$1.key]?.requests ?? 0
+        }
+    }
+}

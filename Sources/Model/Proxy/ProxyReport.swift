@@ -1,0 +1,52 @@
+/// The state of a node's proxy, as its agent reports it after each change.
+public struct ProxyReport: Codable, Sendable, Equatable {
+    /// The revision of the `ProxyTable` that it follows.
+    public var revision: UInt64
+    /// Tasks that get no new requests and still have running ones, sorted.
+    public var busyTasks: [String]
+    /// Whether it accepts connections.
+    public var isRunning: Bool
+    /// Why it does not run, or does not serve all routes.
+    public var problem: String?
+
+    public init(revision: UInt64, busyTasks: [String] = [], isRunning: Bool = true, problem: String? = nil) {
+        self.revision = revision
+        self.busyTasks = busyTasks
+        self.isRunning = isRunning
+        self.problem = problem
+    }
+}
+
+/// The requests that a node's proxy has served since its last report.
+public struct TrafficReport: Codable, Sendable, Equatable {
+    /// The requests of one route or task.
+    public struct Count: Codable, Sendable, Equatable {
+        public var requests: Int64
+        /// Answers with a status from 500 up.
+        public var errors: Int64
+        /// The mean time until the answer began, over the last 1,024 requests.
+        public var milliseconds: Int64
+
+        public init(requests: Int64 = 0, errors: Int64 = 0, milliseconds: Int64 = 0) {
+            self.requests = requests
+            self.errors = errors
+            self.milliseconds = milliseconds
+        }
+
+        /// Adds later requests.
+        public mutating func add(_ later: Count) {
+            requests &+= later.requests
+            errors &+= later.errors
+            milliseconds = later.milliseconds
+        }
+    }
+
+    /// The time that it covers.
+    public var seconds: Double
+    /// By the ID of the route. Routes without requests are left out.
+    public var routes: [String: Count] = [:]
+    /// By task ID, for routes that are watched.
+    public var tasks: [String: Count] = [:]
+
+    public init(seconds: Double) { self.seconds = seconds }
+}

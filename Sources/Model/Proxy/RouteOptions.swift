@@ -1,0 +1,91 @@
+/// What the proxy does with the requests of a route besides passing them on. An absent member means the default.
+public struct RouteOptions: Codable, Sendable, Equatable {
+    /// The protocol between the proxy and the tasks.
+    public enum Upstream: String, Codable, Sendable, CaseIterable {
+        case http
+        /// HTTP/2 without TLS, as gRPC servers speak it.
+        case h2c
+        /// TLS without a check of the task's certificate.
+        case https
+    }
+
+    /// A header or a cookie.
+    public struct Field: Codable, Sendable, Equatable {
+        public var name: String
+        public var value: String
+
+        public init(_ name: String, _ value: String) {
+            self.name = name
+            self.value = value
+        }
+    }
+
+    /// Requests that one client address may send in a period.
+    public struct RateLimit: Codable, Sendable, Equatable {
+        public var requests: Int
+        public var seconds: Int
+
+        public init(requests: Int, seconds: Int) {
+            self.requests = requests
+            self.seconds = seconds
+        }
+    }
+
+    /// An answer that sends the client to the same path elsewhere.
+    public struct Redirect: Codable, Sendable, Equatable {
+        /// What stands before the path: `https://example.com`. Nil for the same host by HTTPS.
+        public var origin: String?
+        public var isPermanent: Bool
+
+        public init(to origin: String?, isPermanent: Bool = true) {
+            self.origin = origin
+            self.isPermanent = isPermanent
+        }
+    }
+
+    /// Basic authentication (RFC 7617).
+    public struct Login: Codable, Sendable, Equatable {
+        /// Names with the hashes of their passwords.
+        public var users: [Field]
+        public var realm: String
+
+        public init(users: [Field], realm: String) {
+            self.users = users
+            self.realm = realm
+        }
+    }
+
+    /// HAProxy sends a page from one buffer of 32 KB, together with its headers.
+    public static let pageBytes = 24 << 10
+
+    public var upstream: Upstream?
+    /// The beginning of the path that is removed before the request goes on.
+    public var strippedPrefix: String?
+    /// The name of the cookie that keeps a client at one task.
+    public var stickyCookie: String?
+    public var redirect: Redirect?
+    /// Headers to set. An empty value removes the header.
+    public var requestHeaders: [Field]?
+    public var responseHeaders: [Field]?
+    public var login: Login?
+    /// IPv4 and IPv6 prefixes of the only clients that are admitted.
+    public var allowedRanges: [String]?
+    public var rateLimit: RateLimit?
+    /// In bytes.
+    public var bodyLimit: Int64?
+    public var compresses: Bool?
+    /// Whether all requests are answered with 503.
+    public var isInMaintenance: Bool?
+    /// HTML for 502, 503 and 504, and for the time of maintenance.
+    public var errorPage: Base64Bytes?
+    public var maintenancePage: Base64Bytes?
+    /// How long a task may be silent, in seconds.
+    public var timeout: Int?
+    /// The percentage of the requests that canaries get.
+    public var canaryShare: Int?
+    /// Requests with this header or cookie go to a canary.
+    public var canaryHeader: Field?
+    public var canaryCookie: Field?
+
+    public init() {}
+}

@@ -1,0 +1,74 @@
+import Platform
+
+/// A host name and a path whose requests the proxy sends to the tasks of a service.
+public struct WebRoute: Codable, Sendable, Equatable {
+    /// How visitors connect.
+    public enum TLS: String, Codable, Sendable, CaseIterable {
+        /// By HTTPS. Requests by HTTP are redirected.
+        case required
+        /// By HTTPS or HTTP.
+        case optional
+        /// By HTTP only.
+        case off
+        /// By TLS that the task ends itself. The proxy reads only the server name.
+        case passthrough
+    }
+
+    /// How the path of a request is compared with `path`.
+    public enum Match: String, Codable, Sendable {
+        /// `/api` matches `/api` and `/api/x`.
+        case segments
+        /// `/api` also matches `/apix`.
+        case prefix
+        case exact
+    }
+
+    public var host: RouteHost
+    /// Empty for all paths. Otherwise it begins with a slash, and has only the characters of `isPathByte`.
+    public var path: String
+    public var match = Match.segments
+    /// The port of the tasks; nil for the only one that their image exposes.
+    public var port: UInt16?
+    public var tls = TLS.required
+    public var options = RouteOptions()
+    public var files = RouteFiles()
+    /// Why its requests are answered with 503. It keeps its place, so that they do not reach a route with less protection.
+    public var problem: String?
+
+    public init(host: RouteHost, path: String = "", port: UInt16? = nil) {
+        self.host = host
+        self.path = path
+        self.port = port
+    }
+
+    /// Host and path, which only one service can have: `shop.example.com/api`. A prefix ends with `*`, an exact path with `$`.
+    public var place: String { host.text + path + (match == .prefix ? "*" : match == .exact ? "$" : "") }
+
+    /// Unique among the routes of a cluster. A service may have one route for HTTP and one for HTTPS in the same place.
+    public var id: String { tls == .off ? "http://\(place)" : place }
+
+    /// Whether any request goes to a task.
+    public var reachesTasks: Bool { problem == nil && options.redirect == nil }
+
+    /// Whether the proxy needs a certificate for the host.
+    public var needsCertificate: Bool { tls == .required || tls == .optional }
+
+    /// Whether a character may be part of a route's path. None of them has a meaning for HAProxy.
+    public static func isPathByte(_ byte: UInt8) -> Bool { byte.isAlphanumeric || "-._~/@+=".utf8.contains(byte) }
+}
+
+/// The secrets and configs that a route uses, by name. Only the leader reads them.
+public struct RouteFiles: Codable, Sendable, Equatable {
+    /// Secrets that together hold a certificate chain and its key, in PEM.
+    public var certificate: [String]?
+    /// A secret with lines as `htpasswd` writes them.
+    public var users: String?
+    /// Configs with HTML.
+    public var errorPage: String?
+    public var maintenancePage: String?
+
+    public init() {}
+
+    public var secrets: [String] { (certificate ?? []) + [users].compactMap(\.self) }
+    public var configs: [String] { [errorPage, maintenancePage].compactMap(\.self) }
+}

@@ -1,0 +1,140 @@
+import Channels
+public import Model
+import Platform
+import Transfers
+
+/// Takes the order of one certificate from its present state to its end (RFC 8555, 7.4).
+public struct CertificateOrder: Sendable {
+    /// Stores the state of the order. With an `answer`, it returns once all proxies that can be reached have that.
+    public typealias Record = @Sendable (SiteCertificate.Order) async throws -> Void
+
+    private enum Limits {
+        /// Between two readings of a resource, unless the authority asks for more.
+        static let firstPoll: Duration = .milliseconds(250)
+        static let longestPoll: Duration = .seconds(10)
+        /// For the authority to validate a name, or to issue the certificate.
+        static let step: Duration = .seconds(300)
+        static let tokenBytes = 16...256
+    }
+
+    private var client: ACMEClient
+    private let host: RouteHost
+    private let record: Record
+
+    public init(for host: RouteHost, by client: ACMEClient, record: @escaping Record) {
+        (self.host, self.client, self.record) = (host, client, record)
+    }
+
+    /// - Parameter begun: an order that an earlier attempt, or an earlier leader, did not complete.
+    /// - Throws: `ACMEError`, or what `record` throws.
+    public mutating func run(resuming begun: SiteCertificate.Order?) async throws -> SiteCertificate.Issued {
+        var (state, order) = try await open(begun)
+        let key = try PrivateKey(pem: state.key.bytes)
+        if order.status == "pending" || order.status == "invalid" {
+            for url in order.authorizations.prefix(2) { try await authorize(url, &state) }
+            order = try await poll(state.url) { (order: ACME.Order) in order.status != "pending" }
+        }
+        if order.status == "ready" {
+            let request = Base64URL.text(CertificateRequest(signedBy: key, host: host.text).der)
+            order = try ACMEClient.decode(try await client.post(order.finalize, #"{"csr":"\#(request)"}"#))
+        }
+        if order.status == "processing" || order.status == "ready" {
+            order = try await poll(state.url) { (order: ACME.Order) in
+                order.status == "valid" || order.status == "invalid"
+            }
+        }
+        guard order.status == "valid", let url = order.certificate else {
+            throw ACMEError(order.error?.detail ?? "the order is \(order.status)", .refused)
+        }
+        return try issued(try await client.post(url).body, key)
+    }
+
+    private mutating func open(_ begun: SiteCertificate.Order?) async throws -> (SiteCertificate.Order, ACME.Order) {
+        if let begun, begun.account == client.accountURL {
+            // An order that has expired is replaced.
+            do { return (begun, try ACMEClient.decode(try await client.post(begun.url))) } catch let error as ACMEError
+                where error.kind == .refused && error.retryAfter == nil
+            {}
+        }
+        let response = try await client.post(
+            client.directory.newOrder, #"{"identifiers":[{"type":"dns","value":"\#(host)"}]}"#)
+        let state = SiteCertificate.Order(
+            url: try ACMEClient.location(of: response), account: client.accountURL ?? "", key: PrivateKey.generate().pem
+        )
+        try await record(state)
+        return (state, try ACMEClient.decode(response))
+    }
+
+    private mutating func authorize(_ url: String, _ state: inout SiteCertificate.Order) async throws {
+        var authorization: ACME.Authorization = try ACMEClient.decode(try await client.post(url))
+        let usesDNS = host.isPattern || client.settings.challenge == .dns
+        if authorization.status == "pending" {
+            let type = usesDNS ? "dns-01" : "http-01"
+            guard let challenge = authorization.challenges?.first(where: { $0.type == type }),
+                let token = challenge.token,
+                Limits.tokenBytes.contains(token.utf8.count),
+                token.utf8.allSatisfy({ $0.isAlphanumeric || "-_".utf8.contains($0) })
+            else { throw ACMEError("the authority offers no valid challenge \(type) for \(host)", .refused) }
+            let answer = client.keyAuthorization(for: token)
+            if usesDNS {
+                let record = ChallengeRecord(for: host, answer: answer, client.settings, client.environment)
+                authorization = try await record.whileSet(time: client.time) { try await validate(challenge, of: url) }
+            } else {
+                state.answer = answer
+                try await record(state)
+                authorization = try await validate(challenge, of: url)
+            }
+        }
+        guard authorization.status == "valid" else {
+            let reason = authorization.challenges?.compactMap(\.error?.detail).first
+            throw ACMEError(
+                reason ?? "the authorization is \(authorization.status)", reason == nil ? .refused : .validation)
+        }
+    }
+
+    private mutating func validate(_ challenge: ACME.Challenge, of url: String) async throws -> ACME.Authorization {
+        if challenge.status == "pending" {
+            // The request of an earlier leader may have arrived meanwhile. The authorization tells.
+            do { _ = try await client.post(challenge.url, "{}") } catch let error as ACMEError
+                where error.kind == .refused
+            {
+                let present: ACME.Authorization = try ACMEClient.decode(try await client.post(url))
+                if present.challenges?.contains(where: { $0.url == challenge.url && $0.status == "pending" }) == true {
+                    throw error
+                }
+            }
+        }
+        return try await poll(url) { (authorization: ACME.Authorization) in authorization.status != "pending" }
+    }
+
+    private mutating func poll<Object: Decodable>(_ url: String, until isDone: (Object) -> Bool) async throws -> Object
+    {
+        let time = client.time
+        let end = time.monotonic + Limits.step
+        var pause = Limits.firstPoll
+        while true {
+            let response = try await client.post(url)
+            let object: Object = try ACMEClient.decode(response)
+            if isDone(object) { return object }
+            let wait = max(pause, ACMEClient.retryAfter(in: response, now: time.wall) ?? .zero)
+            guard time.monotonic + wait < end else {
+                throw ACMEError("the authority is still working on the order", retryAfter: wait)
+            }
+            try await time.pause(for: wait)
+            pause = min(pause * 2, Limits.longestPoll)
+        }
+    }
+
+    private func issued(_ chain: [UInt8], _ key: PrivateKey) throws -> SiteCertificate.Issued {
+        let site: SiteCredentials
+        do { site = try SiteCredentials(chain: try Certificate.all(pem: chain), key: key) } catch {
+            throw ACMEError("the authority sent no certificate for the order's key: \(error)", .refused)
+        }
+        guard site.covers(host.text) else {
+            throw ACMEError("the authority sent a certificate for another name", .refused)
+        }
+        return .init(
+            pem: site.pem, directory: client.settings.directoryURL, notBefore: site.certificate.notBefore,
+            notAfter: site.certificate.notAfter)
+    }
+}

@@ -1,0 +1,196 @@
+import Model
+import Platform
+
+/// The section of HAProxy's configuration for one route. Its servers change at run time; its profile needs a reload.
+struct Backend {
+    /// What the rules of the section follow from.
+    struct Profile: Equatable {
+        var options = RouteOptions()
+        var isPassthrough = false
+
+        init() {}
+
+        init(of route: WebRoute) {
+            (options, isPassthrough) = (route.options, route.tls == .passthrough)
+            // It only sets weights.
+            options.canaryShare = nil
+        }
+    }
+
+    /// A task as HAProxy knows it.
+    struct Server: Equatable {
+        static let fullWeight = 256
+
+        /// `SLOT.TASK.PORT`
+        let name: String
+        let address: String
+        var weight: Int
+
+        /// The ID of the task in the name of a server; nil for the proxy's own servers.
+        static func taskID(in name: some StringProtocol) -> String? {
+            let parts = name.split(byte: ".")
+            return parts.count == 3 ? String(parts[1]) : nil
+        }
+    }
+
+    private static let compressedTypes =
+        "text/html text/plain text/css text/csv text/xml text/javascript application/javascript application/json "
+        + "application/xml application/rss+xml application/atom+xml application/wasm image/svg+xml"
+
+    let name: String
+    let profile: Profile
+    /// Those that get requests, in the order of the targets.
+    var servers: [Server] = []
+    /// The names of former servers. They stay in maintenance until the next reload, because HAProxy deletes only unused ones.
+    var retired: Set<String> = []
+
+    /// The servers for the targets of a route, with the weights that give canaries their share.
+    static func servers(of route: ProxyRoute) -> [Server] {
+        let options = route.route.options
+        let canaries = route.targets.count(where: \.isCanary)
+        let share = options.canaryShare ?? (options.canaryHeader == nil && options.canaryCookie == nil ? nil : 0)
+        let parts = share.map { (canary: $0 * (route.targets.count - canaries), other: (100 - $0) * canaries) }
+        return route.targets.map { target in
+            var weight = Server.fullWeight
+            if let parts, canaries > 0, canaries < route.targets.count {
+                let (own, most) = (target.isCanary ? parts.canary : parts.other, max(parts.canary, parts.other))
+                weight = own == 0 ? 0 : max(1, (own * Server.fullWeight + most / 2) / most)
+            }
+            return Server(
+                name: "\(target.slot).\(target.taskID).\(target.port)", address: "\(target.address):\(target.port)",
+                weight: weight)
+        }
+    }
+
+    /// What follows the name of a server, in the file and in `add server`.
+    func definition(of server: Server) -> String {
+        let transport = [.h2c: " proto h2", .https: " ssl verify none"][profile.options.upstream ?? .http] ?? ""
+        return "\(server.address) weight \(server.weight)\(transport)"
+    }
+
+    /// The pages that its rules refer to, by path.
+    var pages: [String: [UInt8]] {
+        [errorPage: profile.options.errorPage?.bytes, maintenancePage: profile.options.maintenancePage?.bytes]
+            .compactMapValues(\.self)
+    }
+
+    private var errorPage: String { "\(ProxyFiles.pageFolder)/\(name)-error" }
+    private var maintenancePage: String { "\(ProxyFiles.pageFolder)/\(name)-maintenance" }
+
+    func text(_ listeners: ProxyListeners) -> String {
+        let options = profile.options
+        var lines = options.timeout.map { ["timeout server \($0)s", "timeout tunnel \(max($0, 3600))s"] } ?? []
+        if let ranges = options.allowedRanges {
+            let refusal = profile.isPassthrough ? "tcp-request content reject" : "http-request deny deny_status 403"
+            lines +=
+                SharedSections.acl("allowed src", ranges) + [ranges.isEmpty ? refusal : "\(refusal) unless allowed"]
+        }
+        lines +=
+            profile.isPassthrough ? ["mode tcp", "retry-on conn-failure"] : admission(listeners) + rewriting + choice
+        lines += servers.map { "server \($0.name) \(definition(of: $0))" }
+        let users = (options.login?.users ?? []).filter { !Self.needsScript($0) }.map {
+            "user \(HAProxyWord.literal($0.name)) password \(HAProxyWord.literal($0.value))"
+        }
+        return (options.login == nil ? "" : SharedSections.section("userlist \(name)", users))
+            + SharedSections.section("backend \(name)", lines)
+    }
+
+    /// The rules that answer a request without a task.
+    private func admission(_ listeners: ProxyListeners) -> [String] {
+        let options = profile.options
+        let html = "content-type 'text/html; charset=utf-8' hdr cache-control no-store file"
+        var lines =
+            options.errorPage == nil ? [] : [502, 503, 504].map { "http-error status \($0) \(html) \(errorPage)" }
+        if let limit = options.rateLimit {
+            lines += [
+                "stick-table type ipv6 size 100k expire \(2 * limit.seconds)s store gpc0_rate(\(limit.seconds)s)",
+                // One client often has a whole /64. Refused requests do not count, or a client that is too fast would get nothing.
+                "http-request track-sc0 src,ipmask(32,64)",
+                "http-request deny deny_status 429 if { sc_gpc0_rate(0) ge \(limit.requests) }",
+                "http-request sc-inc-gpc0(0)",
+            ]
+        }
+        if let redirect = options.redirect {
+            let code = redirect.isPermanent ? 308 : 307
+            lines.append(
+                redirect.origin.map { "http-request redirect prefix \(HAProxyWord.format($0)) code \(code)" }
+                    ?? SharedSections.redirectToHTTPS(listeners, code: code))
+        }
+        if let login = options.login { lines += rules(for: login) }
+        if options.isInMaintenance == true {
+            let page = options.maintenancePage == nil ? "" : " \(html) \(maintenancePage)"
+            lines.append("http-request deny deny_status 503\(page)")
+        }
+        guard let limit = options.bodyLimit else { return lines }
+        let hasLength = "{ req.hdr(content-length) -m found }"
+        return lines + [
+            "http-request deny deny_status 413 if { req.hdr_val(content-length) gt \(limit) }",
+            // HAProxy cannot count a body while it passes it on.
+            "http-request wait-for-body time 60s at-least 1 unless \(hasLength)",
+            "http-request deny deny_status 411 content-type text/plain string \(HAProxyWord.literal("411 Length Required\n")) "
+                + "if !\(hasLength) { req.body_len gt 0 }",
+        ]
+    }
+
+    /// crypt(3) does not know Apache's hashes.
+    private static func needsScript(_ user: RouteOptions.Field) -> Bool { user.value.hasPrefix("$apr1$") }
+
+    private func rules(for login: RouteOptions.Login) -> [String] {
+        let hashes = login.users.filter(Self.needsScript).map { user in
+            "http-request set-var(txn.hash) str(\(HAProxyWord.literal(user.value))) "
+                + "if { http_auth_user -m str -- \(HAProxyWord.literal(user.name)) }"
+        }
+        return hashes + [
+            "http-request track-sc1 req.fhdr(authorization),concat(/\(name)),sha2 table logins",
+            "acl known sc_get_gpt0(1) gt 0",
+            "http-request sc-set-gpt0(1) 1 if !known { http_auth(\(name)) } "
+                + "|| !known { var(txn.hash) -m found } { lua.matches_apr1 -m bool }",
+            "http-request auth realm \(HAProxyWord.literal(login.realm)) unless known",
+        ]
+    }
+
+    /// The rules that change a request or its answer.
+    private var rewriting: [String] {
+        let options = profile.options
+        var lines: [String] = []
+        if let prefix = options.strippedPrefix {
+            let pattern = "^" + prefix.split(byte: "/").map { "/+" + HAProxyWord.pattern($0) }.joined()
+            lines += [
+                "http-request set-header X-Forwarded-Prefix \(HAProxyWord.format(prefix)) "
+                    + "if { path_reg \(HAProxyWord.literal(pattern)) }",
+                "http-request replace-path \(HAProxyWord.literal(pattern + "/*(.*)")) /\\1",
+            ]
+        }
+        for (phase, headers) in [("request", options.requestHeaders), ("after-response", options.responseHeaders)] {
+            for header in headers ?? [] {
+                let (name, value) = (HAProxyWord.literal(header.name), HAProxyWord.format(header.value))
+                lines.append(
+                    "http-\(phase) " + (header.value.isEmpty ? "del-header \(name)" : "set-header \(name) \(value)"))
+            }
+        }
+        return lines
+            + (options.compresses == true ? ["compression algo gzip", "compression type \(Self.compressedTypes)"] : [])
+    }
+
+    /// The rules that choose a certain task.
+    private var choice: [String] {
+        let options = profile.options
+        let canary = "str(\(name)),map(\(ProxyMap.canaries.rawValue))"
+        let canaries = [("req.hdr", options.canaryHeader), ("req.cook", options.canaryCookie)].compactMap {
+            fetch, field in
+            field.map {
+                "use-server %[\(canary)] if { \(fetch)(\($0.name)) -m str -- \(HAProxyWord.literal($0.value)) } { \(canary) -m found }"
+            }
+        }
+        guard let cookie = options.stickyCookie else { return canaries }
+        let (set, isOther) = (
+            "http-response add-header Set-Cookie '\(cookie)=%s; Path=/; HttpOnly; SameSite=Lax",
+            "!{ srv_name,strcmp(txn.task) eq 0 }"
+        )
+        return [
+            "http-request set-var(txn.task) req.cook(\(cookie))",
+            "\(set); Secure' if \(isOther) { var(txn.scheme) -m str https }",
+            "\(set)' if \(isOther) { var(txn.scheme) -m str http }",
+        ] + canaries + ["use-server %[var(txn.task)] if { var(txn.task) -m found }"]
+    }
+}

@@ -1,0 +1,197 @@
+public import Model
+public import Platform
+
+/// The proxy of one node: keeps HAProxy at the table that the leader sends, and reports its state and its traffic.
+public actor NodeProxy {
+    /// Where the proxy lives on its host.
+    public struct Places: Sendable {
+        /// Gets a tmpfs.
+        let directory: String
+        public let accessLog: AccessLog
+        /// The control group of HAProxy, which outlives the daemon; nil for that of this process.
+        public var cgroup: String?
+        /// The namespace that plays the host; nil for that of this process.
+        public var hostNamespace: NetworkNamespace?
+
+        public init(runDirectory: String, dataDirectory: String, cgroup: String? = nil) {
+            directory = "\(runDirectory)/proxy"
+            accessLog = AccessLog(path: "\(dataDirectory)/requests.log")
+            self.cgroup = cgroup
+        }
+
+        /// Kills HAProxy if it runs, and removes its keys. It blocks.
+        public func removeProxy() throws {
+            if let process = HAProxyProcess.find(in: directory) { process.killAndWait() }
+            try ProxyDirectory(path: directory).remove()
+        }
+    }
+
+    private enum Limits {
+        /// Between two checks: without a proxy, with one, and while a task waits for its last requests to end.
+        static let idleCheck: Duration = .seconds(5)
+        static let check: Duration = .seconds(1)
+        static let drainCheck: Duration = .milliseconds(100)
+        /// Between two readings of the counters, unless an update watches them.
+        static let sample: Duration = .seconds(5)
+    }
+
+    /// Whether this host has HAProxy.
+    public static var isInstalled: Bool { HAProxyProcess.program != nil }
+
+    public nonisolated let places: Places
+    private let time: any TimeSource
+    private let wakes: Signal
+    private let log = Logger("proxy")
+    /// Nil while `reconcile` has it.
+    private var driver: ProxyDriver?
+    /// The table whose messages are arriving.
+    private var incoming = ProxyTable()
+    /// The last complete table; at first, the one that an earlier daemon has saved.
+    private var table: ProxyTable?
+    private var isFromLeader = false
+    private var isSaved = true
+    private var meter: TrafficMeter
+    private var wasInstalled = isInstalled
+    private var listener: Signal?
+    private var installationListener: Signal?
+    private var traffic: TrafficReport?
+    /// Nil until the leader of the present connection has sent a table.
+    public private(set) var report: ProxyReport?
+
+    /// Takes over the HAProxy that an earlier daemon left running.
+    ///
+    /// - Parameter sandbox: returns the path of the network namespace that has the legs on the networks with routes.
+    public init(_ places: Places, loop: EventLoop, sandbox: @escaping @Sendable () async throws -> String) async throws
+    {
+        let wakes = Signal()
+        (self.places, time, self.wakes) = (places, loop.time, wakes)
+        meter = TrafficMeter(at: loop.time.monotonic)
+        (driver, table) = try await runOnThread(named: "proxy") {
+            (
+                try ProxyDriver(places, loop: loop, sandbox: sandbox, onExit: wakes.wake),
+                ProxyDirectory(path: places.directory).savedTable
+            )
+        }
+        Metrics.shared.add { [weak self] in await self?.meter.metrics }
+    }
+
+    /// Whether the node has a proxy that the leader would have to stop.
+    public var isInUse: Bool { table?.routes.isEmpty == false || driver?.isRunning != false }
+
+    /// Begins a connection to a leader, and wakes the listener from now on when there is a new `report` or new traffic.
+    public func report(to listener: Signal) { (self.listener, report, isFromLeader) = (listener, nil, false) }
+
+    /// Wakes the listener from now on when HAProxy is installed or removed.
+    public func reportInstallation(to listener: Signal) { installationListener = listener }
+
+    /// The traffic that has not been taken yet.
+    public func takeTraffic() -> TrafficReport? { traffic.take() }
+
+    /// Takes a message of the leader. HAProxy follows a moment later.
+    public func take(_ changes: ProxyChanges) {
+        incoming.apply(changes)
+        guard changes.isLast else { return }
+        (table, isFromLeader, isSaved) = (incoming, true, false)
+        wakes.wake()
+    }
+
+    /// Runs until it is cancelled. HAProxy goes on.
+    public func run() async {
+        wakes.wake()
+        var timer: Task<Void, Never>?
+        defer { timer?.cancel() }
+        var nextUpkeep = time.monotonic
+        for await _ in wakes.wakes {
+            await reconcile()
+            if time.monotonic >= nextUpkeep {
+                await doUpkeep()
+                nextUpkeep = time.monotonic + Limits.check / 2
+            }
+            let isDraining = report?.busyTasks.isEmpty == false
+            let pause = isDraining ? Limits.drainCheck : isInUse ? Limits.check : Limits.idleCheck
+            timer?.cancel()
+            // Replaced in each round; the end of the loop cancels the last one.
+            timer = Task { [time, wakes] in if (try? await time.pause(for: pause)) != nil { wakes.wake() } }
+        }
+    }
+
+    // MARK: Following the table
+
+    private func reconcile() async {
+        guard let table, var driver = driver.take() else { return }
+        defer { self.driver = driver }
+        let isCurrent = isFromLeader
+        // The saved table may be a moment older than what the running proxy has.
+        guard isCurrent || driver.layout != nil || !driver.isRunning else { return }
+        var next = ProxyReport(revision: table.revision)
+        do {
+            if table.routes.isEmpty {
+                if driver.process != nil || Files.exists(places.directory) { try await stop(&driver) }
+            } else {
+                let api = driver.api
+                let hasChanged = try await driver.serve(table) { await sample($0, of: $1, api) }
+                if hasChanged || report?.busyTasks.isEmpty != true {
+                    next.busyTasks = try await busyTasks(besides: table, api)
+                }
+            }
+            next.problem = driver.problem
+        } catch {
+            if Task.isCancelled { return }
+            next.problem = "\(error)"
+        }
+        next.isRunning = driver.isRunning
+        if let problem = next.problem, problem != report?.problem {
+            log.warning("the proxy has a problem", ["reason": problem])
+        }
+        guard isCurrent, isFromLeader, next != report else { return }
+        report = next
+        listener?.wake()
+    }
+
+    private func stop(_ driver: inout ProxyDriver) async throws {
+        await driver.stop()
+        try ProxyDirectory(path: places.directory).remove()
+        meter = TrafficMeter(at: time.monotonic)
+    }
+
+    /// The tasks that have running requests in any worker, and are no targets any more.
+    private func busyTasks(besides table: ProxyTable, _ api: RuntimeAPI) async throws -> [String] {
+        var rows = try await api.statistics()
+        // A former worker may end at any moment.
+        for worker in try await api.processes().formerWorkers {
+            rows += (try? await api.statistics(ofFormer: worker)) ?? []
+        }
+        let busy = Set(rows.filter { $0.running > 0 }.compactMap(\.taskID))
+        return busy.subtracting(table.routes.values.lazy.flatMap(\.targets).map(\.taskID)).sorted()
+    }
+
+    // MARK: Upkeep
+
+    private func doUpkeep() async {
+        if Self.isInstalled != wasInstalled {
+            wasInstalled.toggle()
+            installationListener?.wake()
+        }
+        guard let table, let driver, let layout = driver.layout else { return }
+        if table.routes.values.contains(where: \.isWatched) || time.monotonic - meter.lastReport >= Limits.sample {
+            await sample(layout, of: driver.worker, driver.api)
+            driver.process?.clearMessages()
+            if let report = meter.report(at: time.monotonic) {
+                traffic = report
+                listener?.wake()
+            }
+        }
+        let unsaved = isSaved ? nil : table
+        isSaved = true
+        do {
+            try await runOnThread(named: "proxy-files") { [places] in
+                if let unsaved { try ProxyDirectory(path: places.directory).save(unsaved) }
+                places.accessLog.rotateIfFull()
+            }
+        } catch { log.warning("cannot save the routes", ["error": "\(error)"]) }
+    }
+
+    private func sample(_ layout: ProxyLayout, of worker: Int32?, _ api: RuntimeAPI) async {
+        if let rows = try? await api.statistics() { meter.add(rows, of: worker, layout) }
+    }
+}

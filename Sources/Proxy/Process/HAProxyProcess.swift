@@ -1,0 +1,138 @@
+import Glibc
+import Platform
+
+/// The node's HAProxy: a master that outlives the daemon, and its workers.
+struct HAProxyProcess: Sendable {
+    /// HAProxy has read its files and refuses them. After a reload, the former worker goes on.
+    struct Refusal: Error, CustomStringConvertible {
+        let messages: String
+
+        var description: String {
+            let alert = messages.lines.first { $0.hasPrefix("[ALERT]") } ?? "it gave no reason"
+            return "HAProxy refuses its configuration: \(alert.cut(bytes: " : ").after ?? alert)"
+        }
+    }
+
+    private enum Limits {
+        /// Thousands of certificates take many seconds on a busy host.
+        static let load: Duration = .seconds(120)
+        /// For running requests, when the last route is gone or the ports change.
+        static let stop: Duration = .seconds(2)
+        static let poll: Duration = .milliseconds(10)
+        static let messageBytes = 1 << 20
+    }
+
+    /// The path of the program; nil if it is not installed.
+    static var program: String? {
+        ["haproxy", "/usr/sbin/haproxy"].lazy.compactMap { try? ChildProcess.find($0) }.first(where: Files.exists)
+    }
+
+    /// Changes when the program is upgraded.
+    static var programInode: UInt64? {
+        var status = stat()
+        return program.flatMap { stat($0, &status) == 0 ? UInt64(status.st_ino) : nil }
+    }
+
+    let directory: String
+    /// The master's.
+    let pid: Int32
+
+    /// Finds the master that an earlier daemon has started.
+    static func find(in directory: String) -> HAProxyProcess? {
+        guard Files.isDirectory(directory) else { return nil }
+        return RunningProcess.all().lazy.filter { getsid($0.pid) == $0.pid && $0.sharesMounts }
+            .map { HAProxyProcess(directory: directory, pid: $0.pid) }.first(where: \.isAlive)
+    }
+
+    var isAlive: Bool { RunningProcess(pid: pid)?.value(of: "-f") == "\(directory)/\(ProxyFiles.configuration)" }
+
+    /// The ports that it was started with.
+    var ports: [UInt16]? {
+        try? CanonicalJSON.decode([UInt16].self, from: Files.read("\(directory)/\(ProxyFiles.ports)"))
+    }
+
+    /// Starts a master in a network namespace, and returns once its worker runs.
+    ///
+    /// - Parameter onExit: called when the master has ended.
+    static func start(
+        _ places: NodeProxy.Places, namespace: String, ports: [UInt16], loop: EventLoop,
+        onExit: @escaping @Sendable () -> Void
+    ) async throws -> HAProxyProcess {
+        guard let program else { throw ProxyError("HAProxy is not installed. Run 'apt install haproxy'") }
+        let directory = places.directory
+        let sockets = try await PublicSockets.open(ports, in: places.hostNamespace)
+        try Files.write("\(directory)/\(ProxyFiles.ports)", try CanonicalJSON.encode(ports))
+        let appending = O_WRONLY | O_CREAT | O_APPEND
+        let messages = try Files.open("\(directory)/\(ProxyFiles.messages)", appending | O_TRUNC, mode: 0o600)
+        // A full disk must not keep the proxy from starting.
+        let log = try Files.open(places.accessLog.create() ? places.accessLog.path : "/dev/null", appending)
+        var command = ChildProcess.Command(
+            program,
+            ["-W", "-S", "unix@\(ProxyFiles.masterSocket),mode,600", "-f", "\(directory)/\(ProxyFiles.configuration)"],
+            environment: [:], workingDirectory: directory)
+        (command.isSessionLeader, command.networkNamespace) = (true, namespace)
+        command.descriptors = [1: log.rawValue, 2: messages.rawValue]
+        for (index, socket) in sockets.enumerated() {
+            command.descriptors[SharedSections.firstDescriptor + Int32(index)] = socket.descriptor.rawValue
+        }
+        if let group = places.cgroup { command.cgroups = try Cgroups.system.makeAccountingGroups(group) }
+        let child = try ChildProcess.spawn(command, loop: loop)
+        withExtendedLifetime(sockets) {}
+        _ = consume log
+        _ = consume messages
+        let process = HAProxyProcess(directory: directory, pid: child.pid)
+        let api = RuntimeAPI(directory: directory, loop: loop)
+        let hasEnd = try await loop.time.poll(every: Limits.poll, within: Limits.load) {
+            if child.status != nil { throw process.refusal }
+            return (try? await api.processes().worker) != nil
+        }
+        guard hasEnd else {
+            process.kill()
+            throw ProxyError("HAProxy has not started within \(Limits.load)")
+        }
+        // Ends with the master, which may outlive this daemon.
+        Task {
+            _ = await child.wait()
+            onExit()
+        }
+        return process
+    }
+
+    /// Has a new worker read the files. The former one finishes its requests.
+    func reload(_ api: RuntimeAPI) async throws {
+        let before = try await api.processes()
+        clearMessages()
+        Glibc.kill(pid, SIGUSR2)
+        var after = before
+        let hasEnd = try await api.loop.time.poll(every: Limits.poll, within: Limits.load) {
+            after = (try? await api.processes()) ?? after
+            return after.reloads > before.reloads && after.worker != nil || Glibc.kill(pid, 0) != 0
+        }
+        guard hasEnd else { throw ProxyError("HAProxy has not reloaded within \(Limits.load)") }
+        if after.worker == before.worker { throw refusal }
+    }
+
+    /// Ends master and workers, and returns once the ports are free.
+    func stop(time: any TimeSource) async {
+        if isAlive { Glibc.kill(pid, SIGUSR1) }
+        _ = try? await time.poll(every: Limits.poll, within: Limits.stop) { !isAlive }
+        kill()
+        _ = try? await time.poll(every: Limits.poll, within: Limits.stop) { Glibc.kill(-pid, 0) != 0 }
+    }
+
+    func kill() { if isAlive { Glibc.kill(-pid, SIGKILL) } }
+
+    /// Blocks for the milliseconds until the kernel has ended them, so that their ports and their control group are free.
+    func killAndWait() {
+        kill()
+        for _ in 0..<Int(Limits.stop / Limits.poll) where isAlive { usleep(UInt32(Limits.poll.nanoseconds / 1000)) }
+    }
+
+    /// HAProxy writes a line for each change of a server.
+    func clearMessages() { truncate("\(directory)/\(ProxyFiles.messages)", 0) }
+
+    private var refusal: Refusal {
+        Refusal(
+            messages: (try? Files.readText("\(directory)/\(ProxyFiles.messages)", limit: Limits.messageBytes)) ?? "")
+    }
+}

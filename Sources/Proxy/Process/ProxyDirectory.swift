@@ -1,0 +1,34 @@
+import Glibc
+import Model
+import Platform
+
+/// The proxy's files. They are on a tmpfs of their own, because they hold keys. All calls block.
+struct ProxyDirectory: Sendable {
+    let path: String
+
+    /// Replaces what HAProxy reads at its start.
+    func write(_ files: [String: [UInt8]]) throws {
+        try Files.createDirectories(path, mode: 0o700)
+        if !Mounts.isMountPoint(path) { try Mounts.mountMemory(at: path, options: "mode=0700,size=1g") }
+        for folder in [ProxyFiles.certificateFolder, ProxyFiles.pageFolder] { try Files.remove("\(path)/\(folder)") }
+        for folder in [ProxyFiles.certificateFolder, ProxyFiles.pageFolder, ProxyFiles.emptyFolder] {
+            try Files.createDirectories("\(path)/\(folder)", mode: 0o700)
+        }
+        for (name, bytes) in files { try Files.write("\(path)/\(name)", bytes, mode: 0o600) }
+    }
+
+    /// Does nothing before the first `write`.
+    func save(_ table: ProxyTable) throws {
+        guard Mounts.isMountPoint(path) else { return }
+        try Files.replace("\(path)/\(ProxyFiles.table)", with: try QuickJSON.encode(table), mode: 0o600)
+    }
+
+    var savedTable: ProxyTable? {
+        try? QuickJSON.decode(ProxyTable.self, from: Files.read("\(path)/\(ProxyFiles.table)", limit: 1 << 30))
+    }
+
+    func remove() throws {
+        try Mounts.detach(path)
+        rmdir(path)
+    }
+}

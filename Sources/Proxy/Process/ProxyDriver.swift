@@ -1,0 +1,175 @@
+import Channels
+import Model
+import Platform
+
+/// Brings HAProxy to a table in the way that disturbs least: by commands, by a reload, or by a start.
+struct ProxyDriver: Sendable {
+    private enum Limits {
+        /// A request that has looked up its route before the additions gets its server in this time.
+        static let beforeRemovals: Duration = .milliseconds(5)
+        /// Attempts in a row that HAProxy does not answer, before it is killed.
+        static let silences = 3
+        /// Loads of one table, each without what the one before was refused for.
+        static let loads = 8
+    }
+
+    /// What the present worker has.
+    private struct Loaded {
+        var layout: ProxyLayout
+        let worker: Int32?
+        let programInode: UInt64?
+    }
+
+    let api: RuntimeAPI
+    private(set) var process: HAProxyProcess?
+    private var loaded: Loaded?
+    /// Why the proxy serves less than its table asks for.
+    private(set) var problem: String?
+    /// What HAProxy has refused. It is left out until it changes, so that the other routes are served.
+    private var refusedRoutes: [String: WebRoute] = [:]
+    private var refusedCertificates: [String: Base64Bytes] = [:]
+    private var silences = 0
+    private let places: NodeProxy.Places
+    private let placeholder: Base64Bytes
+    private let sandbox: @Sendable () async throws -> String
+    private let onExit: @Sendable () -> Void
+    private let log = Logger("proxy")
+
+    /// Blocks while it looks for a running HAProxy.
+    init(
+        _ places: NodeProxy.Places, loop: EventLoop, sandbox: @escaping @Sendable () async throws -> String,
+        onExit: @escaping @Sendable () -> Void
+    ) throws {
+        (self.places, self.sandbox, self.onExit) = (places, sandbox, onExit)
+        api = RuntimeAPI(directory: places.directory, loop: loop)
+        process = HAProxyProcess.find(in: places.directory)
+        placeholder = Base64Bytes(try SiteCredentials.placeholder(now: loop.time.wall).pem)
+    }
+
+    var isRunning: Bool { process?.isAlive == true }
+
+    /// Nil unless this daemon has loaded the present worker.
+    var layout: ProxyLayout? { loaded?.layout }
+
+    /// Identifies the counters of the present worker.
+    var worker: Int32? { loaded?.worker }
+
+    /// - Parameter beforeReload: called while the former worker still is the present one.
+    /// - Returns: whether anything changed.
+    mutating func serve(
+        _ wanted: ProxyTable, beforeReload: @Sendable (ProxyLayout, Int32?) async -> Void
+    ) async throws -> Bool {
+        problem = nil
+        var table = accepted(wanted)
+        if !isRunning { (process, loaded) = (nil, nil) }
+        try await followPorts(of: &table)
+        let worker = try await presentWorker()
+        if var present = loaded, present.worker == worker, present.programInode == HAProxyProcess.programInode {
+            if present.layout.table == table { return false }
+            let former = present.layout
+            if let commands = present.layout.follow(table), await run(commands) {
+                loaded = present
+                return true
+            }
+            await beforeReload(former, worker)
+        }
+        try await load(table)
+        return true
+    }
+
+    mutating func stop() async {
+        await process?.stop(time: api.loop.time)
+        (process, loaded, problem) = (nil, nil, nil)
+    }
+
+    /// The table without what HAProxy has refused, and with a default certificate.
+    private mutating func accepted(_ wanted: ProxyTable) -> ProxyTable {
+        var table = wanted
+        refusedRoutes = refusedRoutes.filter { wanted.routes[$0.key]?.route == $0.value }
+        refusedCertificates = refusedCertificates.filter { wanted.certificates[$0.key] == $0.value }
+        for id in refusedRoutes.keys { table.routes[id]?.route.problem = "refused" }
+        for host in refusedCertificates.keys { table.certificates[host] = nil }
+        if table.certificates["*"] == nil { table.certificates["*"] = placeholder }
+        let refused =
+            refusedRoutes.keys.map { "the route \($0)" } + refusedCertificates.keys.map { "the certificate of \($0)" }
+        if !refused.isEmpty {
+            problem = "HAProxy refuses \(refused.sorted().joined(separator: ", ")). The log of clusterd says why"
+        }
+        return table
+    }
+
+    /// Other ports need another master. The present one stays while they are taken.
+    private mutating func followPorts(of table: inout ProxyTable) async throws {
+        guard let held = process?.ports, held.count == 2, held != table.listeners.ports else { return }
+        do {
+            _ = try await PublicSockets.open(
+                table.listeners.ports.filter { !held.contains($0) }, in: places.hostNamespace)
+            await stop()
+        } catch let error as ProxyError {
+            problem = "it keeps the ports \(held[0]) and \(held[1]), because \(error)"
+            (table.listeners.httpPort, table.listeners.httpsPort) = (held[0], held[1])
+        }
+    }
+
+    private mutating func presentWorker() async throws -> Int32? {
+        guard process != nil else { return nil }
+        do {
+            let worker = try await api.processes().worker
+            // The master answers for a worker that hangs.
+            try await api.ping()
+            silences = 0
+            return worker
+        } catch {
+            silences += 1
+            guard silences >= Limits.silences else { throw error }
+            log.warning("HAProxy does not answer, starting it again", ["error": "\(error)"])
+            silences = 0
+            await stop()
+            return nil
+        }
+    }
+
+    /// False if the worker may have carried out only some of the commands.
+    private func run(_ commands: ProxyLayout.Commands) async -> Bool {
+        do {
+            for command in commands.additions { try await api.run(command) }
+            if !commands.additions.isEmpty, !commands.removals.isEmpty {
+                try await api.loop.time.pause(for: Limits.beforeRemovals)
+            }
+            for command in commands.removals { try await api.run(command) }
+            return true
+        } catch {
+            log.warning("a change needs a reload", ["error": "\(error)"])
+            return false
+        }
+    }
+
+    private mutating func load(_ wanted: ProxyTable) async throws {
+        loaded = nil
+        var table = wanted
+        for attempt in 1...Limits.loads {
+            let (layout, inode) = (ProxyLayout(table, hasIPv6: PublicSockets.hasIPv6), HAProxyProcess.programInode)
+            try await runOnThread(named: "proxy-files") { [places] in
+                try ProxyDirectory(path: places.directory).write(layout.files)
+            }
+            do {
+                try await startOrReload(ports: table.listeners.ports)
+                loaded = Loaded(layout: layout, worker: try await api.processes().worker, programInode: inode)
+                return log.info("HAProxy has loaded its configuration", ["routes": table.routes.count])
+            } catch let refusal as HAProxyProcess.Refusal {
+                let (routes, hosts) = layout.culprits(in: refusal.messages)
+                guard attempt < Limits.loads, !routes.isEmpty || !hosts.isEmpty else { throw refusal }
+                log.error("\(refusal)", ["without": (routes + hosts).joined(separator: " ")])
+                for id in routes { refusedRoutes[id] = wanted.routes[id]?.route }
+                for host in hosts { refusedCertificates[host] = wanted.certificates[host] }
+                table = accepted(wanted)
+            }
+        }
+    }
+
+    private mutating func startOrReload(ports: [UInt16]) async throws {
+        if let process, process.isAlive { return try await process.reload(api) }
+        process = try await HAProxyProcess.start(
+            places, namespace: try await sandbox(), ports: ports, loop: api.loop, onExit: onExit)
+    }
+}

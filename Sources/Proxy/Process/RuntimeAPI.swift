@@ -1,0 +1,76 @@
+import Platform
+
+/// Commands to a running HAProxy, by the sockets of its master and its worker. Each command has a connection of its own.
+struct RuntimeAPI: Sendable {
+    /// The answer to `show proc`.
+    struct Processes: Equatable {
+        /// Grows with each reload, whether it works or not.
+        var reloads = 0
+        /// Nil while a reload is under way.
+        var worker: Int32?
+        /// Workers of before a reload, which still have connections.
+        var formerWorkers: [Int32] = []
+
+        init(_ text: String) {
+            var isFormer = false
+            for line in text.lines {
+                if line.hasPrefix("#") { isFormer = line.hasPrefix("# old") }
+                let words = line.words
+                guard words.count > 2, let pid = Int32(words[0]) else { continue }
+                if words[1] == "master" { reloads = Int(words[2]) ?? 0 }
+                guard words[1] == "worker" else { continue }
+                if isFormer { formerWorkers.append(pid) } else { worker = pid }
+            }
+        }
+    }
+
+    private enum Limits {
+        static let answer: Duration = .seconds(10)
+        /// Statistics take about 300 bytes for each server.
+        static let answerBytes = 64 << 20
+    }
+
+    /// The answer to a command that worked is empty, or contains one of these.
+    private static let confirmations = [
+        "New server registered", "New empty certificate store", "Transaction created", "Success!", "' deleted",
+    ]
+
+    let directory: String
+    let loop: EventLoop
+
+    func processes() async throws -> Processes { Processes(try await ask(ProxyFiles.masterSocket, "show proc; quit")) }
+
+    /// Returns if the worker answers.
+    func ping() async throws { _ = try await ask(ProxyFiles.workerSocket, "show version") }
+
+    /// Has the worker carry out a command.
+    func run(_ command: String) async throws {
+        let answer = try await ask(ProxyFiles.workerSocket, command).trimmed
+        guard answer.isEmpty || Self.confirmations.contains(where: { answer.cut(bytes: $0).after != nil }) else {
+            // The rest may be a key.
+            throw ProxyError("HAProxy refuses '\(command.cut(byte: "\n").before)': \(answer.prefix(200))")
+        }
+    }
+
+    /// The counters of backends and servers, of the present worker or of a former one.
+    func statistics(ofFormer worker: Int32? = nil) async throws -> [StatisticsRow] {
+        let command = "show stat -1 6 -1"
+        guard let worker else { return StatisticsRow.read(try await ask(ProxyFiles.workerSocket, command)) }
+        return StatisticsRow.read(try await ask(ProxyFiles.masterSocket, "@!\(worker) \(command); quit"))
+    }
+
+    private func ask(_ socket: String, _ command: String) async throws -> String {
+        let stream = try await SocketStream.connect(to: .unix("\(directory)/\(socket)"), loop: loop)
+        defer { stream.close() }
+        return try await withTimeLimit(Limits.answer, on: loop.time, orThrow: ProxyError("HAProxy does not answer")) {
+            try await stream.write(Array("\(command)\n".utf8))
+            var answer: [UInt8] = []
+            while answer.count < Limits.answerBytes {
+                let piece = try await stream.read(upTo: SocketStream.readLimit)
+                if piece.isEmpty { break }
+                answer += piece
+            }
+            return String(decoding: answer, as: UTF8.self)
+        }
+    }
+}

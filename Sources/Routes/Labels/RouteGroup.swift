@@ -1,0 +1,145 @@
+import Model
+import Platform
+
+/// The routes of one label with their options.
+struct RouteGroup {
+    /// The options that name secrets or configs.
+    static let fileKinds: [String: AccessPolicy.Kind] = [
+        "certificate": .secret, "auth": .secret, "error-page": .config, "maintenance-page": .config,
+    ]
+
+    private static let names =
+        fileKinds.keys.sorted() + [
+            "tls", "protocol", "strip-path", "sticky", "redirect", "redirect-from", "hsts", "header.NAME",
+            "request-header.NAME", "allow", "rate-limit", "body-limit", "compress", "maintenance", "timeout",
+            "canary-share", "canary-header", "canary-cookie",
+        ]
+    private static let year = 365 * 86_400
+
+    private var places: [WebRoute] = []
+    private var tls: WebRoute.TLS?
+    private var options = RouteOptions()
+    private var files = RouteFiles()
+    private var stripsPath = false
+    /// Hosts that redirect to the first route.
+    private var aliases: [RouteHost] = []
+
+    mutating func setRoutes(_ text: String) throws(RouteMistake) {
+        places = try RouteValue.list(text).prefix(RouteSet.limit + 1).map(RouteLabels.route)
+        guard !places.isEmpty else { throw RouteMistake(text, mustBe: "a route such as shop.example.com:8000") }
+    }
+
+    mutating func set(_ option: String, to value: String) throws(RouteMistake) {
+        if let name = option.after(bytes: "header.") {
+            return try RouteValue.set(String(name), value, in: &options.responseHeaders)
+        }
+        if let name = option.after(bytes: "request-header.") {
+            return try RouteValue.set(String(name), value, in: &options.requestHeaders)
+        }
+        switch option {
+        case "tls": tls = try RouteValue.choice(value) as WebRoute.TLS
+        case "protocol":
+            let upstream: RouteOptions.Upstream = try RouteValue.choice(value)
+            options.upstream = upstream == .http ? nil : upstream
+        case "strip-path": stripsPath = try RouteValue.flag(value)
+        case "sticky": options.stickyCookie = try Self.cookie(value)
+        case "redirect": options.redirect = .init(to: try RouteValue.origin(value))
+        case "redirect-from": aliases = try RouteValue.list(value).prefix(RouteSet.limit + 1).map(RouteValue.host)
+        case "hsts": try setStrictTransport(value)
+        case "allow": options.allowedRanges = try Self.ranges(value)
+        case "rate-limit": options.rateLimit = try Self.rate(value)
+        case "body-limit":
+            guard let bytes = Quantity.bytes(value) else { throw RouteMistake(value, mustBe: "a size such as 10M") }
+            options.bodyLimit = bytes
+        case "compress": options.compresses = try RouteValue.flag(value) ? true : nil
+        case "maintenance": options.isInMaintenance = try RouteValue.flag(value) ? true : nil
+        case "timeout": options.timeout = try RouteValue.seconds(value, upTo: 7 * 86_400)
+        case "canary-share":
+            options.canaryShare = try RouteValue.number(
+                value.hasSuffix("%") ? value.dropLast() : value[...], in: 0...100)
+        case "canary-header": options.canaryHeader = try Self.field(value)
+        case "canary-cookie": options.canaryCookie = try Self.field(value)
+        case "certificate": files.certificate = try Self.fileNames(value, upTo: 2)
+        case "auth": files.users = try Self.fileNames(value, upTo: 1)[0]
+        case "error-page": files.errorPage = try Self.fileNames(value, upTo: 1)[0]
+        case "maintenance-page": files.maintenancePage = try Self.fileNames(value, upTo: 1)[0]
+        default:
+            let advice =
+                Suggestion.nearest(to: option, among: Self.names).map { "Did you mean \($0)?" }
+                ?? "Routes with other options go into labels martlet.routes.NAME"
+            throw RouteMistake("there is no such option. \(advice)")
+        }
+    }
+
+    func routes(_ listeners: ProxyListeners) throws(RouteMistake) -> [WebRoute] {
+        var routes = try places.map(route)
+        guard let first = routes.first, !aliases.isEmpty else { return routes }
+        guard !first.host.isPattern, !aliases.contains(.any) else {
+            throw RouteMistake("redirect-from needs host names, and a first route with one")
+        }
+        for host in aliases {
+            var alias = WebRoute(host: host)
+            alias.tls = first.tls == .off ? .off : .optional
+            alias.files.certificate = files.certificate
+            alias.options.redirect = .init(to: listeners.origin(of: first.host.text, isSecure: first.tls != .off))
+            routes.append(alias)
+        }
+        return routes
+    }
+
+    private func route(at place: WebRoute) throws(RouteMistake) -> WebRoute {
+        var route = place
+        (route.options, route.files) = (options, files)
+        if stripsPath, !route.path.isEmpty { route.options.strippedPrefix = route.path }
+        // Nobody issues a certificate for all names.
+        route.tls = tls ?? (route.host == .any && files.certificate == nil ? .optional : .required)
+        if route.tls == .passthrough {
+            var others = route.options
+            (others.allowedRanges, others.timeout, others.canaryShare) = (nil, nil, nil)
+            guard !route.host.isPattern, route.path.isEmpty, others == RouteOptions(), files == RouteFiles() else {
+                throw RouteMistake(
+                    "TLS passthrough needs a host name without a path. Its only options are allow, timeout and canary-share"
+                )
+            }
+        }
+        return route
+    }
+
+    private mutating func setStrictTransport(_ value: String) throws(RouteMistake) {
+        guard value != "false" else { return }
+        let seconds = value == "true" ? Self.year : try RouteValue.seconds(value, upTo: 10 * Self.year)
+        try RouteValue.set("Strict-Transport-Security", "max-age=\(seconds)", in: &options.responseHeaders)
+    }
+
+    private static func cookie(_ value: String) throws(RouteMistake) -> String? {
+        value == "false" ? nil : value == "true" ? RouteValue.defaultCookie : try RouteValue.name(value)
+    }
+
+    private static func ranges(_ value: String) throws(RouteMistake) -> [String] {
+        let ranges = try RouteValue.ranges(RouteValue.list(value))
+        guard !ranges.isEmpty else { throw RouteMistake(value, mustBe: "a list of addresses and ranges") }
+        return ranges
+    }
+
+    private static func rate(_ value: String) throws(RouteMistake) -> RouteOptions.RateLimit {
+        let (count, unit) = value.cut(byte: "/")
+        guard let seconds = unit.flatMap({ ["s": 1, "m": 60, "h": 3600][$0] }) else {
+            throw RouteMistake(value, mustBe: "requests in a second, a minute or an hour: 10/s, 100/m or 1000/h")
+        }
+        return .init(requests: try RouteValue.number(count, in: 1...1_000_000), seconds: seconds)
+    }
+
+    private static func field(_ text: String) throws(RouteMistake) -> RouteOptions.Field {
+        let (name, value) = text.cut(byte: "=")
+        guard let value, !value.isEmpty else { throw RouteMistake(text, mustBe: "NAME=VALUE") }
+        return .init(try RouteValue.name(name), try RouteValue.line(value))
+    }
+
+    private static func fileNames(_ value: String, upTo most: Int) throws(RouteMistake) -> [String] {
+        let names = RouteValue.list(value)
+        guard (1...most).contains(names.count) else {
+            throw RouteMistake(value, mustBe: most == 1 ? "one name" : "one or two names")
+        }
+        return try names.map { name throws(RouteMistake) in try RouteValue.name(name) }
+    }
+}

@@ -1,0 +1,92 @@
+public import Model
+import Platform
+
+/// The labels `martlet.route` and `martlet.routes.NAME`. Each lists routes, and the labels below it are their options.
+public enum RouteLabels {
+    /// The label of `--route`.
+    public static let main = "martlet.route"
+    private static let namedPrefix = "martlet.routes."
+
+    /// Whether it is one of these labels, or a misspelled one.
+    public static func isLabel(_ name: String) -> Bool { name.hasPrefix(bytes: main) }
+
+    /// Whether a service has any of these labels.
+    public static func areIn(_ labels: [String: String]?) -> Bool { labels?.keys.contains(where: isLabel) ?? false }
+
+    /// Reads `HOST[/PATH][:PORT]`, or `HOST:PORT/PATH` as in a URL.
+    public static func route(_ text: String) throws(RouteMistake) -> WebRoute {
+        guard text.cut(bytes: "://").after == nil else {
+            throw RouteMistake(text, mustBe: "HOST[/PATH][:PORT], without a scheme")
+        }
+        let (before, after) = text.cut(byte: ":")
+        let (host, path) = before.cut(byte: "/")
+        let tail = after?.cut(byte: "/")
+        guard path == nil || tail?.after == nil else { throw RouteMistake(text, mustBe: "HOST[/PATH][:PORT]") }
+        return WebRoute(
+            host: try RouteValue.host(host), path: try RouteValue.segments("/" + (path ?? tail?.after ?? "")),
+            port: try tail.map(\.before).map(RouteValue.port))
+    }
+
+    /// The routes of all labels.
+    static func routes(in labels: [String: String], _ listeners: ProxyListeners) throws(RouteMistake) -> [WebRoute] {
+        var groups: [String: RouteGroup] = [:]
+        for (label, value) in labels.filter({ isLabel($0.key) }).sorted(by: { $0.key < $1.key }) {
+            do {
+                guard let (list, option) = parts(of: label) else {
+                    throw RouteMistake("there is no such label. Use \(main) or \(namedPrefix)NAME")
+                }
+                guard labels[list] != nil else { throw RouteMistake("it needs the label \(RouteMistake.shown(list))") }
+                if let option {
+                    try groups[list, default: RouteGroup()].set(option, to: value)
+                } else {
+                    try groups[list, default: RouteGroup()].setRoutes(value)
+                }
+            } catch let mistake as RouteMistake {
+                throw RouteMistake("the label \(RouteMistake.shown(label)) is wrong: \(mistake)")
+            } catch { throw RouteMistake("\(error)") }
+        }
+        var routes: [WebRoute] = []
+        for (list, group) in groups.sorted(by: { $0.key < $1.key }) {
+            do { routes += try group.routes(listeners) } catch {
+                throw RouteMistake("the label \(RouteMistake.shown(list)) is wrong: \(error)")
+            }
+        }
+        guard routes.count <= RouteSet.limit else {
+            throw RouteMistake("a service can have at most \(RouteSet.limit) routes")
+        }
+        if let clash = routes.firstClash { throw RouteMistake("the labels give the route \(clash.place) twice") }
+        return routes
+    }
+
+    /// The label that lists the routes, and the option that this one sets for them.
+    private static func parts(of label: String) -> (list: String, option: String?)? {
+        if label == main { return (main, nil) }
+        if let option = label.after(bytes: main + ".") { return (main, String(option)) }
+        guard let (name, option) = label.after(bytes: namedPrefix)?.cut(byte: "."), !name.isEmpty else { return nil }
+        return (namedPrefix + name, option.map(String.init))
+    }
+
+    /// The labels with other names for the secrets, or the configs, that they name.
+    public static func renaming<Failure: Error>(
+        _ kind: AccessPolicy.Kind, in labels: [String: String], _ rename: (String) throws(Failure) -> String
+    ) throws(Failure) -> [String: String] {
+        var result = labels
+        for (label, value) in labels.sorted(by: { $0.key < $1.key })
+        where parts(of: label)?.option.flatMap({ RouteGroup.fileKinds[$0] }) == kind {
+            let names = RouteValue.list(value)
+            let renamed = try names.map(rename)
+            if renamed != names { result[label] = renamed.joined(separator: ",") }
+        }
+        return result
+    }
+
+    /// The names of the secrets, or the configs, that the labels name.
+    public static func files(_ kind: AccessPolicy.Kind, in labels: [String: String]?) -> [String] {
+        var names: [String] = []
+        _ = renaming(kind, in: (labels ?? [:]).filter { isLabel($0.key) }) { name in
+            names.append(name)
+            return name
+        }
+        return names
+    }
+}

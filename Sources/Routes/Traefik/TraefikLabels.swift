@@ -1,0 +1,52 @@
+import Model
+import Platform
+
+/// The labels `traefik.*` of a service and of its containers, by the object that they describe.
+struct TraefikLabels {
+    /// The settings of one router, service or middleware. Their keys are in lower case, as Traefik ignores case.
+    typealias Settings = [String: String]
+
+    private static let prefix = "traefik."
+
+    /// By `http.routers`, `tcp.services` and so on, then by name.
+    private var objects: [String: [String: Settings]] = [:]
+
+    static func areIn(_ spec: ServiceSpec) -> Bool {
+        [spec.labels, spec.taskTemplate.containerSpec?.labels].contains { labels in
+            labels?.keys.contains { $0.hasPrefix(bytes: prefix) } ?? false
+        }
+    }
+
+    /// Empty with `traefik.enable=false`. The labels of the service replace those of its containers.
+    init(of spec: ServiceSpec) {
+        var isEnabled = true
+        for labels in [spec.taskTemplate.containerSpec?.labels, spec.labels] {
+            for (label, value) in (labels ?? [:]).sorted(by: { $0.key < $1.key }) {
+                guard let parts = label.after(bytes: Self.prefix)?.lowercased().split(byte: ".", maxSplits: 3) else {
+                    continue
+                }
+                if parts == ["enable"] { isEnabled = value.lowercased() != "false" }
+                guard parts.count == 4 else { continue }
+                objects["\(parts[0]).\(parts[1])", default: [:]][String(parts[2]), default: [:]][String(parts[3])] =
+                    value
+            }
+        }
+        if !isEnabled { objects = [:] }
+    }
+
+    /// The objects of a kind, sorted by name.
+    func all(_ kind: String) -> [(name: String, settings: Settings)] {
+        (objects[kind] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    /// The object that a router refers to, with or without the name of its provider.
+    func object(_ kind: String, _ reference: String) throws(RouteMistake) -> Settings {
+        let (name, provider) = reference.lowercased().cut(byte: "@")
+        guard [nil, "docker", "swarm"].contains(provider), let settings = objects[kind]?[String(name)] else {
+            let noun = kind.hasSuffix("services") ? "service" : "middleware"
+            throw RouteMistake(
+                "the \(noun) \(RouteMistake.shown(reference)) is not defined in the labels of this service")
+        }
+        return settings
+    }
+}

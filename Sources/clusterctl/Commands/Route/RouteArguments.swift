@@ -1,0 +1,65 @@
+import Model
+import Platform
+import Routes
+
+/// The options that set the labels `martlet.route*`.
+enum RouteArguments {
+    private static let optionHelp = "Option of these routes, such as strip-path=true, sticky=true or auth=SECRET"
+
+    static let options: [Syntax.Option] = [
+        .repeated("route", "HOST[/PATH][:PORT]", "Host name to serve by HTTPS, and the port of the containers"),
+        .repeated("route-opt", "KEY=VALUE", optionHelp),
+    ]
+
+    static let editOptions: [Syntax.Option] = [
+        .repeated("route-add", "HOST[/PATH][:PORT]", "Route to add, or to give another port"),
+        .repeated("route-rm", "HOST[/PATH]", "Route to remove"),
+        .repeated("route-opt", "KEY=VALUE", optionHelp),
+        .repeated("route-opt-rm", "KEY", "Option of the routes to remove"),
+    ]
+
+    /// The labels with the routes and options of a command line. The options go with the last route.
+    static func labels(_ given: [String: String]?, _ arguments: Arguments) throws(UsageError) -> [String: String]? {
+        guard ["route", "route-add", "route-rm", "route-opt", "route-opt-rm"].contains(where: arguments.flag) else {
+            return given
+        }
+        var labels = given ?? [:]
+        var routes = RouteValue.list(labels[RouteLabels.main] ?? "")
+        for option in ["route-rm", "route", "route-add"] {
+            for word in arguments.values(option).flatMap({
+                $0.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
+            }) {
+                let place: String
+                do { place = try RouteLabels.route(word).place } catch {
+                    throw arguments.usage("--\(option): \(error)")
+                }
+                let index = routes.firstIndex { (try? RouteLabels.route($0).place) == place }
+                if option == "route-rm", index == nil {
+                    throw arguments.usage(
+                        "--route-rm: the label \(RouteLabels.main) of the service has no route \(place)")
+                }
+                routes.replaceSubrange(
+                    index.map { $0..<$0 + 1 } ?? routes.count..<routes.count, with: option == "route-rm" ? [] : [word])
+            }
+        }
+        let prefix = RouteLabels.main + "."
+        for key in arguments.values("route-opt-rm") { labels[prefix + key] = nil }
+        for (key, value) in try arguments.pairs("route-opt") ?? [:] { labels[prefix + key] = value }
+        labels[RouteLabels.main] = routes.joined(separator: ",")
+        guard routes.isEmpty else { return labels }
+        guard !arguments.flag("route-opt") else { throw arguments.usage("--route-opt needs a route") }
+        return labels.filter { $0.key != RouteLabels.main && !$0.key.hasPrefix(bytes: prefix) }
+    }
+}
+
+extension FileKind {
+    /// The files of this kind that the routes of a service name.
+    func names(inRoutesOf spec: ServiceSpec?) -> [String] {
+        RouteLabels.files(self == .secret ? .secret : .config, in: spec?.labels)
+    }
+
+    /// Has the routes of a service name other files of this kind.
+    func rename(inRoutesOf spec: inout ServiceSpec, _ rename: (String) -> String) {
+        spec.labels = spec.labels.map { RouteLabels.renaming(self == .secret ? .secret : .config, in: $0, rename) }
+    }
+}

@@ -1,0 +1,76 @@
+import Model
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct RouteRuleTests {
+    /// A cluster with the tokens `red` and `blue`. Each has a domain of its own, and both have `shared.test`.
+    private func cluster() throws -> World {
+        var world = try World(seed: 30, nodes: 2)
+        for team in ["red", "blue"] {
+            var rule = AccessPolicy.Rule(kind: .any, access: .write, labels: ["team=\(team)"])
+            rule.domains = ["\(team).test", "shared.test"]
+            let token = AccessToken(
+                id: team, createdAt: world.now, name: team, hash: team, policy: .init(rules: [rule]))
+            try world.commit { try $0.put(token) }
+        }
+        return world
+    }
+
+    private func refusal(_ body: () throws -> Void) -> String {
+        #expect(throws: Refusal.self) { try body() }.map { "\($0)" } ?? ""
+    }
+
+    @Test func routeOfAnotherServiceIsRefusedWithItsName() throws {
+        var world = try cluster()
+        try world.route("web", "shop.test")
+        #expect(refusal { try world.route("other", "SHOP.test:81") }.contains("in use by the service web"))
+        try world.route("api", "shop.test/api")
+        try world.route("web", "www.shop.test")
+        try world.route("other", "shop.test")
+    }
+
+    @Test(arguments: [
+        ("blue.test", "Its domains are red.test, shared.test"), ("xred.test", "may not use the host"),
+        ("*.red.test", "lacks admin"), ("*", "lacks admin"),
+    ])
+    func teamUsesOnlyItsDomains(route: String, words: String) throws {
+        var world = try cluster()
+        try world.route("own", "red.test, a.b.red.test", as: "red")
+        #expect(refusal { try world.route("web", route, as: "red") }.contains(words))
+    }
+
+    @Test func hostWithAllItsPathsBelongsToOneTeam() throws {
+        var world = try cluster()
+        try world.route("hidden", "shared.test", as: "red")
+        let message = refusal { try world.route("thief", "shared.test/login", as: "blue") }
+        #expect(message.contains("in use by another service") && !message.contains("hidden"))
+        try world.route("api", "shared.test/api", as: "red")
+        try world.route("own", "blue.shared.test", as: "blue")
+    }
+
+    @Test func traefikLabelsOutsideOfATeamsDomainsStayUnservedWhenTheyAreTurnedOn() throws {
+        var world = try cluster()
+        let rule = ["traefik.http.routers.a.rule": "Host(`red.test`) || Host(`blue.test`)"]
+        try world.route("web", nil, as: "red", labels: rule)
+        try world.commit { transaction in
+            var configuration = transaction.proxyConfiguration
+            configuration.settings.readsTraefikLabels = true
+            try transaction.put(configuration)
+        }
+        #expect(Array(AssignmentPlan(world.snapshot).proxies.table.routes.keys) == ["red.test"])
+    }
+
+    @Test func teamCannotUseTheSecretOfAnother() throws {
+        var world = try cluster()
+        let users = Array("ops:$apr1$saltsalt$hhhhhhhhhhhhhhhhhhhhhh".utf8)
+        let secret = Secret(id: "users", createdAt: world.now, spec: FileSpec(name: "users", data: users))
+        try world.commit { try $0.put(secret) }
+        let labels = ["martlet.route.auth": "users"]
+        #expect(refusal { try world.route("web", "red.test", as: "red", labels: labels) }.contains("not found: users"))
+        try world.route("web", "red.test", labels: labels)
+    }
+}
