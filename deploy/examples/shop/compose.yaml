@@ -9,15 +9,7 @@ x-app: &app
   secrets: [db_password]
 
 services:
-  proxy:
-    image: nginx:stable
-    restart: unless-stopped
-    ports:
-      - "${SHOP_PORT:-8080}:80"
-    volumes:
-      - ./nginx.conf:/etc/nginx/conf.d/default.conf:ro
-    depends_on:
-      app:
+  app:
         condition: service_healthy
     deploy:
       replicas: 2
@@ -25,6 +17,8 @@ services:
   app:
     <<: *app
     restart: unless-stopped
+    labels:
+      martlet.route: ${SHOP_DOMAIN:-shop.test}:8000
     healthcheck:
       test: ["CMD", "python", "-c", "import urllib.request; urllib.request.urlopen('http://localhost:8000/health')"]
       interval: 5s
