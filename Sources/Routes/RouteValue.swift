@@ -27,7 +27,7 @@ public enum RouteValue {
     }
 
     static func host(_ text: some StringProtocol) throws(RouteMistake) -> RouteHost {
-        if let host = RouteHost(String(text)) { return host }
+        if let host = RouteHost(String(text)), !text.utf8.allSatisfy(\.isDigit) { return host }
         let isASCII = text.utf8.allSatisfy { $0 < 0x80 }
         throw RouteMistake(
             text, mustBe: isASCII ? "a host name, *.DOMAIN or *" : "written in ASCII, as its name in DNS is (xn--...)")

@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "", "https://a.test", "a..test", "a.*.test", "bücher.test", "a.test:0", "a.test:65536", "a.test:+1",
+        "", "8000", "https://a.test", "a..test", "a.*.test", "bücher.test", "a.test:0", "a.test:65536", "a.test:+1",
         "a.test/a//b", "a.test/a/../b", "a.test/a:1/b", "a.test\n", "a'.test", "a.test/a b", "a.test/#",
         "a.test/%[src]",
         "a.test/\"", "a.test/\nb",

@@ -19,6 +19,8 @@ struct TaskStateMachine: Sendable, Equatable {
         case prepared
         /// `start` is done. A task whose health is checked runs, for the managers, once it is healthy.
         case started(pid: Int32, isChecked: Bool = false, exposedPorts: [UInt16] = [])
+        /// The ports of its routes on which a task that runs does not listen.
+        case closedPorts([UInt16])
         /// `prime` is done; the reason where a command has failed.
         case primed(String?)
         /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
@@ -57,6 +59,8 @@ struct TaskStateMachine: Sendable, Equatable {
         case prime
         /// Say `.health` of a container without a health check, by whether the ports of its routes are open.
         case awaitPorts
+        /// Say `.closedPorts` of a task that got other routes while it runs, until there are none.
+        case watchPorts
         /// Give the nodes time to hear that it takes no more requests.
         case drain
         /// Ask the container to stop, then kill it.
@@ -139,7 +143,7 @@ struct TaskStateMachine: Sendable, Equatable {
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
             (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
             return begun + followHealth(at: now) + (isChecked && container.health == nil ? [.awaitPorts] : [])
-                + step(at: now)
+                + (status.containerStatus?.closedPorts == nil ? [] : [.watchPorts]) + step(at: now)
         }
         if let exit = container?.exit, status.state >= .starting { return ended(exit, at: now) + step(at: now) }
         guard container == nil, status.state >= .ready else { return step(at: now) }
@@ -154,6 +158,7 @@ struct TaskStateMachine: Sendable, Equatable {
             guard newer.id == task.id else { return [] }
             // What is wanted never goes back.
             let wanted = max(task.desiredState, newer.desiredState)
+            if status.state == .running, newer.routing?.ports != task.routing?.ports { actions.append(.watchPorts) }
             task = newer
             task.desiredState = wanted
             isAssigned = true
@@ -185,6 +190,10 @@ struct TaskStateMachine: Sendable, Equatable {
             self.health = health
             if !isUnhealthy { self.failedCheck = failedCheck }
             actions += followHealth(at: now)
+        case .closedPorts(let ports):
+            guard status.state == .running, ports != status.containerStatus?.closedPorts ?? [] else { break }
+            status.containerStatus?.closedPorts = ports.isEmpty ? nil : ports
+            actions.append(.report)
         case .drained:
             isDraining = false
         case .failed(let reason):

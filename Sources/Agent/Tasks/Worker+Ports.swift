@@ -13,12 +13,11 @@ extension Worker {
 
     /// Returns once the task runs for the managers, or has ended. Its routes may change meanwhile.
     func awaitPorts(of taskID: String) async {
-        let (time, id) = (loop.time, Self.containerID(taskID))
+        let time = loop.time
         let start = time.monotonic
         var pause = PortLimits.firstPoll
         while let machine = machines[taskID], machine.status.state < .running {
-            let wanted = (machine.task.routing?.ports.values).map { $0.compactMap(machine.status.resolve) } ?? []
-            guard let closed = Set(wanted).subtracting(await engine.openPorts(of: id)).min() else {
+            guard let closed = await closedPorts(of: machine).first else {
                 return handle(.health(.healthy), of: taskID)
             }
             if time.monotonic - start >= PortLimits.patience {
@@ -28,6 +27,22 @@ extension Worker {
             guard (try? await time.pause(for: pause)) != nil else { return }
             pause = min(pause * 2, PortLimits.longestPoll)
         }
+    }
+
+    /// Reports the closed ports of a task that got other routes while it runs, so that `route ls` can name them.
+    func watchPorts(of taskID: String) async {
+        let routing = machines[taskID]?.task.routing
+        while let machine = machines[taskID], machine.status.state == .running, machine.task.routing == routing {
+            let closed = await closedPorts(of: machine)
+            guard machines[taskID]?.task.routing == routing else { return }
+            handle(.closedPorts(closed), of: taskID)
+            guard !closed.isEmpty, (try? await loop.time.pause(for: PortLimits.patience)) != nil else { return }
+        }
+    }
+
+    private func closedPorts(of machine: TaskStateMachine) async -> [UInt16] {
+        let wanted = (machine.task.routing?.ports.values).map { $0.compactMap(machine.status.resolve) } ?? []
+        return Set(wanted).subtracting(await engine.openPorts(of: Self.containerID(machine.task.id))).sorted()
     }
 }
 

@@ -229,6 +229,8 @@ public actor Worker {
             case .prime: prime(task)
             // Ends when the task runs or has ended.
             case .awaitPorts: Task { await awaitPorts(of: taskID) }
+            // Ends when the ports are open, the routes change or the task has ended.
+            case .watchPorts: Task { await watchPorts(of: taskID) }
             case .drain: drain(taskID)
             case .stop:
                 begin(taskID) { worker in

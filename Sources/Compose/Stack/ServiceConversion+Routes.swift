@@ -5,10 +5,8 @@ extension ServiceConversion {
     /// Gives the service the labels `martlet.route*` from `labels` and from `deploy.labels`, with the names that the project's secrets and
     /// configs have in the cluster.
     func routes(of spec: inout ServiceSpec, _ files: inout StackFiles) throws(ComposeError) {
-        let own = spec.taskTemplate.containerSpec?.labels ?? [:]
-        var labels = own.filter { RouteLabels.isLabel($0.key) }.merging(spec.labels ?? [:]) { $1 }
-        guard RouteLabels.areIn(labels) else { return }
-        spec.taskTemplate.containerSpec?.labels = own.filter { !RouteLabels.isLabel($0.key) }
+        RouteLabels.moveToService(in: &spec)
+        guard var labels = spec.labels, RouteLabels.areIn(labels) else { return }
         for kind in [StackFile.Kind.secret, .config] {
             labels = try RouteLabels.renaming(kind == .secret ? .secret : .config, in: labels) {
                 key throws(ComposeError) in

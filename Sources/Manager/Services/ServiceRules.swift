@@ -17,7 +17,7 @@ struct ServiceRules: Sendable {
     func create(_ given: ServiceSpec, id: String, at now: Timestamp) throws -> Service {
         try view.check(.write, .service, with: given.labels)
         try ServiceReach(view: view).check(given)
-        var given = given
+        var given = routes.adopted(given)
         if given.name?.isEmpty != false {
             given.name = RandomName.make { view.snapshot.named(Service.self, $0).isEmpty }
         }
@@ -30,7 +30,7 @@ struct ServiceRules: Sendable {
     ///
     /// - Throws: as `create`.
     func change(_ service: Service, to given: ServiceSpec) throws -> Service {
-        var given = given
+        var given = routes.adopted(given)
         if given.name?.isEmpty != false { given.name = service.spec.name }
         try ServiceReach(view: view).check(given, from: service.spec)
         let spec = try ServiceValidation(view).checked(given, serviceID: service.id)

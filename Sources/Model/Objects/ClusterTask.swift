@@ -165,6 +165,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var exitCode: Int?
         /// The TCP ports that its image exposes, sorted; nil if there are none. An extra field.
         public var exposedPorts: [UInt16]?
+        /// The ports of routes that were added while it runs, on which it does not listen. An extra field.
+        public var closedPorts: [UInt16]?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -177,6 +179,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case pid = "PID"
             case exitCode = "ExitCode"
             case exposedPorts = "ExposedPorts"
+            case closedPorts = "ClosedPorts"
         }
     }
 

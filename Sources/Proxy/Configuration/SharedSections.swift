@@ -20,7 +20,11 @@ struct SharedSections: Equatable {
     /// `AccessLog` reads the lines. The host is last, because only it can contain spaces.
     private static let logStart = "%Ts.%ms %[var(txn.route)] %s"
     private static let requestLog = logging + ["log-format '\(logStart) %ST %B %Ta %ci %HM %HPO %[var(txn.host)]'"]
-    private static let dispatch = ["use_backend %[var(txn.route),field(1,:)]", "default_backend unknown"]
+    /// A reload may begin while a request waits for a task.
+    private static let dispatch = [
+        "use_backend relay if { stopping } || { var(txn.relay) -m found }", "use_backend %[var(txn.route),field(1,:)]",
+        "default_backend unknown",
+    ]
 
     let listeners: ProxyListeners
     let hasIPv6: Bool
@@ -109,8 +113,7 @@ struct SharedSections: Equatable {
         ]
         return Self.section(
             "frontend web",
-            sockets + Self.requestLog + proxyProtocol + forwarding + choice + lookUp
-                + ["use_backend relay if { var(txn.relay) -m found }"] + Self.dispatch)
+            sockets + Self.requestLog + proxyProtocol + forwarding + choice + lookUp + Self.dispatch)
     }
 
     /// A second hop, on which a request is the first of a new connection to the current worker. Two kinds of requests take it:

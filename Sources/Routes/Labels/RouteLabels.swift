@@ -13,6 +13,13 @@ public enum RouteLabels {
     /// Whether a service has any of these labels.
     public static func areIn(_ labels: [String: String]?) -> Bool { labels?.keys.contains(where: isLabel) ?? false }
 
+    /// Moves these labels from the containers to the service, whose own labels win.
+    public static func moveToService(in spec: inout ServiceSpec) {
+        guard let own = spec.taskTemplate.containerSpec?.labels, areIn(own) else { return }
+        spec.labels = own.filter { isLabel($0.key) }.merging(spec.labels ?? [:]) { $1 }
+        spec.taskTemplate.containerSpec?.labels = own.filter { !isLabel($0.key) }
+    }
+
     /// Reads `HOST[/PATH][:PORT]`, or `HOST:PORT/PATH` as in a URL.
     public static func route(_ text: String) throws(RouteMistake) -> WebRoute {
         guard text.cut(bytes: "://").after == nil else {

@@ -64,6 +64,18 @@ import Testing
         #expect(Array(AssignmentPlan(world.snapshot).proxies.table.routes.keys) == ["red.test"])
     }
 
+    @Test func routeOfDockerStackDeployIsAdoptedWithItsSecret() throws {
+        var world = try cluster()
+        let users = Array("ops:$apr1$saltsalt$hhhhhhhhhhhhhhhhhhhhhh".utf8)
+        let secret = Secret(id: "users", createdAt: world.now, spec: FileSpec(name: "shop_users", data: users))
+        try world.commit { try $0.put(secret) }
+        try world.route("web", nil, labels: [StackLabel.name: "shop"]) {
+            $0.taskTemplate.containerSpec?.labels = ["martlet.route": "a.test", "martlet.route.auth": "users"]
+        }
+        let route = AssignmentPlan(world.snapshot).proxies.table.routes["a.test"]?.route
+        #expect(route?.options.login?.users.map(\.name) == ["ops"])
+    }
+
     @Test func teamCannotUseTheSecretOfAnother() throws {
         var world = try cluster()
         let users = Array("ops:$apr1$saltsalt$hhhhhhhhhhhhhhhhhhhhhh".utf8)

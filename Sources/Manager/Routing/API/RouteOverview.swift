@@ -49,7 +49,7 @@ struct RouteOverview {
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
         summary.isInMaintenance = route.options.isInMaintenance == true
         summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
-        summary.problem = route.problem ?? rival(of: entry) ?? taskProblem(of: entry)
+        summary.problem = route.problem ?? rival(of: entry) ?? taskProblem(of: entry) ?? portProblem(of: entry)
         return summary
     }
 
@@ -73,6 +73,17 @@ struct RouteOverview {
         let exposed = task.status.containerStatus?.exposedPorts?.prefix(8).map(String.init).joined(separator: ", ")
         return
             "the image exposes \(exposed.map { "the ports \($0)" } ?? "no port"). Name the port, as in \(entry.route.place):\(task.status.containerStatus?.exposedPorts?.first ?? 8000)"
+    }
+
+    private func portProblem(of entry: ProxyRoute) -> String? {
+        let closed = entry.targets.first { target in
+            snapshot.get(ClusterTask.self, target.taskID)?.status.containerStatus?.closedPorts?.contains(target.port)
+                == true
+        }
+        return closed.map {
+            "nothing listens on port \($0.port) of \(entry.serviceName).\($0.slot), or only on 127.0.0.1. "
+                + "Correct the route, because new tasks wait for this port"
+        }
     }
 
     private func certificate(of given: RouteHost) -> RouteSummary.Certificate? {

@@ -9,6 +9,22 @@ struct RouteRules {
     /// Whether a route may be one that another service of the caller still has, because a deployment passes it on.
     var takesRoutes = false
 
+    /// The spec as `clusterctl stack deploy` would send it. `docker stack deploy` leaves the routes of a Compose file among the labels of
+    /// the containers, and names secrets and configs without their stack.
+    func adopted(_ given: ServiceSpec) -> ServiceSpec {
+        var spec = given
+        RouteLabels.moveToService(in: &spec)
+        guard let stack = spec.labels?[StackLabel.name], var labels = spec.labels, RouteLabels.areIn(labels) else {
+            return spec
+        }
+        func named<Kind>(_ type: FileObject<Kind>.Type, _ name: String) -> String {
+            view.snapshot.named(type, "\(stack)_\(name)").contains(where: view.shows) ? "\(stack)_\(name)" : name
+        }
+        labels = RouteLabels.renaming(.secret, in: labels) { named(Secret.self, $0) }
+        spec.labels = RouteLabels.renaming(.config, in: labels) { named(Config.self, $0) }
+        return spec
+    }
+
     /// The service with the hosts that its writer has no right to, if they are in Traefik's labels and those are turned off.
     ///
     /// - Throws: `Refusal` for a wrong label, a missing right, or a route of another service.
