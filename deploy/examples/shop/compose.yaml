@@ -10,11 +10,6 @@ x-app: &app
 
 services:
   app:
-        condition: service_healthy
-    deploy:
-      replicas: 2
-
-  app:
     <<: *app
     restart: unless-stopped
     labels:
