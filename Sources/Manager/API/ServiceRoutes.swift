@@ -266,7 +266,10 @@ struct ServiceRoutes: Sendable {
             (spec.taskTemplate.requestsDevices, CommandLevel.devices, "GPUs and other CDI devices for services"),
             (spec.taskTemplate.containerSpec?.hasHooks == true, CommandLevel.workloads, "PostStart and PreStop"),
             (spec.taskTemplate.mountsVolumeParts, CommandLevel.workloads, "parts of volumes"),
-            (RouteLabels.areIn(spec.labels), CommandLevel.routes, "routes"),
+            (
+                [spec.labels, spec.taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
+                CommandLevel.routes, "routes"
+            ),
         ]
     }
 

@@ -68,6 +68,8 @@ struct SharedSections: Equatable {
                 "option redispatch 1", "retries 3", "retry-on conn-failure empty-response", "timeout connect 2s",
                 "timeout client 60s", "timeout http-request 30s", "timeout http-keep-alive 75s", "timeout server 300s",
                 "timeout tunnel 1h",
+                // Requests to a task on a lost node end after 15 s, however long the task may be silent.
+                "option srvtcpka", "srvtcpka-idle 5s", "srvtcpka-intvl 2s", "srvtcpka-cnt 5",
             ] + pages)
     }
 

@@ -123,17 +123,21 @@ struct RouteOverview {
     private var proxyWarnings: [String] {
         var nodes: [String: [String]] = [:]
         func add(_ problem: String, _ id: String) {
-            guard let node = snapshot.get(Node.self, id), node.status.state != .down else { return }
+            guard let node = snapshot.get(Node.self, id) else { return }
             nodes[problem, default: []].append(view.shows(node) ? node.description.hostname : "a node")
         }
-        for id in plan.nodes.lacking {
+        let isDown = { (id: String) in snapshot.read(Node.self, id, \.status.state) == .down }
+        for id in plan.nodes.lacking where !isDown(id) {
             let isCurrent = snapshot.read(Node.self, id) { $0.features?.contains(.routes) } == true
             add(
                 isCurrent
                     ? "HAProxy is not installed. Run 'apt install haproxy' there"
                     : "its version has none. Upgrade clusterd there", id)
         }
-        for id in plan.nodes.ids { if let problem = status.reports[id]?.problem { add(problem, id) } }
+        let outdated = "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
+        for id in plan.nodes.ids {
+            if let problem = isDown(id) ? outdated : status.reports[id]?.problem { add(problem, id) }
+        }
         let warnings = nodes.map { "the proxy on \(Self.list(Set($0.value).sorted())): \($0.key)" }.sorted()
         let isNowhere = plan.nodes.ids.isEmpty && plan.nodes.lacking.isEmpty
         return (isNowhere ? ["no node meets the constraints of the proxy. See 'clusterctl proxy inspect'"] : [])
