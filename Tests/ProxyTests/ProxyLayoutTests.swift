@@ -16,7 +16,10 @@ import Testing
         #expect(
             layout.follow(table)
                 == .init(
-                    additions: ["add server b0/1.t2.80 10.1.0.3:80 weight 256", "enable server b0/1.t2.80"],
+                    additions: [
+                        "add server b0/1.t2.80 10.1.0.3:80 weight 256 pool-max-conn -1 pool-purge-delay 5s",
+                        "enable server b0/1.t2.80",
+                    ],
                     removals: ["disable server b0/1.t1.80"]))
         table.set("a.test", tasks: ["t1", "t2"])
         #expect(layout.follow(table)?.additions == ["set weight b0/1.t1.80 256", "enable server b0/1.t1.80"])

@@ -65,7 +65,8 @@ struct Backend {
     /// What follows the name of a server, in the file and in `add server`.
     func definition(of server: Server) -> String {
         let transport = [.h2c: " proto h2", .https: " ssl verify none"][profile.options.upstream ?? .http] ?? ""
-        return "\(server.address) weight \(server.weight)\(transport)"
+        // Servers that HAProxy 2.6 adds at run time lack these defaults, and would get a new connection for each request.
+        return "\(server.address) weight \(server.weight) pool-max-conn -1 pool-purge-delay 5s\(transport)"
     }
 
     /// The pages that its rules refer to, by path.
@@ -86,7 +87,7 @@ struct Backend {
                 SharedSections.acl("allowed src", ranges) + [ranges.isEmpty ? refusal : "\(refusal) unless allowed"]
         }
         lines +=
-            profile.isPassthrough ? ["mode tcp", "retry-on conn-failure"] : admission(listeners) + rewriting + choice
+            profile.isPassthrough ? ["mode tcp"] : admission(listeners) + rewriting + choice
         lines += servers.map { "server \($0.name) \(definition(of: $0))" }
         let users = (options.login?.users ?? []).filter { !Self.needsScript($0) }.map {
             "user \(HAProxyWord.literal($0.name)) password \(HAProxyWord.literal($0.value))"

@@ -65,7 +65,7 @@ struct SharedSections: Equatable {
             "defaults",
             [
                 "mode http", "balance roundrobin", "option http-no-delay", "option idle-close-on-response",
-                "option redispatch 1", "retries 3", "retry-on conn-failure empty-response", "timeout connect 2s",
+                "option redispatch 1", "retries 3", "timeout connect 2s",
                 "timeout client 60s", "timeout http-request 30s", "timeout http-keep-alive 75s", "timeout server 300s",
                 "timeout tunnel 1h",
                 // Requests to a task on a lost node end after 15 s, however long the task may be silent.
@@ -99,7 +99,7 @@ struct SharedSections: Equatable {
                 "default_backend terminate",
             ]
         let back = [
-            "mode tcp", "retry-on conn-failure", "timeout tunnel 7d", "tcp-request content set-log-level silent",
+            "mode tcp", "timeout tunnel 7d", "tcp-request content set-log-level silent",
             "server web abns@tls send-proxy-v2",
         ]
         return [Self.section("frontend tls", front), Self.section("backend terminate", back)]
@@ -124,7 +124,7 @@ struct SharedSections: Equatable {
     ///   the client repeat the request, which is not safe for a POST.
     private var relay: [String] {
         let back = [
-            "timeout server 7d", "timeout tunnel 7d", "retry-on conn-failure", "http-reuse never",
+            "timeout server 7d", "timeout tunnel 7d", "http-reuse never",
             "option http-server-close", "http-request set-log-level silent",
             "use-server h2 if { req.hdr(content-type) -m beg application/grpc }", "server h1 abns@relay send-proxy-v2",
             "server h2 abns@relay-h2 send-proxy-v2 proto h2 weight 0",
@@ -183,7 +183,6 @@ struct SharedSections: Equatable {
             "\(search("txn.wider")) \(unknown)", "http-request set-var(txn.wider) str(*) \(unknown)",
             "\(search("txn.wider")) \(unknown)",
             "http-request lua.await_task if { var(txn.route) -m end \(Self.holdMark) }",
-            "http-request disable-l7-retry unless METH_GET",
         ]
     }
 
