@@ -22,7 +22,7 @@ struct Allocator {
     private var proxies = ProxyNodes()
     /// By network: the edition of its nodes and its version when each of them had its address there.
     private var settledNodes: [String: [UInt64]] = [:]
-    /// By network: the version whose addresses of nodes the book has, and no others.
+    /// The version of each network whose node addresses are in the address book, by network ID.
     private var bookedNodes: [String: UInt64] = [:]
 
     // MARK: Networks and nodes

@@ -36,7 +36,7 @@ actor Dispatcher {
     nonisolated let traffic = TrafficBoard()
     /// Woken when the table of the proxies or their settings have changed.
     nonisolated let proxyChanges = Signal()
-    /// Of the connected agents that take `.routes`, by node id.
+    /// The proxy sessions of the connected agents that announce `.routes`, by node ID.
     var proxies: [String: ProxySession] = [:]
     /// Images that each agent was told to keep, by session id.
     var keptImages: [String: [ServiceImage]] = [:]

@@ -105,7 +105,7 @@ struct SharedNetworks: Sendable {
     let urgent: UInt64
     /// The ids of those that every node is on.
     private(set) var ingressIDs: Set<String> = []
-    /// The ids of those that proxies are on.
+    /// The IDs of the networks that proxies are connected to.
     private var routedIDs: [String] = []
     private var entries: [String: Entry] = [:]
 

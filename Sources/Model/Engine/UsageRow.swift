@@ -15,7 +15,7 @@ public struct UsageRow: Codable, Sendable, Equatable {
     /// Bytes.
     public var memoryBytes: Int64?
     public var memoryLimit: Int64?
-    /// Of a route: requests and answers from 500 up in a second, and the mean time until an answer begins.
+    /// A route's requests and 5xx answers per second, and the mean time until an answer begins.
     public var requests: Double?
     public var errors: Double?
     public var milliseconds: Double?

@@ -65,7 +65,7 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
         /// Of the catalog and of sessions: only what `prefix` or `key` names, one of which is set then. Managers of former versions allow
         /// nothing by such a rule.
         public var part: Part?
-        /// Of services with labels: the domains that their routes may use, each with all names below it.
+        /// The domains that routes may use, including their subdomains. Only rules for services with labels have them.
         public var domains: [String]?
 
         public init(

@@ -25,7 +25,7 @@ public struct Network: ClusterObject {
     public var labels: [String: String]
     /// VXLAN network identifier, 24 bits; nil until the allocator gave one.
     public var vni: UInt32?
-    /// By node ID: each node's own address on the ingress network, and that of its proxy on networks with routes.
+    /// The address of each node on the ingress network, or of its proxy on a network with routes, by node ID.
     public var nodeAddresses: [String: String]?
     /// Addresses that were given up lately, and when: a leader who was not there lets them rest all the same.
     public private(set) var restingAddresses: [String: Timestamp]?

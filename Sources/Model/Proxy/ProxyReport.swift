@@ -43,9 +43,9 @@ public struct TrafficReport: Codable, Sendable, Equatable {
 
     /// The time that it covers.
     public var seconds: Double
-    /// By the ID of the route. Routes without requests are left out.
+    /// The counts of each route, by route ID. Routes without requests are left out.
     public var routes: [String: Count] = [:]
-    /// By task ID, for routes that are watched.
+    /// The counts of each task of a watched route, by task ID.
     public var tasks: [String: Count] = [:]
 
     public init(seconds: Double) { self.seconds = seconds }

@@ -27,7 +27,7 @@ public struct ProxySettings: Codable, Sendable, Equatable {
     /// External account binding (RFC 8555, 7.3.4). The key is in Base64url, and is never shown.
     public var bindingID: String?
     public var bindingKey: String?
-    /// For names that are no wildcards.
+    /// The challenge type for host names. Wildcards always use DNS.
     public var challenge: Challenge?
     /// `HOST:PORT` of a name server that takes updates (RFC 2136).
     public var dnsServer: String?

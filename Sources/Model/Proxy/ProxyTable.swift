@@ -5,7 +5,7 @@ public struct ProxyTable: Codable, Sendable, Equatable {
     /// The revision of the managers' state at which it changed last.
     public var revision: UInt64 = 0
     public var listeners = ProxySettings().listeners
-    /// By the ID of the route. A node without any runs no proxy.
+    /// The routes, by ID. A node without routes runs no proxy.
     public var routes: [String: ProxyRoute] = [:]
     /// Chain and key in PEM, by the text of a `RouteHost`.
     public var certificates: [String: Base64Bytes] = [:]

@@ -71,7 +71,7 @@ public struct RouteOptions: Codable, Sendable, Equatable {
     /// IPv4 and IPv6 prefixes of the only clients that are admitted.
     public var allowedRanges: [String]?
     public var rateLimit: RateLimit?
-    /// In bytes.
+    /// The maximum size of a request body, in bytes.
     public var bodyLimit: Int64?
     public var compresses: Bool?
     /// Whether all requests are answered with 503.

@@ -4,7 +4,7 @@ public struct TaskRouting: Codable, Sendable, Equatable {
     public static let exposedPort: UInt16 = 0
 
     public var networkID: String
-    /// By the ID of the route. A task keeps them when an update gives the service's next version other ports.
+    /// The port of each route, by route ID. A task keeps its ports when an update gives the service's next version other ports.
     public var ports: [String: UInt16]
 
     public init(networkID: String, ports: [String: UInt16]) {

@@ -4,13 +4,13 @@ import Platform
 public struct WebRoute: Codable, Sendable, Equatable {
     /// How visitors connect.
     public enum TLS: String, Codable, Sendable, CaseIterable {
-        /// By HTTPS. Requests by HTTP are redirected.
+        /// The route is served by HTTPS. HTTP requests are redirected.
         case required
-        /// By HTTPS or HTTP.
+        /// The route is served by HTTPS and HTTP.
         case optional
-        /// By HTTP only.
+        /// The route is served by HTTP only.
         case off
-        /// By TLS that the task ends itself. The proxy reads only the server name.
+        /// The task terminates TLS. The proxy reads only the server name.
         case passthrough
     }
 

@@ -12,7 +12,7 @@ public struct CertificateOrder: Sendable {
         /// Between two readings of a resource, unless the authority asks for more.
         static let firstPoll: Duration = .milliseconds(250)
         static let longestPoll: Duration = .seconds(10)
-        /// For the authority to validate a name, or to issue the certificate.
+        /// The time limit for the authority to validate a name, or to issue the certificate.
         static let step: Duration = .seconds(300)
         static let tokenBytes = 16...256
     }

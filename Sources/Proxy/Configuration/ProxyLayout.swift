@@ -18,7 +18,7 @@ struct ProxyLayout {
     }
 
     private(set) var table: ProxyTable
-    /// By the ID of the route. A backend never gets a second route, because requests of the first may still wait for it.
+    /// The backends, by route ID. A backend never gets a second route, because requests of the first may still wait for it.
     private(set) var backends: [String: Backend] = [:]
     private var spares: ArraySlice<String>
     private var maps: [ProxyMap: [String: String]]

@@ -16,7 +16,7 @@ struct HAProxyProcess: Sendable {
     private enum Limits {
         /// Thousands of certificates take many seconds on a busy host.
         static let load: Duration = .seconds(120)
-        /// For running requests, when the last route is gone or the ports change.
+        /// The time limit for running requests, when the last route is gone or the ports change.
         static let stop: Duration = .seconds(2)
         static let poll: Duration = .milliseconds(10)
         static let messageBytes = 1 << 20

@@ -8,7 +8,7 @@ public struct AccessLog: Sendable {
     /// What the leader asks a node for. The answer has one `RequestRecord` on each line.
     public struct Query: Codable, Sendable {
         public static let path = "/proxy/log"
-        /// In the answer for the last lines: the position from which to follow.
+        /// The header that tells the position from which to follow the log after the last lines.
         public static let positionField = "X-Martlet-Position"
 
         /// The name that records get for this node.

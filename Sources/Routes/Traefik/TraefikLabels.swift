@@ -8,7 +8,7 @@ struct TraefikLabels {
 
     private static let prefix = "traefik."
 
-    /// By `http.routers`, `tcp.services` and so on, then by name.
+    /// The settings of each object, by kind (`http.routers`, `tcp.services`) and then by name.
     private var objects: [String: [String: Settings]] = [:]
 
     static func areIn(_ spec: ServiceSpec) -> Bool {

@@ -5,7 +5,7 @@ internal import Store
 /// The routes that a caller may see, with their state in words. Pure.
 struct RouteOverview {
     private enum Limits {
-        /// Of nodes with the same problem.
+        /// The maximum number of names in one warning.
         static let namedNodes = 5
         /// A certificate from a secret that ends sooner needs a person.
         static let expiry: Duration = .seconds(14 * 86_400)

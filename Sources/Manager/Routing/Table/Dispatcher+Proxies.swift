@@ -4,7 +4,7 @@ internal import Store
 
 /// The leader's talk with one node about its proxy.
 struct ProxySession {
-    /// Of what a node says is wrong with its proxy.
+    /// The maximum length of the problem that a node reports for its proxy.
     static let problemCharacters = 500
 
     /// Whether the node came with a proxy, which has to be told if it is no longer wanted.
@@ -16,7 +16,7 @@ struct ProxySession {
 /// The proxies as the leader knows them, for its API.
 public struct ProxyStatus: Sendable {
     let plan: ProxyPlan
-    /// By node ID.
+    /// The last report of each proxy, by node ID.
     let reports: [String: ProxyReport]
     let traffic: TrafficBoard
 }

@@ -19,7 +19,7 @@ struct ProxyPlan: Sendable {
     let leaving: [String: Duration]
     /// The messages for a proxy that has the table of this revision. Nearly all proxies need the same.
     private var step: (from: UInt64, changes: [ProxyChanges])?
-    /// Of the certificates and the settings.
+    /// The change stamps of the certificates and the settings.
     private(set) var stamps: [UInt64] = []
 
     /// - Parameter all: the services of the snapshot; none while a manager of an earlier version is left.

@@ -47,9 +47,9 @@ final class RoutedService: Sendable {
 
     let service: Service
     let claims: Claims
-    /// In the order of `claims.routes`.
+    /// The routes with their tasks, in the order of `claims.routes`.
     let routes: [ProxyRoute]
-    /// Of what the claims and the targets were computed from.
+    /// The change stamps of the objects that the claims and the targets were computed from.
     private let stamps: (claims: [UInt64], tasks: [UInt64])
 
     /// Returns `former` itself if nothing that it follows from has changed.

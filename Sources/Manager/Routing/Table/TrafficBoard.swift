@@ -6,7 +6,7 @@ internal import Synchronization
 final class TrafficBoard: Sendable {
     /// The requests of a route on all nodes.
     struct Rate: Equatable {
-        /// In a second.
+        /// The rate per second.
         var requests = 0.0
         var errors = 0.0
         /// The mean of the nodes, weighted by their requests.
@@ -41,7 +41,7 @@ final class TrafficBoard: Sendable {
 
     func forget(_ nodeID: String) { state.withLock { $0.nodes[nodeID] = nil } }
 
-    /// By the ID of the route. Routes without requests are left out.
+    /// The traffic of each route, by route ID. Routes without requests are left out.
     var rates: [String: Rate] {
         var rates: [String: Rate] = [:]
         for report in state.withLock({ $0.nodes.values }) {
