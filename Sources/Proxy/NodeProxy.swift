@@ -31,6 +31,8 @@ public actor NodeProxy {
         static let idleCheck: Duration = .seconds(5)
         static let check: Duration = .seconds(1)
         static let drainCheck: Duration = .milliseconds(100)
+        /// How long the upkeep waits for a round without changes.
+        static let upkeepDelay: Duration = .seconds(2)
         /// Between two readings of the counters, unless an update watches them.
         static let sample: Duration = .seconds(5)
     }
@@ -102,8 +104,10 @@ public actor NodeProxy {
         defer { timer?.cancel() }
         var nextUpkeep = time.monotonic
         for await _ in wakes.wakes {
+            let former = report?.revision
             await reconcile()
-            if time.monotonic >= nextUpkeep {
+            // Changes come in bursts, which the upkeep of a large table would hold up.
+            if time.monotonic >= nextUpkeep + (report?.revision == former ? .zero : Limits.upkeepDelay) {
                 await doUpkeep()
                 nextUpkeep = time.monotonic + Limits.check / 2
             }
@@ -131,7 +135,7 @@ public actor NodeProxy {
                 let api = driver.api
                 let hasChanged = try await driver.serve(table) { await sample($0, of: $1, api) }
                 if hasChanged || report?.busyTasks.isEmpty != true {
-                    next.busyTasks = try await busyTasks(besides: table, api)
+                    next.busyTasks = try await driver.busyTasks(besides: table)
                 }
             }
             next.problem = driver.problem
@@ -152,17 +156,6 @@ public actor NodeProxy {
         await driver.stop()
         try ProxyDirectory(path: places.directory).remove()
         meter = TrafficMeter(at: time.monotonic)
-    }
-
-    /// The tasks that have running requests in any worker, and are no targets any more.
-    private func busyTasks(besides table: ProxyTable, _ api: RuntimeAPI) async throws -> [String] {
-        var rows = try await api.statistics()
-        // A former worker may end at any moment.
-        for worker in try await api.processes().formerWorkers {
-            rows += (try? await api.statistics(ofFormer: worker)) ?? []
-        }
-        let busy = Set(rows.filter { $0.running > 0 }.compactMap(\.taskID))
-        return busy.subtracting(table.routes.values.lazy.flatMap(\.targets).map(\.taskID)).sorted()
     }
 
     // MARK: Upkeep

@@ -22,6 +22,7 @@ import Testing
                     ],
                     removals: ["disable server b0/1.t1.80"]))
         table.set("a.test", tasks: ["t1", "t2"])
+        #expect(layout.draining == ["t1": ["b0"]])
         #expect(layout.follow(table)?.additions == ["set weight b0/1.t1.80 256", "enable server b0/1.t1.80"])
         #expect(layout.follow(table) == .init())
     }

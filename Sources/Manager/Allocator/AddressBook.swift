@@ -19,6 +19,8 @@ struct AddressBook {
 
     private var networks: [String: AddressAllocator] = [:]
     private var holdings: [Owner: [Holding]] = [:]
+    /// The networks on which proxies reach tasks. There an address always rests to the end.
+    private var routed: Set<String> = []
     private var tasksByService: [String: Set<String>] = [:]
     private var nextVNI: UInt32 = Allocator.firstVNI
     private let log = Logger("allocator")
@@ -30,6 +32,7 @@ struct AddressBook {
         let ids = Set(objects.map(\.id))
         if networks.keys.contains(where: { !ids.contains($0) }) {
             networks = networks.filter { ids.contains($0.key) }
+            routed.formIntersection(ids)
             holdings = holdings.filter { if case .node(_, let id) = $0.key { ids.contains(id) } else { true } }
         }
         for network in objects where networks[network.id] == nil {
@@ -45,6 +48,18 @@ struct AddressBook {
         }
     }
 
+    /// Takes up which addresses of a network are kept for proxies.
+    mutating func sync(proxiesOn network: Network, at now: Duration) {
+        networks[network.id]?.withhold(network.withheldAddresses, at: now)
+        if network.nodeAddresses == nil, network.withheld == nil {
+            routed.remove(network.id)
+        } else {
+            routed.insert(network.id)
+        }
+    }
+
+    func resting(on networkID: String) -> [IPv4Address] { networks[networkID].map { Array($0.resting) } ?? [] }
+
     /// The lowest number above all that were ever used here, so that a deleted network's is not at once another's.
     mutating func newVNI(besides inUse: Set<UInt32>) -> UInt32? {
         nextVNI = max(nextVNI, (inUse.max() ?? 0) &+ 1)
@@ -55,8 +70,7 @@ struct AddressBook {
         return (Allocator.firstVNI..<Allocator.vniLimit).first { !inUse.contains($0) }
     }
 
-    /// A free address of the network, held by `owner` from now on. Where none is free, one that still rests: who needs it would
-    /// wait for no better reason.
+    /// Gives the owner a free address of the network. If none is free, it gets one that still rests, unless a proxy may know that.
     mutating func allocate(_ networkID: String, for owner: Owner, at now: Duration) throws(OverlayError) -> IPv4Address
     {
         guard networks[networkID] != nil else {
@@ -69,7 +83,7 @@ struct AddressBook {
             }
             address = free
         } catch {
-            guard let rested = networks[networkID]?.allocateRested() else { throw error }
+            guard !routed.contains(networkID), let rested = networks[networkID]?.allocateRested() else { throw error }
             address = rested
         }
         hold(address, on: networkID, owner)
@@ -80,6 +94,9 @@ struct AddressBook {
     mutating func reserve(_ address: IPv4Address, on networkID: String, for owner: Owner) throws(OverlayError) {
         guard networks[networkID] != nil else {
             throw OverlayError(.addressUnavailable, "network \(networkID) has no subnet yet")
+        }
+        guard networks[networkID]?.withheld.contains(address) != true else {
+            throw OverlayError(.addressUnavailable, "address \(address) is kept for the proxy of a node that is down")
         }
         try networks[networkID]?.reserve(address)
         hold(address, on: networkID, owner)

@@ -51,23 +51,45 @@ struct Allocator {
     mutating func planNodes(_ draft: inout Draft) {
         let routed = Set(draft.snapshot.routedNetworks)
         let networks = draft.snapshot.all(Network.self) {
-            $0.ingress || $0.nodeAddresses != nil || routed.contains($0.id)
+            $0.ingress || $0.nodeAddresses != nil || $0.withheld != nil || routed.contains($0.id)
         }
         let ids = Set(networks.map(\.id))
         (settledNodes, bookedNodes) = (
             settledNodes.filter { ids.contains($0.key) }, bookedNodes.filter { ids.contains($0.key) }
         )
-        if !routed.isEmpty { proxies.follow(draft.snapshot) }
+        if networks.contains(where: { !$0.ingress }) { proxies.follow(draft.snapshot) }
         for network in networks {
             if network.ingress {
                 nodes.follow(draft.snapshot)
                 give(addressesOn: network, to: nodes.entries.lazy.map(\.id), edition: nodes.edition, &draft)
-            } else if routed.contains(network.id) {
-                give(addressesOn: network, to: proxies.ids, edition: proxies.edition, &draft)
-            } else {
-                give(addressesOn: network, to: [], edition: .max, &draft)
+                continue
+            }
+            let network = withholdingAddresses(on: network, &draft)
+            let isRouted = routed.contains(network.id)
+            give(
+                addressesOn: network, to: isRouted ? proxies.ids : [], edition: isRouted ? proxies.edition : .max,
+                &draft)
+            if let given = draft.snapshot.get(Network.self, network.id) {
+                book.sync(proxiesOn: given, at: draft.monotonic)
             }
         }
+    }
+
+    private func withholdingAddresses(on given: Network, _ draft: inout Draft) -> Network {
+        var network = given
+        let snapshot = draft.snapshot
+        network.withholdAddresses(
+            for: proxies.absent,
+            isAway: { snapshot.read(Node.self, $0) { $0.status.state != .ready && !$0.status.hasLeft } == true },
+            known: {
+                // A node is down some time after it has lost the leader. What was released meanwhile still rests.
+                book.resting(on: given.id)
+                    + snapshot.routedTasks(onNetwork: given.id).flatMap { $0.networksAttachments ?? [] }
+                    .filter { $0.network.id == given.id }.flatMap(\.prefixes).map(\.address)
+            })
+        guard network.withheld != given.withheld else { return given }
+        draft.put(network)
+        return draft.snapshot.get(Network.self, given.id) ?? network
     }
 
     /// - Parameter edition: changes when the nodes do.

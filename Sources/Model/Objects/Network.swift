@@ -29,6 +29,8 @@ public struct Network: ClusterObject {
     public var nodeAddresses: [String: String]?
     /// Addresses that were given up lately, and when: a leader who was not there lets them rest all the same.
     public private(set) var restingAddresses: [String: Timestamp]?
+    /// The addresses that are kept for proxies whose nodes are away, oldest first. An extra field.
+    public var withheld: [WithheldAddresses]?
     /// Whether only proxies can connect to the tasks on it; nil for no. An extra field.
     public var isForProxy: Bool?
 
@@ -81,6 +83,7 @@ public struct Network: ClusterObject {
         case vni = "VNI"
         case nodeAddresses = "NodeAddresses"
         case restingAddresses = "RestingAddresses"
+        case withheld = "WithheldAddresses"
         case isForProxy = "ForProxy"
     }
 

@@ -17,6 +17,8 @@ public struct AddressAllocator: Sendable, Equatable {
     public let reserved: Set<IPv4Address>
     public let quarantine: Duration
     public private(set) var inUse: Set<IPv4Address> = []
+    /// Addresses that `allocate` passes over, whether they are in use or not.
+    public private(set) var withheld: Set<IPv4Address> = []
     private var restingUntil: [IPv4Address: Duration] = [:]
     private var lastGiven: IPv4Address
 
@@ -59,7 +61,7 @@ public struct AddressAllocator: Sendable, Equatable {
             if candidate < first || candidate >= last { candidate = first }
             let address = IPv4Address(value: UInt32(candidate))
             if address != gateway && !reserved.contains(address) && !inUse.contains(address)
-                && restingUntil[address] == nil
+                && restingUntil[address] == nil && !withheld.contains(address)
             {
                 inUse.insert(address)
                 lastGiven = address
@@ -67,6 +69,15 @@ public struct AddressAllocator: Sendable, Equatable {
             }
         }
         throw exhausted()
+    }
+
+    /// The addresses that were released lately.
+    public var resting: some Sequence<IPv4Address> { restingUntil.keys }
+
+    /// Replaces the withheld addresses. Those that are no longer among them rest for the quarantine.
+    public mutating func withhold(_ addresses: Set<IPv4Address>, at now: Duration) {
+        for address in withheld.subtracting(addresses).subtracting(inUse) { restingUntil[address] = now + quarantine }
+        withheld = addresses
     }
 
     /// Ends the rest of the address that has rested longest: for use where no other is free. Nil if none rests.
@@ -105,7 +116,11 @@ public struct AddressAllocator: Sendable, Equatable {
 
     private func exhausted() -> OverlayError {
         let resting = restingUntil.isEmpty ? "" : ", \(restingUntil.count) released and resting for \(quarantine)"
+        let count = withheld.subtracting(inUse).count
+        let kept =
+            count == 0
+            ? "" : ", \(count) kept for the proxies of nodes that are down, until these return or are removed"
         return OverlayError(
-            .addressesExhausted, "no free address in subnet \(subnet): \(inUse.count) in use\(resting)")
+            .addressesExhausted, "no free address in subnet \(subnet): \(inUse.count) in use\(resting)\(kept)")
     }
 }

@@ -20,6 +20,8 @@ struct ProxyLayout {
     private(set) var table: ProxyTable
     /// The backends, by route ID. A backend never gets a second route, because requests of the first may still wait for it.
     private(set) var backends: [String: Backend] = [:]
+    /// The backends in which a task was disabled and may still have requests, by task ID.
+    var draining: [String: Set<String>] = [:]
     private var spares: ArraySlice<String>
     private var maps: [ProxyMap: [String: String]]
     private var retiredServers = 0
@@ -127,6 +129,9 @@ struct ProxyLayout {
         }
         commands.removals += former.keys.sorted().map { "disable server \(backend.name)/\($0)" }
         backend.retired.formUnion(former.keys)
+        for taskID in former.keys.compactMap(Backend.Server.taskID) {
+            draining[taskID, default: []].insert(backend.name)
+        }
         retiredServers += former.count
         backend.servers = servers
         backends[id] = backend

@@ -77,6 +77,21 @@ struct ProxyDriver: Sendable {
         return true
     }
 
+    /// The tasks that have running requests in any worker, and are no targets any more.
+    mutating func busyTasks(besides table: ProxyTable) async throws -> [String] {
+        let targets = Set(table.routes.values.lazy.flatMap(\.targets).map(\.taskID))
+        let draining = loaded?.layout.draining ?? [:]
+        var rows = try await api.statistics(of: Set(draining.filter { !targets.contains($0.key) }.values.joined()))
+        // A former worker may end at any moment.
+        for worker in try await api.processes().formerWorkers {
+            rows += (try? await api.statistics(ofFormer: worker)) ?? []
+        }
+        let busy = Set(rows.filter { $0.running > 0 }.compactMap(\.taskID)).subtracting(targets)
+        // A task that has lost one of its routes is asked about when it loses the last.
+        loaded?.layout.draining = draining.filter { busy.contains($0.key) || targets.contains($0.key) }
+        return busy.sorted()
+    }
+
     mutating func stop() async {
         await process?.stop(time: api.loop.time)
         (process, loaded, problem) = (nil, nil, nil)

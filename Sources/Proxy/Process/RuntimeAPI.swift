@@ -28,6 +28,8 @@ struct RuntimeAPI: Sendable {
         static let answer: Duration = .seconds(10)
         /// Statistics take about 300 bytes for each server.
         static let answerBytes = 64 << 20
+        /// A line of commands has to fit into HAProxy's buffer of 16 KiB.
+        static let namedBackends = 500
     }
 
     /// The answer to a command that worked is empty, or contains one of these.
@@ -57,6 +59,14 @@ struct RuntimeAPI: Sendable {
         let command = "show stat -1 6 -1"
         guard let worker else { return StatisticsRow.read(try await ask(ProxyFiles.workerSocket, command)) }
         return StatisticsRow.read(try await ask(ProxyFiles.masterSocket, "@!\(worker) \(command); quit"))
+    }
+
+    /// The counters of the servers of some backends. HAProxy serves no requests while it prints those of a thousand.
+    func statistics(of backends: Set<String>) async throws -> [StatisticsRow] {
+        guard backends.count <= Limits.namedBackends else { return try await statistics() }
+        guard !backends.isEmpty else { return [] }
+        let command = backends.sorted().map { "show stat \($0) 4 -1" }.joined(separator: "; ")
+        return StatisticsRow.read(try await ask(ProxyFiles.workerSocket, command))
     }
 
     private func ask(_ socket: String, _ command: String) async throws -> String {

@@ -58,6 +58,58 @@ import Testing
         #expect(targets(world, "a.test") == others && others.count == 1)
     }
 
+    @Test(arguments: [NodeStatus(state: .down), NodeStatus(state: .unknown, message: NodeStatus.daemonStopped)])
+    func addressesThatAnAbsentProxyKnowsAreNotGivenOutUntilItsNodeReturns(status: NodeStatus) throws {
+        var world = try World(seed: 30, nodes: 2)
+        for node in ["node1", "node2"] {
+            try world.change(Node.self, node) { $0.features = DispatchFeatures.current.union(.proxy) }
+        }
+        // 13 addresses: two for the proxies, and one for each service.
+        try world.change(Network.self, "appnet") { $0.ipam.config = [.init(subnet: "10.9.0.0/28")] }
+        func onFirstNode(_ spec: inout ServiceSpec) {
+            spec.taskTemplate.networks = [.init(target: "appnet")]
+            spec.taskTemplate.placement = .init(constraints: ["node.hostname==node1"])
+        }
+        func addresses(_ service: String) -> Set<IPv4Address> {
+            Set(world.running(service).flatMap { $0.networksAttachments ?? [] }.flatMap(\.prefixes).map(\.address))
+        }
+        try world.route("web", "a.test:80", change: onFirstNode)
+        try world.settle()
+        let known = Set(targets(world, "a.test").map(\.address))
+        #expect(known.count == 2)
+
+        // One target ends before the leader notices that the node is away, and the other afterwards.
+        world.machines["node2"]?.isUp = false
+        try world.route("web", "a.test:80") { $0.mode = .replicated(1) }
+        try world.route("admin", "b.test:80") {
+            onFirstNode(&$0)
+            $0.mode = .replicated(9)
+        }
+        for _ in 0..<20 {
+            try world.reconcile()
+            try world.stepAgents()
+        }
+        try world.change(Node.self, "node2") { $0.status = status }
+        try world.route("web", "a.test:80") { $0.mode = .replicated(0) }
+        for _ in 0..<3 {
+            try world.settle()
+            try world.changeLeader()
+        }
+        try world.settle()
+        #expect(addresses("admin").count == 7 && addresses("admin").isDisjoint(with: known))
+        let reasons = world.snapshot.newTasks.compactMap(\.status.error)
+        #expect(reasons.count == 2 && reasons.allSatisfy { $0.contains("2 kept for the proxies") })
+
+        world.machines["node2"]?.isUp = true
+        try world.change(Node.self, "node2") { $0.status = NodeStatus(state: .ready) }
+        try world.reconcile()
+        #expect(world.snapshot.newTasks.count == 2, "the addresses rest until the proxy has the new table")
+        world.elapsed += .seconds(30)
+        try world.settle()
+        #expect(addresses("admin").isSuperset(of: known))
+        #expect(world.snapshot.get(Network.self, "appnet")?.withheld == nil)
+    }
+
     /// A proxy that gets only the changes has the table of a new plan at every step, and only tasks that are ready.
     @Test(arguments: [1, 2, 3] as [UInt64])
     func proxiesFollowUpdatesFailuresAndChangesOfTheLeader(seed: UInt64) throws {

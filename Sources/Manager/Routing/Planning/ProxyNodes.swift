@@ -6,6 +6,8 @@ internal import Store
 struct ProxyNodes: Sendable {
     /// Those that have HAProxy, sorted. A node that is down or drained stays one: names in DNS still point to it.
     private(set) var ids: [String] = []
+    /// Those among them whose proxy gets no new table, because the node is down or its daemon is stopped.
+    private(set) var absent: [String] = []
     /// Those that lack it, or whose version knows no routes.
     private(set) var lacking: [String] = []
     /// Changes when `ids` does.
@@ -22,6 +24,7 @@ struct ProxyNodes: Sendable {
         }
         let hasProxy = { (node: Node) in node.features?.contains([.routes, .proxy]) == true }
         let present = chosen.filter(hasProxy).map(\.id)
+        absent = chosen.filter { hasProxy($0) && ($0.status.state == .down || $0.status.isStopped) }.map(\.id)
         if present != ids { edition += 1 }
         (ids, lacking, self.stamps) = (present, chosen.filter { !hasProxy($0) }.map(\.id), stamps)
     }
