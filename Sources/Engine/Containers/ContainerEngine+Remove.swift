@@ -54,6 +54,8 @@ extension ContainerEngine {
                 try removeTree(path)
             }
             unlink(paths.attachLink)
+            // conmon drops the last character of the link if its path has 107 bytes.
+            unlink(String(paths.attachLink.dropLast()))
             cgroups.removeOnceEmpty(group)
         }
     }
