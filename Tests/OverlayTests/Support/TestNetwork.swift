@@ -3,6 +3,7 @@ import Glibc
 import Model
 import Platform
 import TestSupport
+import Testing
 
 @testable import Overlay
 
@@ -99,5 +100,15 @@ final class TestNetwork: Sendable {
 
 extension NodeNetwork {
     /// Lets go of the published ports' sockets, as the end of the process does; the rules stay.
-    func releasePorts() throws { _ = try reservations.reserve([], in: configuration.host) }
+    func releasePorts() async throws {
+        let host = configuration.host
+        _ = try reservations.reserve([], in: host)
+        // A child that another test is starting has a copy of the sockets until its exec.
+        try await eventually {
+            try host.run {
+                try [false, true].flatMap { try ListeningSocket.all(in: "/proc/thread-self/net", datagrams: $0) }
+                    .allSatisfy { $0.port != TwoHosts.published }
+            }
+        }
+    }
 }
