@@ -28,6 +28,9 @@ struct PortReservations {
         let descriptor: Descriptor
 
         init(_ descriptor: consuming Descriptor) { self.descriptor = descriptor }
+
+        /// A child that is being started has a copy of the socket until its exec. This frees a TCP port at once all the same.
+        deinit { shutdown(descriptor.rawValue, Int32(SHUT_RDWR)) }
     }
 
     /// Connections that are ended at once for each port: more than wait there.
