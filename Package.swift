@@ -14,7 +14,7 @@ let strict: [SwiftSetting] = [
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
 let waiting: Set = [
     "clusterctl", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay",
-    "Transfers", "Routes", "Proxy",
+    "Transfers", "Routes", "Proxy", "Volumes",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
@@ -45,14 +45,15 @@ let package = Package(
     ],
     targets: [
         // Executables: parse, build, run.
-        executable("clusterd", on: ["Daemon", "Names", "Model", "Platform"]),
+        executable("clusterd", on: ["Daemon", "Volumes", "Names", "Model", "Platform"]),
         executable("clusterctl", on: ["Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Builder", "Registry", "Proxy", "Raft", "Discovery", "Engine", "Access", "Images",
+                "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Raft", "Discovery", "Engine", "Access",
+                "Images",
                 "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
 
@@ -63,9 +64,11 @@ let package = Package(
                 "Proxy", "Scheduler", "Access", "Overlay", "Routes", "Store", "HTTP", "Model", "DockerAPI", "Channels",
                 "Platform",
             ]),
-        floor("Agent", on: ["Proxy", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
+        floor(
+            "Agent", on: ["Proxy", "Volumes", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
-        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME.
+        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME;
+        // moves, snapshots and copies of volumes.
         floor(
             "Builder",
             on: [
@@ -73,6 +76,7 @@ let package = Package(
             ]),
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
+        floor("Volumes", on: ["Engine", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -145,6 +149,7 @@ let package = Package(
         tests("OverlayTests", of: ["Overlay", "Model", "Platform", "CLinux"]),
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
+        tests("VolumesTests", of: ["Volumes", "Engine", "Model", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(
@@ -184,7 +189,7 @@ let package = Package(
             "ManagerTests",
             of: [
                 "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
-                "Proxy", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
+                "Proxy", "Volumes", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
             ]),
         tests(
             "DaemonTests",

@@ -23,6 +23,8 @@ public struct NodeEngine: Sendable {
         public var apiSockets: [String] = []
         /// The cgroup above all of the node's containers.
         public var cgroupParent: String
+        /// The daemon's own volume drivers, by name.
+        public var volumeDrivers: [String: any VolumeDriver] = [:]
         /// Bytes that one image may unpack to.
         public var imageBytesLimit: Int64 = 64 << 30
         /// How the process is started that answers containers by name. Nil: containers of this node have no names, and ask the
@@ -82,6 +84,7 @@ public struct NodeEngine: Sendable {
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
             cgroupParent: configuration.cgroupParent)
         engine.runtime = configuration.runtime
+        engine.volumeDrivers = configuration.volumeDrivers
         engine.conmon = configuration.conmon
         engine.apiSockets = configuration.apiSockets
         engine.deviceDirectories = configuration.deviceDirectories

@@ -201,6 +201,12 @@ extension Manager: ClusterOperations {
         try await dispatcher?.proxyStatus(asOf: revision)
     }
 
+    /// What the leader knows of standby copies; nil if this manager does not lead.
+    public func failoverState() async -> (failover: Failover, now: Duration)? {
+        guard let failover = await dispatcher?.failover else { return nil }
+        return (failover, clock.monotonic)
+    }
+
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }
 

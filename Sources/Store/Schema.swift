@@ -72,6 +72,10 @@ public struct Schema: Sendable {
         TableSchema(of: TokenGrant.self, uniqueNames: false, level: CommandLevel.workloads),
         TableSchema(of: PreparedQuery.self, level: CommandLevel.preparedQueries),
         TableSchema(of: ClusterVolume.self, uniqueNames: false, level: CommandLevel.volumes, indexes: VolumeIndex.keys),
+        TableSchema(
+            of: VolumeCopies.self, uniqueNames: false, level: CommandLevel.volumes,
+            indexes: [VolumeIndex.node: { $0.standbys.map(\.nodeID) + [$0.primaryID].compactMap(\.self) }]),
+        TableSchema(of: VolumeOperation.self, uniqueNames: false, level: CommandLevel.volumes),
         TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
         TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
     ]

@@ -3,9 +3,10 @@ import Glibc
 import Model
 import Names
 import Platform
+import Volumes
 
-// `clusterd resolver ...` is the node's name server, a process of its own that outlives this one; anything else is the
-// daemon itself.
+// `clusterd resolver` is the node's name server, and `clusterd lease-guard` enforces the leases of volumes. The daemon starts both as
+// processes that outlive it.
 let arguments: [String]
 do { arguments = try ProgramArguments.read() } catch {
     try? Files.write(STDERR_FILENO, Array("clusterd: \(error)\n".utf8))
@@ -14,6 +15,8 @@ do { arguments = try ProgramArguments.read() } catch {
 switch arguments.first {
 case "resolver":
     exit(await ResolverCommand.run(arguments: Array(arguments.dropFirst())))
+case LeaseGuard.command where arguments.count == 2:
+    exit(LeaseGuard.run(directory: arguments[1], time: SystemTime()))
 case "cleanup":
     exit(await CleanupCommand.run(arguments: Array(arguments.dropFirst())))
 case "--help", "-h", "help":

@@ -50,7 +50,9 @@ import Testing
 
     /// These modules take a `TimeSource`, so that their tests move a clock and do not race one.
     @Test func modulesWithAPassedClockUseNoOther() {
-        let modules = ["Agent", "Builder", "Daemon", "Engine", "Images", "Proxy", "Registry"].map { "Sources/\($0)/" }
+        let modules = ["Agent", "Builder", "Daemon", "Engine", "Images", "Proxy", "Registry", "Volumes"].map {
+            "Sources/\($0)/"
+        }
         let clocks = [
             "Task.sleep", "ContinuousClock", "SuspendingClock", "WallClock", "MonotonicClock", "SystemTime(", "Date(",
         ]

@@ -7,7 +7,7 @@ enum Floors {
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names", "Routes"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose"],
-        ["Builder", "Registry", "Proxy"],
+        ["Builder", "Registry", "Proxy", "Volumes"],
         ["Manager", "Agent"],
         ["Daemon"],
         ["clusterd", "clusterctl"],

@@ -2,6 +2,7 @@ import Engine
 public import Model
 public import Platform
 public import Proxy
+import Volumes
 
 /// An agent's talk with its managers: registers, takes assignments, reports statuses, sends logs; and does it again with
 /// another manager whenever one is lost. Tasks go on meanwhile.
@@ -165,6 +166,9 @@ public actor DispatcherSession {
                 group.addTask { try await Self.report(images, connection) }
             }
             if let reporter { group.addTask { try await reporter.run() } }
+            if let work = volumes?.work, features.contains(.volumeOrders) {
+                group.addTask { [time] in try await VolumeWorkReporter(work: work, time: time).run(connection) }
+            }
             if let proxyReports, features.contains(.routes) { group.addTask { try await proxyReports.run(connection) } }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
@@ -254,6 +258,9 @@ public actor DispatcherSession {
         case .serviceImages(let images): worker.images?.keep(images)
         case .attachmentRefused(let taskID, let reason): await worker.refuseAttachment(taskID, reason)
         case .proxy(let changes): await proxy?.take(changes)
+        case .volumeOrders(let orders): await volumes?.work?.take(orders)
+        case .leases(let nanoseconds, let lineages):
+            await volumes?.work?.take(leases: lineages, from: .nanoseconds(nanoseconds))
         }
     }
 
@@ -380,6 +387,11 @@ public actor DispatcherSession {
         var features = words.features ?? .current
         if worker.images == nil { features.remove(.images) }
         if volumes == nil { features.remove(.volumes) }
+        if volumes?.work == nil {
+            features.remove(.volumeOrders)
+        } else if NodeVolumeWork.hasBtrfs {
+            features.insert(.btrfs)
+        }
         if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
         words.features = features
         ending?.add(to: &words)

@@ -1,6 +1,7 @@
 public import Engine
 public import Model
 public import Platform
+public import Volumes
 
 /// The volumes of the node, as its agent reports them.
 public protocol NodeVolumes: Sendable {
@@ -10,6 +11,8 @@ public protocol NodeVolumes: Sendable {
     func size(of name: String) async -> Int64?
     /// Wakes the signal from now on when a volume is created or removed.
     func notify(_ listener: Signal)
+    /// Moves and copies them; nil if the node cannot.
+    var work: NodeVolumeWork? { get }
 }
 
 /// The volumes of the node's engine.
@@ -19,10 +22,17 @@ public struct EngineVolumes: NodeVolumes {
 
     private let engine: NodeEngine
 
-    public init(_ engine: NodeEngine) { self.engine = engine }
+    public let work: NodeVolumeWork?
 
-    /// Lists the volumes with the containers that mount them.
+    public init(_ engine: NodeEngine, work: NodeVolumeWork? = nil) { (self.engine, self.work) = (engine, work) }
+
+    /// Lists the volumes with the containers that mount them, the standby copies, and the steps of operations.
     public func report() async -> VolumeReport {
+        guard let work else { return await listVolumes() }
+        return await work.report(listVolumes)
+    }
+
+    private func listVolumes() async -> VolumeReport {
         var users: [String: [String]] = [:]
         for container in await engine.containers.list() where container.specification.labels[TaskLabels.taskID] == nil {
             for name in container.specification.mounts.compactMap(\.volumeName) {
@@ -37,6 +47,8 @@ public struct EngineVolumes: NodeVolumes {
                 name: volume.name, mounting: NodeVolume.mounting(driver: volume.driver, options: volume.options),
                 owner: volume.owner, labels: labels.isEmpty ? nil : labels)
             described.containers = users[volume.name].map { Array($0.sorted().prefix(Self.namedContainers)) }
+            (described.lineage, described.setAside) = (volume.lineage, volume.setAside)
+            if volume.lineage != nil { described.options = volume.options }
             return described
         }
         return VolumeReport(engineID: engine.configuration.engineID, volumes: volumes)

@@ -24,11 +24,14 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     /// A node's copy of the catalog, and requests of the discovery API that need a manager; HTTP on the raw stream. Only for managers
     /// that announce `DispatchFeatures.discovery`.
     case discovery = 9
+    /// The data of a volume, for a node that the leader has told to fetch it; on the raw stream. Only for nodes that announce
+    /// `DispatchFeatures.volumeOrders`.
+    case volumes = 10
 
     /// False: the stream is used as it is.
     public var isFramed: Bool {
         switch self {
-        case .api, .containers, .images, .discovery: false
+        case .api, .containers, .images, .discovery, .volumes: false
         case .raft, .dispatch, .join, .renew, .notice: true
         }
     }
@@ -37,22 +40,22 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     public func admits(_ role: PeerIdentity.Role) -> Bool {
         switch self {
         case .raft, .api: role == .manager
-        case .dispatch, .renew, .notice, .containers, .images, .discovery: role == .manager || role == .worker
+        case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes: role == .manager || role == .worker
         case .join: role == .stranger
         }
     }
 
     /// Whether a node of this role may answer: managers, and workers if the answer need not be trusted. An image's
-    /// content is compared with its digest.
+    /// content is compared with its digest, and a volume's data is its node's in any case.
     func isServed(by role: PeerIdentity.Role) -> Bool {
-        role == .manager || role == .worker && (self == .notice || self == .images)
+        role == .manager || role == .worker && (self == .notice || self == .images || self == .volumes)
     }
 
     /// The longest payload of a frame: who is not known yet gets little room.
     var payloadLimit: Int {
         switch self {
         case .join, .renew, .notice: 256 << 10
-        case .raft, .dispatch, .api, .containers, .images, .discovery: Frame.payloadLimit
+        case .raft, .dispatch, .api, .containers, .images, .discovery, .volumes: Frame.payloadLimit
         }
     }
 }

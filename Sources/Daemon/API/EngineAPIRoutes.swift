@@ -9,6 +9,7 @@ import Model
 import Platform
 import Proxy
 import Registry
+import Volumes
 
 /// Every route of a node: those about itself, those about containers, and those that the leader answers.
 enum EngineAPIRoutes {
@@ -70,14 +71,20 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for its images and its access log.
-    static func containerHandler(for engine: NodeEngine, _ configuration: DaemonConfiguration, time: any TimeSource)
+    /// Answers the leader's requests about containers of this node, and for its images, its volumes and its access log.
+    static func containerHandler(
+        for engine: NodeEngine, _ volumes: NodeVolumeWork?, _ configuration: DaemonConfiguration, time: any TimeSource
+    )
         -> HTTPHandler
     {
         let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
         let table = Self.table(of: containerRoutes(of: engine))
         let images = DistributionRoutes(images: engine.images)
+        let snapshots = volumes.map { SnapshotRoutes($0).router }
         return { request in
+            if let snapshots, request.path.hasPrefix(SnapshotRoutes.prefix) {
+                return try await snapshots.respond(to: request)
+            }
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             guard let match = try? table.match(request) else {

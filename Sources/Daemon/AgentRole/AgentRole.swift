@@ -9,6 +9,7 @@ import Overlay
 import Platform
 import Proxy
 import Registry
+import Volumes
 
 /// A member's agent at work: its tasks, the networks and names they need, and the session with the managers.
 actor AgentRole {
@@ -83,11 +84,13 @@ actor AgentRole {
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
                 whereabouts: whereabouts,
                 search: search),
-            volumes: EngineVolumes(engine), proxy: proxy, onManagers: onManagers, onRenewal: onRenewal,
+            volumes: EngineVolumes(engine, work: environment.volumes), proxy: proxy, onManagers: onManagers,
+            onRenewal: onRenewal,
             onConnection: { changes in
                 await network.report(to: changes)
                 await disk.report(to: changes)
                 await proxy.reportInstallation(to: changes)
+                await environment.volumes?.reportInstallation(to: changes)
             },
             registration: {
                 var description = description
@@ -107,6 +110,12 @@ actor AgentRole {
             proxy: proxy, search: search, whereabouts: whereabouts)
         environment.images.connect(
             dial: { try await links.stream(.images, to: $0) }, leader: { [weak role] in await role?.leader() })
+        await environment.volumes?.connect(
+            .init(
+                dial: { try await links.stream(.volumes, to: $0) },
+                fetchImage: {
+                    if configuration.sharesImages { try await environment.images.provide($0, login: nil) { _ in } }
+                }))
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
             (way.reach, way.nodeID) = (reach, identity.nodeID)
@@ -251,11 +260,14 @@ actor AgentRole {
 
     /// The resolver is this very program, started as `clusterd resolver`, in a control group beside those of the containers.
     static func resolverLaunch(below cgroup: String) throws -> ResolverClient.Launch {
+        .init(executable: try ownProgram(), cgroup: cgroup + "/resolver")
+    }
+
+    /// The path of this program.
+    static func ownProgram() throws -> String {
         var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = try checked(readlink("/proc/self/exe", &buffer, buffer.count), "readlink", "/proc/self/exe")
-        return .init(
-            executable: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self),
-            cgroup: cgroup + "/resolver")
+        return String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 }
 

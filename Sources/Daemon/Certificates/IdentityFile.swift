@@ -33,7 +33,7 @@ final class IdentityFile: Sendable {
         var version: UInt64 = 0
     }
 
-    private let path: String
+    let path: String
     private let state = Mutex(State())
     private static let limitBytes = 1 << 20
 

@@ -112,6 +112,9 @@ struct HostLeftovers: Sendable {
             for directory in [runDirectory] + dataDirectories.map({ $0 + "/containers" }) {
                 for path in try Mounts.below(directory) { try Mounts.detach(path) }
             }
+            for pool in dataDirectories.map({ $0 + "/pool" }) where Files.exists(pool + ".img") {
+                try Mounts.detach(pool)
+            }
         }
         for engine in engines { Cgroups.system.removeEmpty(below: "\(NodeEngine.cgroupRoot)/\(engine)") }
         Cgroups.system.remove(NodeEngine.cgroupRoot)
@@ -170,7 +173,10 @@ struct HostLeftovers: Sendable {
 
     /// By name: nothing keeps a user from choosing a run directory that holds other things too.
     private func removeFiles() throws {
-        for name in ["runtime", "exits", "persist", "attach", "pids", "files", "execs", "netns", "bridges"] {
+        for name in [
+            "runtime", "exits", "persist", "attach", "pids", "files", "execs", "netns", "bridges", "leases",
+            "glusterfs", "rsyncd.conf",
+        ] {
             try Files.remove("\(runDirectory)/\(name)")
         }
         try ServiceDomain.publish(nil, in: runDirectory)

@@ -38,6 +38,14 @@ struct RaftMembers: MemberGroup {
     var knowsLeader: Bool { raft.knowsLeader }
     var isLeading: Bool { raft.leadingTerm != nil }
 
+    func confirmLeadership() async throws {
+        let term = raft.leadingTerm
+        _ = try await raft.readIndex()
+        guard term != nil, raft.leadingTerm == term else {
+            throw HTTPError(.serviceUnavailable, "this manager is no longer the leader")
+        }
+    }
+
     func members() async -> [GroupMember] {
         let status = raft.status
         let nodes = store.snapshot.managers

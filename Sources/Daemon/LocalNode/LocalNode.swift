@@ -9,6 +9,7 @@ import Names
 import Platform
 import Registry
 import Store
+import Volumes
 
 /// This node: its containers, which it always has, and its membership of a cluster, which it may have.
 ///
@@ -22,6 +23,8 @@ actor LocalNode {
     private let containers: HTTPServer
     nonisolated let builder: ImageBuilder
     nonisolated let images: ClusterImages
+    private let volumes: NodeVolumeWork?
+    private var volumeUpkeep: Task<Void, Never>?
     private let loops: Loops
     nonisolated var time: any TimeSource { loops.time }
     private let identityFile: IdentityFile
@@ -47,20 +50,26 @@ actor LocalNode {
         settings.resolver = try AgentRole.resolverLaunch(below: settings.cgroupParent)
         settings.addressPools[0] = configuration.gatewaySubnets
         settings.nameServers = HostNetwork.nameServers
+        let identity = IdentityFile(dataDirectory: configuration.dataDirectory).path
+        let host = VolumeHost(settings, program: try AgentRole.ownProgram()) { Files.exists(identity) }
+        let drivers = VolumeDrivers(host, loop: loops.agent)
+        settings.volumeDrivers = drivers.byName
         let engine = try await NodeEngine.open(settings, loop: loops.agent)
         // Beside all else: after an upgrade it may take minutes.
         Task { await engine.maintain() }
         let agent = NodeAgent(engine: engine, loop: loops.agent)
-        return LocalNode(configuration: configuration, agent: agent, loops: loops)
+        return LocalNode(
+            configuration: configuration, agent: agent, loops: loops, volumes: NodeVolumeWork(drivers, engine: engine))
     }
 
-    init(configuration: DaemonConfiguration, agent: NodeAgent, loops: Loops) {
+    init(configuration: DaemonConfiguration, agent: NodeAgent, loops: Loops, volumes: NodeVolumeWork? = nil) {
+        self.volumes = volumes
         self.configuration = configuration
         self.agent = agent
         self.loops = loops
         containers = HTTPServer(
             loop: loops.cluster,
-            handler: EngineAPIRoutes.containerHandler(for: agent.engine, configuration, time: loops.time))
+            handler: EngineAPIRoutes.containerHandler(for: agent.engine, volumes, configuration, time: loops.time))
         builder = ImageBuilder(engine: agent.engine)
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
@@ -74,6 +83,8 @@ actor LocalNode {
     /// Takes up the part in the cluster that the node had, if it had one. `api` serves what managers forward.
     func start(api: HTTPServer) async throws {
         self.api = api
+        // Ended by `stop`.
+        volumeUpkeep = Task { [volumes] in await volumes?.run() }
         defer {
             hasStarted = true
             discovery.hasStarted()
@@ -132,6 +143,7 @@ actor LocalNode {
         await checks?.value
         await membership?.stop()
         membership = nil
+        volumeUpkeep?.cancel()
         containers.abort { _ in true }
         await names.stop()
     }
@@ -161,6 +173,7 @@ actor LocalNode {
                 guard await former.endsByJoining(with: request.joinToken) else { throw HTTPError.alreadyMember }
                 log.info("forgetting the cluster that removed this node, which joins again")
                 try await former.leave(force: true)
+                await volumes?.leave()
                 membership = nil
             }
             let joined = try await Membership.join(request, in: try environment())
@@ -235,10 +248,14 @@ actor LocalNode {
     /// Leaves the cluster: tasks end, state and identity are removed (Engine API `POST /swarm/leave`).
     func leave(force: Bool) async throws {
         try await changing("leave") {
-            if let locked { return try await leave(locked, force: force) }
-            guard let membership else { throw HTTPError.notAMember }
-            try await membership.leave(force: force)
-            self.membership = nil
+            if let locked {
+                try await leave(locked, force: force)
+            } else {
+                guard let membership else { throw HTTPError.notAMember }
+                try await membership.leave(force: force)
+                self.membership = nil
+            }
+            await volumes?.leave()
         }
     }
 
@@ -313,7 +330,7 @@ actor LocalNode {
         }
         return MembershipEnvironment(
             configuration: configuration, agent: agent, loops: loops, identityFile: identityFile, api: api,
-            containers: containers, images: images, discovery: discovery,
+            containers: containers, images: images, volumes: volumes, discovery: discovery,
             onFailure: { [failures] in failures.continuation.yield($0) })
     }
 

@@ -10,6 +10,7 @@ import Platform
 import Proxy
 import Raft
 import Store
+import Volumes
 
 /// A manager: its member of the Raft group, the replicated state, what plans over it while this one leads, and the port
 /// where other nodes reach it.
@@ -334,6 +335,7 @@ actor ManagerRole {
         case .images:
             await servers.images.serve(
                 channel.stream, peer: HTTPPeer(nodeID: channel.peer.nodeID, role: channel.peer.role.word))
+        case .volumes: await environment.volumes?.serve(channel.stream, to: channel.peer.nodeID)
         case .discovery:
             await servers.discovery.serve(
                 channel.stream,

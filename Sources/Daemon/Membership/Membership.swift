@@ -95,7 +95,8 @@ actor Membership {
         do {
             workerPort = try WorkerPort(
                 on: listen, credentials, loop: environment.loops.cluster, whereabouts: environment.whereabouts,
-                images: environment.configuration.sharesImages ? environment.images.answer : nil
+                images: environment.configuration.sharesImages ? environment.images.answer : nil,
+                volumes: environment.volumes
             ) { [weak self] in await self?.managers() ?? [] }
         } catch {
             log.warning(

@@ -2,6 +2,7 @@ import Agent
 import HTTP
 import Platform
 import Registry
+import Volumes
 
 /// The daemon around a membership.
 struct MembershipEnvironment: Sendable {
@@ -15,6 +16,8 @@ struct MembershipEnvironment: Sendable {
     let containers: HTTPServer
     /// Gets images from other nodes.
     let images: ClusterImages
+    /// Moves and copies the volumes of this node.
+    var volumes: NodeVolumeWork?
     /// Told which manager it answers for.
     let discovery: DiscoveryNode
     /// Told why the node cannot go on: its Raft member ended by itself.

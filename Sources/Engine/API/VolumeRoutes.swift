@@ -70,7 +70,7 @@ public struct VolumeRoutes: Sendable {
     /// Volumes made here, and those that plugins know besides.
     private func all() async throws -> [EngineVolume] {
         let made = volumes.all
-        var found = made.map { EngineVolume($0, mountpoint: $0.isLocal ? volumes.local.data($0.name) : "") }
+        var found = made.map { EngineVolume($0, mountpoint: mountpoint(of: $0)) }
         let names = Set(made.map(\.name))
         for plugin in await volumes.plugins.all() {
             for volume in (try? await plugin.volumes()) ?? [] {
@@ -105,7 +105,9 @@ public struct VolumeRoutes: Sendable {
         volume.options = body?.options ?? [:]
         volume.labels = body?.labels ?? [:]
         var outline = ContainerOutline()
-        outline.mounts = [.volume(volume.name, hasDriverOptions: !volume.options.isEmpty)]
+        outline.mounts = [
+            .volume(volume.name, hasDriverOptions: !volume.options.isEmpty && volume.driver != VolumeSettings.driver)
+        ]
         try ReachLimit(request).check(outline.reach)
         if volume.name.isEmpty {
             volume.name = Identifier.randomHex(bytes: 32)
@@ -114,8 +116,14 @@ public struct VolumeRoutes: Sendable {
         return try .json(await shown(try await engine.containerVolumes.create(volume)), status: .created)
     }
 
+    private func mountpoint(of volume: Volume) -> String {
+        volume.isLocal ? volumes.local.data(volume.name) : volumes.folder(of: volume) ?? ""
+    }
+
     private func shown(_ volume: Volume) async -> EngineVolume {
-        if volume.isLocal { return EngineVolume(volume, mountpoint: volumes.local.data(volume.name)) }
+        if volume.isLocal || volumes.driver(of: volume) != nil {
+            return EngineVolume(volume, mountpoint: mountpoint(of: volume))
+        }
         let plugin = try? await volumes.plugins.plugin(volume.driver)
         let known = try? await plugin?.volume(volume.name)
         var result = EngineVolume(volume, mountpoint: known?.mountpoint ?? "")

@@ -62,6 +62,7 @@ extension ContainerEngine {
         record.healthCheck = try healthCheck(of: specification, image.configuration.execution)
         try table.insert(record)
         containerVolumes.register(specification)
+        containerVolumes.reportUse(by: specification)
         return (record, image)
     }
 
@@ -74,6 +75,7 @@ extension ContainerEngine {
         }
         await containerVolumes.forget(specification, removesAnonymous: true)
         table.remove(id)
+        containerVolumes.reportUse(by: specification)
     }
 
     func bundle(

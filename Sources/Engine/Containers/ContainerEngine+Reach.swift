@@ -1,5 +1,6 @@
 import Access
 import DockerAPI
+import Model
 
 extension ContainerEngine {
     /// The ways to the node that a container has, with the volumes and other containers as they are now.
@@ -28,7 +29,9 @@ extension ContainerEngine {
             case "volume":
                 let name = mount.source ?? ""
                 let existing = volumes.volume(name).map { $0.isLocal && !$0.options.isEmpty } ?? false
-                return .volume(name, hasDriverOptions: existing || mount.volume?.driverOptions?.isEmpty == false)
+                let given =
+                    mount.volume?.driverOptions?.isEmpty == false && mount.volume?.driver != VolumeSettings.driver
+                return .volume(name, hasDriverOptions: existing || given)
             default: return .path(mount.source ?? "")
             }
         }

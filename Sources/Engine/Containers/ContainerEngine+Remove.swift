@@ -39,6 +39,7 @@ extension ContainerEngine {
         awaitedStreams.dismiss(id)
         execSessions.forget(container: id)
         table.remove(id)
+        containerVolumes.reportUse(by: record.specification)
     }
 
     /// Unmounts a container's root and removes its files and groups, as far as they exist.

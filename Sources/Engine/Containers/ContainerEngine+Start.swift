@@ -47,7 +47,8 @@ extension ContainerEngine {
         try await checkBindSources(of: record.specification, createsMissing: true)
         // The daemon may have ended before it created them.
         if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
-        let mounts = try await containerVolumes.mountForRun(of: record.specification)
+        let mounts = try await containerVolumes.mountForRun(
+            of: record.specification, cgroup: cgroupPath(record.id, record.specification.hostOptions))
         if mounts != record.specification.mounts { try update(record.id) { $0.mounts = mounts } }
     }
 

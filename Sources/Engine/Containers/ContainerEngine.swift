@@ -20,6 +20,8 @@ public actor ContainerEngine {
         public var apiSockets: [String] = []
         /// The cgroup above all of the node's, from the hierarchy's root: carries the node's id.
         public var cgroupParent: String
+        /// The daemon's own drivers, by name.
+        public var volumeDrivers: [String: any VolumeDriver] = [:]
         /// Containers that are made at the same time.
         public var startsAtOnce = 4
         /// Where volume plugins are looked for.
@@ -51,7 +53,7 @@ public actor ContainerEngine {
     // The parts of the engine.
     /// Events of containers, images, volumes and networks of this node.
     public nonisolated let events: EngineEvents
-    nonisolated let containerVolumes: ContainerVolumes
+    package nonisolated let containerVolumes: ContainerVolumes
     nonisolated let roots = RootMounts()
     nonisolated let exits: ExitWatcher
     nonisolated let execSessions: ExecSessions
@@ -101,7 +103,8 @@ public actor ContainerEngine {
         events = EngineEvents(time: loop.time)
         let volumes = try VolumeStore(
             local: LocalVolumes(directory: configuration.dataDirectory + "/volumes"),
-            plugins: VolumePlugins(directories: configuration.pluginDirectories, loop: loop), time: loop.time)
+            plugins: VolumePlugins(directories: configuration.pluginDirectories, loop: loop),
+            drivers: configuration.volumeDrivers, time: loop.time)
         containerVolumes = ContainerVolumes(volumes, directories: directories, events: events)
         exits = try ExitWatcher(directories, loop: loop)
         execSessions = ExecSessions(time: loop.time)

@@ -11,11 +11,9 @@ extension ContainerMount {
         throw EngineError(.invalid, "the name \(name) is reserved for anonymous volumes. Give the volume another name")
     }
 
-    /// Refuses a volume that lacks the team's labels, or has a driver or options.
+    /// Refuses a volume that lacks the team's labels, or whose data is not on the node.
     func check(_ found: Volume) throws(EngineError) {
-        guard let team = volume?.team, !(found.isLocal && found.options.isEmpty && team.owns(found.labels)) else {
-            return
-        }
+        guard let team = volume?.team, !(found.isOnNode && team.owns(found.labels)) else { return }
         let (subject, renamed) =
             volume?.isAnonymous == true
             ? ("anonymous volume for \(target)", "service") : ("volume \(found.name)", "volume")

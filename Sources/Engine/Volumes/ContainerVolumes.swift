@@ -5,7 +5,7 @@ import Synchronization
 /// Which containers use which volumes. It creates, fills, mounts and removes the volumes of `VolumeStore` accordingly.
 ///
 /// Nothing of this is counted on disk. The engine registers all containers at its start, so it is right after a crash.
-final class ContainerVolumes: Sendable {
+package final class ContainerVolumes: Sendable {
     /// A reason why a volume is mounted.
     struct Holder: Hashable, Sendable {
         let container: String
@@ -19,7 +19,7 @@ final class ContainerVolumes: Sendable {
         var holders: [String: Set<Holder>] = [:]
     }
 
-    let store: VolumeStore
+    package let store: VolumeStore
     private let directories: ContainerDirectories
     private let events: EngineEvents
     private let state = Mutex(State())
@@ -33,20 +33,28 @@ final class ContainerVolumes: Sendable {
 
     // MARK: Volumes
 
-    /// Creates a volume, or returns the one that has its name.
-    func create(_ wanted: Volume) async throws -> Volume {
+    /// Creates a volume, or returns the one that has its name. That one gets the wanted options if its driver can change them.
+    ///
+    /// - Parameter check: refuses a volume before it is changed.
+    func create(_ wanted: Volume, check: (Volume) throws -> Void = { _ in }) async throws -> Volume {
         await store.locks.enter(wanted.name)
         defer { store.locks.leave(wanted.name) }
         let (volume, isNew) = try await store.ensure(wanted)
         if isNew { tell("create", volume.name) }
-        return volume
+        try check(volume)
+        return try await store.applyOptions(of: wanted) ?? volume
+    }
+
+    /// The containers that have the volume mounted, sorted.
+    package func mounting(_ name: String) -> [String] {
+        state.withLock { $0.holders[name] ?? [] }.map(\.container).sorted()
     }
 
     /// The containers that have the volume, running or not.
     func users(of name: String) -> [String] { state.withLock { $0.users[name] ?? [] }.sorted() }
 
     /// Removes a volume that no container has.
-    func remove(_ name: String, force: Bool = false) async throws {
+    package func remove(_ name: String, force: Bool = false) async throws {
         await store.locks.enter(name)
         defer { store.locks.leave(name) }
         guard let volume = store.volume(name) else {
@@ -76,6 +84,12 @@ final class ContainerVolumes: Sendable {
         }
     }
 
+    /// Has the volumes reported again after a container outside of services has come or gone. Such a container keeps them from moving.
+    func reportUse(by container: ContainerSpecification) {
+        let hasNamedVolume = container.mounts.contains { $0.volumeName != nil && $0.volume?.isAnonymous != true }
+        if container.standalone != nil, hasNamedVolume { store.wakeListener() }
+    }
+
     /// Creates the volumes of a container that do not exist yet, and refuses those that its team may not mount.
     func create(for container: ContainerSpecification) async throws {
         for mount in container.mounts {
@@ -91,7 +105,7 @@ final class ContainerVolumes: Sendable {
                 }
             }
             try mount.checkName()
-            try mount.check(try await create(wanted))
+            _ = try await create(wanted, check: mount.check)
         }
     }
 
@@ -144,8 +158,9 @@ final class ContainerVolumes: Sendable {
     // MARK: Mounts
 
     /// Mounts the volumes of a container that starts, and returns its mounts with their paths on the host.
-    func mountForRun(of container: ContainerSpecification) async throws -> [ContainerMount] {
-        let mounts = try await mount(container.mounts, for: Holder(container: container.id))
+    func mountForRun(of container: ContainerSpecification, cgroup: String) async throws -> [ContainerMount] {
+        let run = VolumeRun(container: container, cgroup: cgroup)
+        let mounts = try await mount(container.mounts, for: Holder(container: container.id), run: run)
         let paths = paths(container)
         let parts = mounts.enumerated().compactMap { place, mount in
             mount.volume?.subpath.map { (paths.part(place), VolumePart(volume: mount.volume?.path ?? "", path: $0)) }
@@ -174,13 +189,13 @@ final class ContainerVolumes: Sendable {
     }
 
     /// Mounts the volumes among these mounts, and returns the mounts with their paths on the host. Call `unmount` also after an error.
-    func mount(_ mounts: [ContainerMount], for holder: Holder) async throws -> [ContainerMount] {
+    func mount(_ mounts: [ContainerMount], for holder: Holder, run: VolumeRun? = nil) async throws -> [ContainerMount] {
         var result = mounts
         for (place, mount) in mounts.enumerated() {
             guard let name = mount.volumeName else { continue }
             await store.locks.enter(name)
             defer { store.locks.leave(name) }
-            let path = try await store.mount(name, for: holder.container)
+            let path = try await store.mount(name, for: holder.container, run: run)
             result[place].volume = mount.volume ?? VolumeUse()
             result[place].volume?.path = path
             state.withLock { _ = $0.holders[name, default: []].insert(holder) }
@@ -214,7 +229,7 @@ final class ContainerVolumes: Sendable {
 
     /// Unmounts the volumes that a former daemon mounted for containers which have ended since.
     func unmountUnused() async {
-        for volume in store.all where volume.isLocal && !volume.options.isEmpty {
+        for volume in store.all where volume.isLocal && !volume.options.isEmpty || store.driver(of: volume) != nil {
             await store.locks.enter(volume.name)
             defer { store.locks.leave(volume.name) }
             guard state.withLock({ $0.holders[volume.name] == nil }) else { continue }
@@ -226,7 +241,7 @@ final class ContainerVolumes: Sendable {
         ContainerPaths(id: container.id, directories: directories)
     }
 
-    private func tell(_ action: String, _ name: String, _ more: [String: String] = [:]) {
+    func tell(_ action: String, _ name: String, _ more: [String: String] = [:]) {
         guard let volume = store.volume(name) else { return }
         events.post("volume", action, id: name, attributes: ["driver": volume.driver].merging(more) { $1 })
     }

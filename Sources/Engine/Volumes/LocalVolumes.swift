@@ -28,17 +28,25 @@ struct LocalVolumes: Sendable {
         return "\(directory)/_\(Digest.hex(Digest.sha256(Array(volume.utf8))))"
     }
 
+    /// No volume has this folder.
+    var incoming: String { directory + "/_incoming" }
+
     func data(_ volume: String) -> String { folder(volume) + "/_data" }
 
     /// All volumes. One whose description is damaged keeps its data, and loses labels and options.
     func load() throws -> [Volume] {
         try Files.list(directory).compactMap { name in
             let folder = "\(directory)/\(name)"
+            if folder == incoming { return nil }
             do {
                 let bytes = try Files.read(folder + "/volume.json", limit: 4 << 20)
                 let record = try JSONDecoder().decode(Record.self, from: Data(bytes))
                 guard record.version == 1 else {
                     throw EngineError(.unsupported, "volume.json has the unknown version \(record.version)")
+                }
+                // The daemon ended in the middle of `rename`.
+                if record.volume.setAside != nil, record.volume.name != name {
+                    try finishRenaming(folder, to: record.volume.name)
                 }
                 return record.volume
             } catch {
@@ -49,7 +57,13 @@ struct LocalVolumes: Sendable {
         }
     }
 
-    func add(_ volume: Volume) throws {
+    /// - Parameter prepared: a folder that has the volume's `_data` already.
+    func add(_ volume: Volume, from prepared: String? = nil) throws {
+        if let prepared {
+            try describe(volume, in: prepared)
+            try Files.rename(prepared, to: folder(volume.name))
+            return try Files.syncDirectory(directory)
+        }
         let work = "\(directory)/.new-\(Identifier.random())"
         do {
             try Files.createDirectories(work, mode: 0o711)
@@ -67,6 +81,30 @@ struct LocalVolumes: Sendable {
         }
     }
 
+    /// Gives a volume that is set aside its new description and its new folder.
+    func rename(_ name: String, to volume: Volume) throws {
+        try describe(volume, in: folder(name))
+        try finishRenaming(folder(name), to: volume.name)
+    }
+
+    private func finishRenaming(_ former: String, to name: String) throws {
+        try Files.unlink(former + "/hold")
+        try Files.rename(former, to: folder(name))
+        try Files.syncDirectory(directory)
+    }
+
+    /// The operation that holds a volume. A symbolic link names it, because that needs no room on a full disk.
+    func hold(of name: String) -> String? {
+        try? FileManager.default.destinationOfSymbolicLink(atPath: folder(name) + "/hold")
+    }
+
+    func setHold(of name: String, to operationID: String?) throws {
+        let link = folder(name) + "/hold"
+        try Files.unlink(link)
+        if let operationID { try checked(symlink(operationID, link), "symlink", link) }
+        try Files.syncDirectory(folder(name))
+    }
+
     /// Writes `volume.json`.
     func describe(_ volume: Volume, in folder: String) throws {
         try Files.replace(
@@ -79,7 +117,7 @@ struct LocalVolumes: Sendable {
         if !volume.options.isEmpty { try Mounts.detach(folder + "/_data") }
         try Self.refuseMounts(in: folder)
         let work = "\(directory)/.old-\(Identifier.random())"
-        if rename(folder, work) != 0 {
+        if Glibc.rename(folder, work) != 0 {
             if errno == ENOENT { return }
             throw SystemError.last("rename", folder)
         }

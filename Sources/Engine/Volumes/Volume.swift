@@ -1,4 +1,5 @@
 import DockerAPI
+public import Model
 public import Platform
 
 /// A volume of this node: data that outlives containers.
@@ -10,13 +11,20 @@ public struct Volume: Codable, Sendable, Equatable {
     /// On the same volume: where its owner's containers mount it.
     static let targetLabel = "martlet.volume.target"
 
+    /// On a volume that was given another name: see `NodeVolume.SetAside`.
+    static let setAsideLabel = "martlet.volume.set-aside"
+
     public var name: String
-    /// `local`, or a plugin's name.
+    /// `local`, or the name of a `VolumeDriver` or a plugin.
     public var driver = "local"
     public var options: [String: String] = [:]
     public var labels: [String: String] = [:]
     /// Set by `VolumeStore`; zero if it is not known.
     public var createdAt: Timestamp
+    /// For the driver `martlet`: the ID that its data has on all nodes.
+    public var lineage: String?
+    /// The ID of the `VolumeOperation` that brought it here.
+    public var arrivedBy: String?
 
     public init(name: String, createdAt: Timestamp = .zero) {
         self.name = name
@@ -24,13 +32,24 @@ public struct Volume: Codable, Sendable, Equatable {
     }
 
     var isLocal: Bool { driver == "local" }
+    /// Whether its data is a folder on a disk of this node.
+    var isOnNode: Bool { isLocal && options.isEmpty || lineage != nil }
+    public var setAside: NodeVolume.SetAside? { labels[Self.setAsideLabel].flatMap(NodeVolume.SetAside.init) }
     /// Whether it was created without a name.
     public var isAnonymous: Bool { labels[Self.anonymousLabel] != nil }
     /// The owner of an anonymous volume that passes from one container to the next.
     public var owner: String? { isAnonymous ? labels[Self.ownerLabel] : nil }
 
+    /// The description of a second volume with the same data. It keeps its team, and belongs to no slot or stack.
+    public func independent(named name: String) -> Volume {
+        var volume = self
+        (volume.name, volume.arrivedBy) = (name, nil)
+        volume.labels = labels.filter { !VolumeLabel.isReserved($0.key) && $0.key != StackLabel.name }
+        return volume
+    }
+
     /// Checks a name by Docker's rule for the local driver.
-    static func check(name: String) throws(EngineError) {
+    package static func check(name: String) throws(EngineError) {
         let shown = name.prefix(200)
         guard name.utf8.count > 1 else {
             throw EngineError(

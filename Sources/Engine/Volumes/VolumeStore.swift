@@ -1,5 +1,6 @@
 import Glibc
 import Images
+import Model
 public import Platform
 import Synchronization
 
@@ -7,18 +8,37 @@ import Synchronization
 public final class VolumeStore: Sendable {
     let local: LocalVolumes
     let plugins: VolumePlugins
+    private let drivers: [String: any VolumeDriver]
     private let time: any TimeSource
+    /// The operation that holds each held volume, by the volume's name. No container can mount those.
+    let holds: Mutex<[String: String]>
     private let known: Mutex<[String: Volume]>
     /// Held while a volume is made, mounted, filled or removed.
     let locks = NameLocks()
     private let listener = Mutex<Signal?>(nil)
     private let log = Logger("volumes")
 
-    init(local: LocalVolumes, plugins: VolumePlugins, time: any TimeSource) throws {
+    init(local: LocalVolumes, plugins: VolumePlugins, drivers: [String: any VolumeDriver] = [:], time: any TimeSource)
+        throws
+    {
         self.time = time
         self.local = local
         self.plugins = plugins
-        known = Mutex(Dictionary(try local.load().map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first }))
+        self.drivers = drivers
+        let volumes = Dictionary(try local.load().map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        known = Mutex(volumes)
+        holds = Mutex(volumes.compactMapValues { local.hold(of: $0.name) })
+    }
+
+    /// The daemon's own driver of a volume. An installed plugin wins, except over the driver that the managers plan with.
+    func driver(of volume: Volume) -> (any VolumeDriver)? {
+        guard let driver = drivers[volume.driver] else { return nil }
+        return volume.driver == VolumeSettings.driver || (try? plugins.address(of: volume.driver)) == nil ? driver : nil
+    }
+
+    /// The folder with a volume's data on this node; nil if a mount or a plugin provides the data.
+    public func folder(of volume: Volume) -> String? {
+        isPlain(volume.name) ? local.data(volume.name) : driver(of: volume)?.folder(of: volume)
     }
 
     /// The volumes that were made here, by name.
@@ -30,18 +50,41 @@ public final class VolumeStore: Sendable {
     /// Wakes the signal from now on when a volume is created, changed or removed. It replaces the one before.
     public func notify(_ signal: Signal) { listener.withLock { $0 = signal } }
 
-    private func set(_ name: String, to volume: Volume?) {
+    func set(_ name: String, to volume: Volume?) {
         known.withLock { $0[name] = volume }
-        listener.withLock { $0 }?.wake()
+        wakeListener()
     }
+
+    /// Has the volumes reported again.
+    package func wakeListener() { listener.withLock { $0 }?.wake() }
 
     /// Adds labels to a volume. The caller holds the name.
     func add(_ labels: [String: String], to name: String) async throws {
         guard var volume = volume(name) else { throw Self.missing(name) }
         volume.labels.merge(labels) { $1 }
-        let (local, changed) = (local, volume)
-        try await runOnThread(named: "volume") { try local.describe(changed, in: local.folder(name)) }
-        set(name, to: changed)
+        try await save(volume)
+    }
+
+    /// Gives a volume the options of a request for it, if its driver can change them. The caller holds the name.
+    func applyOptions(of wanted: Volume) async throws -> Volume? {
+        guard var volume = volume(wanted.name), volume.driver == wanted.driver, !wanted.options.isEmpty,
+            volume.options != wanted.options, try await driver(of: volume)?.change(volume, to: wanted.options) == true
+        else { return nil }
+        volume.options = wanted.options
+        try await save(volume)
+        return volume
+    }
+
+    private func save(_ volume: Volume) async throws {
+        try await runOnThread(named: "volume") { [local] in try local.describe(volume, in: local.folder(volume.name)) }
+        set(volume.name, to: volume)
+    }
+
+    /// The caller holds the name.
+    func setHold(of name: String, to operationID: String?) async throws {
+        guard holds.withLock({ $0[name] }) != operationID else { return }
+        try await runOnThread(named: "volume") { [local] in try local.setHold(of: name, to: operationID) }
+        holds.withLock { $0[name] = operationID }
     }
 
     static func missing(_ name: String) -> EngineError {
@@ -65,6 +108,9 @@ public final class VolumeStore: Sendable {
         if volume.isLocal {
             try Volume.check(name: volume.name)
             _ = try LocalVolumeOptions(volume.options, volume: volume.name)
+        } else if let driver = driver(of: volume) {
+            try Volume.check(name: volume.name)
+            try await driver.create(&volume)
         } else {
             do {
                 try await plugins.plugin(volume.driver).create(volume.name, options: volume.options)
@@ -83,7 +129,9 @@ public final class VolumeStore: Sendable {
     /// - Parameter isForced: forgets it even if its plugin cannot be asked.
     func remove(_ name: String, isForced: Bool = false) async throws {
         guard let volume = volume(name) else { throw Self.missing(name) }
-        if !volume.isLocal {
+        if let driver = driver(of: volume) {
+            try await driver.remove(volume)
+        } else if !volume.isLocal {
             do {
                 try await plugins.plugin(volume.driver).remove(name)
             } catch {
@@ -93,6 +141,7 @@ public final class VolumeStore: Sendable {
         }
         let local = local
         try await runOnThread(named: "volume") { try local.remove(volume) }
+        holds.withLock { $0[name] = nil }
         set(name, to: nil)
     }
 
@@ -100,8 +149,14 @@ public final class VolumeStore: Sendable {
     func isPlain(_ name: String) -> Bool { volume(name).map { $0.isLocal && $0.options.isEmpty } ?? false }
 
     /// Has a volume ready on this host for a container; answers where. The caller holds the name.
-    func mount(_ name: String, for id: String) async throws -> String {
+    func mount(_ name: String, for id: String, run: VolumeRun? = nil) async throws -> String {
         guard let volume = volume(name) else { throw Self.missing(name) }
+        guard holds.withLock({ $0[name] }) == nil else {
+            throw EngineError(
+                .conflict,
+                "the volume \(name) is being moved or replaced. 'clusterctl volume ls --cluster' shows its state")
+        }
+        if let driver = driver(of: volume) { return try await driver.mount(volume, for: run) }
         guard volume.isLocal else { return try await plugins.plugin(volume.driver).mount(name, for: id) }
         let path = local.data(name)
         guard let options = try LocalVolumeOptions(volume.options, volume: name) else { return path }
@@ -119,6 +174,7 @@ public final class VolumeStore: Sendable {
     /// - Parameter isLast: no other container uses it.
     func unmount(_ name: String, for id: String, isLast: Bool) async throws {
         guard let volume = volume(name) else { return }
+        if let driver = driver(of: volume) { return try await driver.unmount(volume, for: id, isLast: isLast) }
         if !volume.isLocal { return try await plugins.plugin(volume.driver).unmount(name, for: id) }
         guard isLast, !volume.options.isEmpty else { return }
         let path = local.data(name)
@@ -127,8 +183,7 @@ public final class VolumeStore: Sendable {
 
     /// Bytes of the files in a volume that is a folder here; nil for others.
     public func size(_ volume: Volume) async -> Int64? {
-        guard volume.isLocal, volume.options.isEmpty else { return nil }
-        let path = local.data(volume.name)
+        guard let path = folder(of: volume) else { return nil }
         return try? await runOnThread(named: "volume-size") { try TreeSize.bytes(of: path) }
     }
 }

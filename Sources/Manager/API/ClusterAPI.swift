@@ -44,6 +44,7 @@ public struct ClusterAPI: Sendable {
         TokenRoutes.register(in: &leader)
         PlacementRoutes.register(in: &leader)
         ClusterVolumeRoutes.register(in: &leader)
+        VolumeOperationRoutes.register(in: &leader)
         ProxyRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in
             try .json(api.operations.clusterImages(named: request.query["name"]))

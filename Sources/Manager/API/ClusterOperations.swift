@@ -31,6 +31,9 @@ public protocol ClusterOperations: Sendable {
     /// The routes and the proxies, once they show the state of this revision; nil if this manager does not lead.
     func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus?
 
+    /// What the leader knows of standby copies, and its monotonic time; nil if this manager does not lead.
+    func failoverState() async -> (failover: Failover, now: Duration)?
+
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -60,6 +63,8 @@ extension ClusterOperations {
     public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] { [] }
     /// Without a term there are no proxies.
     public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? { nil }
+    /// Without a term no node reports on its copies.
+    public func failoverState() async -> (failover: Failover, now: Duration)? { nil }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

@@ -12,10 +12,12 @@ struct ClusterVolumeRoutes: Sendable {
         leader.get("/cluster/volumes", .read(.volume, .byLabels)) { api, request in
             try Self(api: api).checkLevel()
             let view = try api.view(for: request)
-            let snapshot = view.snapshot
-            let records = request.query["node"].map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
+            let (overview, node) = (await api.volumeOverview(), request.query["node"])
+            let snapshot = overview.snapshot
+            let records = node.map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
             return try .json(
-                records.filter { view.shows($0) && snapshot.counts($0) }.map { Self.summary(of: $0, snapshot) })
+                records.filter { view.shows($0) && snapshot.counts($0) }.map(overview.summary)
+                    + (node == nil ? overview.orphans(where: view.shows) : []))
         }
         leader.post("/cluster/volumes/bind", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, choice, view in
@@ -41,11 +43,10 @@ struct ClusterVolumeRoutes: Sendable {
             transaction = choices.transaction
             return records
         }
-        let snapshot = api.snapshot
-        return try .json(records.map { Self.summary(of: $0, snapshot) })
+        return try .json(records.map(await api.volumeOverview().summary))
     }
 
-    private func checkLevel() throws(HTTPError) {
+    func checkLevel() throws(HTTPError) {
         guard !api.proposer.reaches(level: CommandLevel.volumes) else { return }
         throw HTTPError(.notImplemented, "not all managers keep records of volumes yet. Upgrade all managers first")
     }
@@ -59,40 +60,6 @@ struct ClusterVolumeRoutes: Sendable {
                 for record in records.prefix(Command.writesLimit) { transaction.delete(ClusterVolume.self, record.id) }
                 return records.count <= Command.writesLimit
             }
-        }
-    }
-
-    static func summary(of record: ClusterVolume, _ snapshot: Snapshot) -> VolumeSummary {
-        let node = snapshot.get(Node.self, record.nodeID)
-        let global = snapshot.taskSet(onNode: record.nodeID).filter { task in
-            task.slot == nil && task.status.state.isOnNode
-                && task.localVolumeNames(nodeID: record.nodeID, node?.description).contains(record.volume.name)
-        }
-        let slots = record.slots.isEmpty ? [record.volume.owner].compactMap(\.self) : record.slots
-        let users = slots.map { slot in
-            if snapshot.service(usingSlot: slot) == nil { return "\(slot) (removed)" }
-            let isHere =
-                record.slots.contains(slot)
-                || snapshot.taskSet(onNode: record.nodeID).contains {
-                    $0.desiredState <= .running && $0.slotName == slot
-                }
-            return isHere ? slot : "\(slot) (moved)"
-        }
-        return VolumeSummary(
-            record, status: status(of: record, on: node, snapshot),
-            users: users + Set(global.map(\.serviceName)).sorted() + (record.volume.containers ?? []))
-    }
-
-    private static func status(of record: ClusterVolume, on node: Node?, _ snapshot: Snapshot) -> String {
-        if record.isReleased == true, record.slots.allSatisfy({ snapshot.service(usingSlot: $0) == nil }) {
-            return "released"
-        }
-        guard let node, !node.status.hasLeft else { return "node left" }
-        if node.status.state == .down { return "node down" }
-        return switch record.state {
-        case .present: "ok"
-        case .missing: "missing"
-        case .expected, .requested: "not created yet"
         }
     }
 }

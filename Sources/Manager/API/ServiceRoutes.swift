@@ -256,6 +256,10 @@ struct ServiceRoutes: Sendable {
         [
             (spec.placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (spec.isJob, CommandLevel.jobs, "jobs"),
+            (
+                spec.taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,
+                "the volume driver martlet"
+            ),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

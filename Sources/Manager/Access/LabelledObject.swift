@@ -38,6 +38,19 @@ extension ClusterVolume: LabelledObject {
     func accessLabels(in snapshot: Snapshot) -> [String: String] { volume.labels ?? [:] }
 }
 
+extension VolumeCopies: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .volume }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { volume.labels ?? [:] }
+}
+
+extension VolumeOperation: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .volume }
+    /// The labels that all of its volumes have.
+    func accessLabels(in snapshot: Snapshot) -> [String: String] {
+        (volumes.first?.labels ?? [:]).filter { label in volumes.allSatisfy { $0.labels?[label.key] == label.value } }
+    }
+}
+
 extension FileObject: LabelledObject {
     static var accessKind: AccessPolicy.Kind { Kind.kind }
     func accessLabels(in snapshot: Snapshot) -> [String: String] { spec.labels ?? [:] }

@@ -30,6 +30,8 @@ struct Reconciler {
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))
+        OperationPlanner.plan(&draft)
+        if scope.isWide || scope.hasVolumeChanges { StandbyPlanner.plan(&draft) }
         FirstBindings.plan(&draft)
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)

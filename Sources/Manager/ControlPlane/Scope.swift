@@ -12,7 +12,7 @@ struct Scope: Equatable {
     private(set) var networks: Set<String> = []
     /// Whether a node came, went or changed, so that others than its tasks may be concerned: global services, and tasks that wait.
     private(set) var hasNodeChanges = false
-    /// Whether a record of a volume changed, which tasks may be waiting for.
+    /// Whether a volume, its copies or an operation on it changed, which tasks may be waiting for.
     private(set) var hasVolumeChanges = false
 
     static let all = Scope(isAll: true)
@@ -43,6 +43,7 @@ extension Scope {
             guard old?.matters != new?.matters, let record = new ?? old else { break }
             hasVolumeChanges = true
             nodes.insert(record.nodeID)
+        case VolumeOperation.table, VolumeCopies.table: hasVolumeChanges = true
         case Cluster.table, ProxyConfiguration.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.

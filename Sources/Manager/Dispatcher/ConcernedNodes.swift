@@ -27,6 +27,12 @@ enum ConcernedNodes: Equatable {
                 for task in [change.before(ClusterTask.self), change.after(ClusterTask.self)] {
                     if let nodeID = task?.nodeID { add(nodeID) }
                 }
+            // Nodes that fetch volumes from it need its new address.
+            case Node.table
+            where change.before(Node.self)?.clusterAddress.map({ $0 != change.after(Node.self)?.clusterAddress ?? $0 })
+                == true:
+                self = .all
+                return
             // What others see of it is in the networks, which are compared from plan to plan.
             case Node.table: add(change.id)
             case Service.table where change.changesLocalPorts:

@@ -85,8 +85,9 @@ extension Dispatcher {
     /// takes nothing more: its agent comes back.
     func deliver(to session: AgentSession) async {
         for await _ in session.signal.wakes {
-            guard let plan else { continue }
             do {
+                if plan != nil { try await sendVolumeOrders(to: session) }
+                guard let plan else { continue }
                 guard plan.knows(session.nodeID) else {
                     // The plan may be older than the node. The next round wakes this session again.
                     if store.snapshot.has(Node.self, session.nodeID) { continue }
@@ -116,7 +117,7 @@ extension Dispatcher {
         }
     }
 
-    private func resume(_ session: AgentSession, after pause: Duration) {
+    func resume(_ session: AgentSession, after pause: Duration) {
         // At most one for each session; one that outlives its session does nothing.
         Task { [clock] in
             try? await clock.sleep(for: pause)

@@ -38,6 +38,9 @@ actor Dispatcher {
     nonisolated let proxyChanges = Signal()
     /// The proxy sessions of the connected agents that announce `.routes`, by node ID.
     var proxies: [String: ProxySession] = [:]
+    /// The orders for its volumes that each agent was told, by session ID.
+    var volumeOrders: [String: VolumeOrders] = [:]
+    var failover: Failover
     /// Images that each agent was told to keep, by session id.
     var keptImages: [String: [ServiceImage]] = [:]
     /// Wakes the rounds of assignments.
@@ -72,6 +75,7 @@ actor Dispatcher {
         reports = StatusReports(store: store, proposer: proposer, clock: clock)
         registrations = Registrations(store: store, proposer: proposer, clock: clock)
         liveness = Liveness(store.snapshot, begin: clock.monotonic)
+        failover = Failover(termBegin: clock.monotonic)
     }
 
     /// Until the task is cancelled: the term's end. Agents are sent away then; their tasks go on.
@@ -84,6 +88,7 @@ actor Dispatcher {
             group.addTask { await self.assign() }
             group.addTask { await self.keepImages() }
             group.addTask { await self.sweep() }
+            group.addTask { await self.promoteCopies() }
             await group.next()
             group.cancelAll()
         }
@@ -164,6 +169,7 @@ actor Dispatcher {
         log.info("agent disconnected", ["node": session.nodeID, "session": session.id])
         deliveries[session.id] = nil
         keptImages[session.id] = nil
+        volumeOrders[session.id] = nil
         guard sessions[session.nodeID]?.id == session.id else { return }
         sessions[session.nodeID] = nil
         forgetReports(of: session.nodeID)
@@ -175,6 +181,7 @@ actor Dispatcher {
         usage.forget(nodeID)
         traffic.forget(nodeID)
         proxies[nodeID] = nil
+        failover.note(nil, from: nodeID, at: clock.monotonic)
     }
 
     private func listen(to session: AgentSession) async throws {
@@ -227,6 +234,11 @@ actor Dispatcher {
             guard sessions[session.nodeID]?.id == session.id, plan?.proxies.nodeIDs.contains(session.nodeID) == true
             else { return }
             traffic.apply(report, from: session.nodeID)
+        case .volumeActivity(let activity):
+            if sessions[session.nodeID]?.id == session.id {
+                failover.note(activity, from: session.nodeID, at: clock.monotonic)
+            }
+        case .leaseRequest(let nanoseconds): try await grantLeases(to: session, askedAt: nanoseconds)
         }
     }
 
@@ -237,11 +249,6 @@ actor Dispatcher {
     private func register(_ nodeID: String, _ registration: Registration) async throws {
         try await registrations.write(registration, of: nodeID)
         clocks[nodeID] = nil
-    }
-
-    private func record(_ volumes: VolumeReport, of nodeID: String, isFirst: Bool) async throws {
-        try await VolumeInventory(report: volumes, nodeID: nodeID, isFirst: isFirst).write(
-            to: store, through: proposer, clock: clock)
     }
 
     /// A clock that differs from the leader's is said where users look. What is decided does not depend on it.

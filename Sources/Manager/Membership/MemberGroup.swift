@@ -44,6 +44,9 @@ public protocol MemberGroup: Sendable {
     /// Whether this manager leads the group. It begins to plan and to dispatch a moment later.
     var isLeading: Bool { get }
 
+    /// Returns once a quorum has confirmed that this manager still leads. The store then shows all that was committed before the call.
+    func confirmLeadership() async throws
+
     /// Voters and learners, sorted by place.
     func members() async -> [GroupMember]
 

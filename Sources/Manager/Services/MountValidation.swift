@@ -22,12 +22,17 @@ enum MountValidation {
             guard mount.source?.isEmpty != false else { throw wrong("field Source must not be specified") }
         case .volume:
             let driver = mount.volumeOptions?.driverConfig?.name ?? ""
-            if let source = mount.source, !source.isEmpty, driver.isEmpty || driver == "local",
+            if let source = mount.source, !source.isEmpty, driver.isEmpty || driver == "local" || mount.hasSnapshots,
                 !ObjectName.isValid(source)
             {
                 throw wrong(
                     "\"\(source.prefix(200))\" is not a volume name, which has two or more letters, digits, '_', '.' and '-'. "
                         + "For a directory of the node use type=bind")
+            }
+            if mount.hasSnapshots {
+                do { _ = try VolumeSettings(mount.volumeOptions?.driverConfig?.options ?? [:]) } catch {
+                    throw wrong(error.description)
+                }
             }
             if let subpath = mount.volumeOptions?.subpath, !subpath.isEmpty {
                 guard mount.source?.isEmpty == false else {

@@ -66,7 +66,7 @@ struct ServiceReach: Sendable {
 
     /// Whether the mount gives options, or may mean a volume that some node has with options of the local driver.
     private func hasDriverOptions(_ mount: Mount, guessesNames: Bool) -> Bool {
-        if mount.volumeOptions?.driverConfig?.options?.isEmpty == false { return true }
+        if mount.volumeOptions?.driverConfig?.options?.isEmpty == false, !mount.hasSnapshots { return true }
         guard let name = mount.volumeName else { return false }
         // Placeholders can stand for any text.
         let (start, placeholders) = name.cut(bytes: "{{")

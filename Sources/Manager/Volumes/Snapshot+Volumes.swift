@@ -7,6 +7,10 @@ extension Snapshot {
     /// The copies of a volume on all nodes.
     func volumes(named name: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.name, name) }
 
+    func volume(_ name: String, on nodeID: String) -> ClusterVolume? {
+        get(ClusterVolume.self, ClusterVolume.id(name, on: nodeID))
+    }
+
     func volumes(onNode id: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.node, id) }
 
     func volumes(boundTo slot: String) -> [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.slot, slot) }

@@ -19,8 +19,10 @@ struct VolumeCheck {
     /// - Throws: `Refusal` for an external volume of a stack that no node has, and for changed options of a volume that exists.
     func check() throws {
         for mount in mounts where !mount.uses("{{") {
-            guard let volume = mount.volumeName, spec.stack != nil else { continue }
+            guard let volume = mount.volumeName else { continue }
             try Refusal.naming(.mount(mount.target)) {
+                if mount.hasSnapshots { try checkIsConverted(volume) }
+                guard spec.stack != nil else { return }
                 // Stacks label the volumes that they create.
                 if mount.volumeOptions?.labels?[StackLabel.name] == nil {
                     try checkExistence(of: volume)
@@ -54,6 +56,19 @@ struct VolumeCheck {
             "\(spec.name ?? "") and \(original.name ?? "") would run the same program on the volume \(volume), which destroys a "
                 + "database. If the service was renamed, deploy with --prune. Otherwise set the label "
                 + "\(VolumeLabel.allowsOverlap)=true")
+    }
+
+    /// Its node would refuse the task, because a volume cannot change its driver in place.
+    private func checkIsConverted(_ volume: String) throws(Refusal) {
+        let plain = snapshot.volumes(named: volume).first { record in
+            record.state == .present && record.volume.lineage == nil && record.isReleased != true
+                && snapshot.read(Node.self, record.nodeID) { ConstraintEnforcer.fits(service, on: $0) } == true
+        }
+        guard let plain else { return }
+        throw Refusal(
+            .invalid,
+            "the volume \(volume) exists on \(plain.hostname) with the driver \(plain.volume.driver). Convert it first with "
+                + "'clusterctl volume move --driver martlet \(volume) NODE'")
     }
 
     private func checkExistence(of volume: String) throws(Refusal) {

@@ -4,11 +4,12 @@ internal import Store
 
 /// Brings the records of a node's volumes in line with its report.
 struct VolumeInventory {
-    private enum Limits {
+    enum Limits {
         /// Writes in one transaction. Taking a record over needs up to three.
         static let writes = Command.writesLimit - 3
         /// A size is written again when it has changed by more than one part in so many.
         static let sizeSteps: Int64 = 10
+        static let errorCharacters = 600
     }
 
     let report: VolumeReport
@@ -25,6 +26,11 @@ struct VolumeInventory {
     /// - Returns: false if more is to be written than fits the transaction.
     func write(to transaction: inout Transaction) throws -> Bool {
         guard let node = transaction.get(Node.self, nodeID) else { return true }
+        return try noteCopies(in: &transaction) && noteVolumes(on: node, in: &transaction)
+            && noteSteps(in: &transaction)
+    }
+
+    private func noteVolumes(on node: Node, in transaction: inout Transaction) throws -> Bool {
         let volumes = report.volumes.prefix(VolumeReport.limit)
         for volume in volumes {
             guard transaction.count < Limits.writes else { return false }
@@ -50,7 +56,8 @@ struct VolumeInventory {
             record.volume.size = known
         }
         record.volume.size = record.volume.size.map { max(0, $0) }
-        (record.state, record.engineID, record.hostname) = (.present, report.engineID, node.description.hostname)
+        record.state = volume.isLost == true ? .missing : .present
+        (record.engineID, record.hostname) = (report.engineID, node.description.hostname)
         let former = transaction.snapshot.volumes(named: volume.name).first { isOfThisFolder($0, transaction.snapshot) }
         if let former {
             record.slots = Set(record.slots + former.slots).sorted()
@@ -67,7 +74,7 @@ struct VolumeInventory {
 
     /// Whether the record is of a node that this host was before it joined again. A cloned machine has the same engine ID, but another
     /// host name.
-    private func isOfThisFolder(_ record: ClusterVolume, _ snapshot: Snapshot) -> Bool {
+    func isOfThisFolder(_ record: ClusterVolume, _ snapshot: Snapshot) -> Bool {
         guard record.nodeID != nodeID, record.engineID == report.engineID else { return false }
         guard let former = snapshot.get(Node.self, record.nodeID), !former.status.hasLeft else { return true }
         guard former.status.state == .down, let node = snapshot.get(Node.self, nodeID) else { return false }
@@ -76,6 +83,7 @@ struct VolumeInventory {
 
     private func noteAbsence(of record: ClusterVolume, in transaction: inout Transaction) throws {
         switch record.state {
+        case .missing where record.slots.isEmpty: transaction.delete(ClusterVolume.self, record.id)
         case .requested, .missing: break
         case .expected: if !transaction.snapshot.counts(record) { transaction.delete(ClusterVolume.self, record.id) }
         case .present where isFirst && !record.slots.isEmpty:

@@ -57,11 +57,15 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let routes = DispatchFeatures(rawValue: 1 << 23)
     /// An agent's node has HAProxy. Only such nodes get routes and certificates.
     public static let proxy = DispatchFeatures(rawValue: 1 << 24)
+    /// An agent takes `volumeOrders` and `leases`, and serves the purpose `volumes`. A manager takes `volumeActivity` and `leaseRequest`.
+    public static let volumeOrders = DispatchFeatures(rawValue: 1 << 25)
+    /// An agent's node has btrfs-progs. Only such nodes get volumes of the driver `martlet`.
+    public static let btrfs = DispatchFeatures(rawValue: 1 << 27)
 
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
-        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes,
+        .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes, .volumeOrders,
     ]
 }

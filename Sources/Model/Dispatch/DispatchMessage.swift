@@ -29,6 +29,10 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     /// The state of the node's proxy, after a change. For managers that take `.routes`, as is the next.
     case proxy(ProxyReport)
     case traffic(TrafficReport)
+    /// For managers that take `.volumeOrders`, as is the next.
+    case volumeActivity(VolumeActivity)
+    /// Asks for the leases of the node's volumes with `failover=auto`. They count from this reading of the node's monotonic clock.
+    case leaseRequest(nanoseconds: Int64)
 }
 
 /// A message from a manager to an agent.
@@ -61,6 +65,10 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     case attachmentRefused(taskID: String, reason: String)
     /// What the node's proxy is to serve. For agents that take `.routes`.
     indirect case proxy(ProxyChanges)
+    /// For agents that take `.volumeOrders`, as is the next.
+    indirect case volumeOrders(VolumeOrders)
+    /// The answer to `leaseRequest`: the volumes that the node may go on writing to.
+    case leases(nanoseconds: Int64, lineages: [String])
 }
 
 /// The bounds and periods of the dispatcher protocol.

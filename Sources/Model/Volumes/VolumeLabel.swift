@@ -54,7 +54,10 @@ extension Mount {
         NodeVolume.mounting(driver: volumeOptions?.driverConfig?.name, options: volumeOptions?.driverConfig?.options)
     }
 
-    /// The same for a folder of the node that outlives the task. What a driver or its options mount may be the same on every node.
+    /// Whether it names the driver `martlet`.
+    public var hasSnapshots: Bool { volumeOptions?.driverConfig?.name == VolumeSettings.driver }
+
+    /// The name of its volume if that is a folder of the node that outlives the task. What a driver or its options mount may be the same on every node.
     public var localVolumeName: String? {
         guard let name = volumeName, mounting == nil, !uses(".Task.ID"), !uses(".Task.Name") else { return nil }
         return name

@@ -9,7 +9,8 @@ public struct VolumeLimit: Codable, Sendable, Equatable {
         self.sources = sources
     }
 
-    /// Whether the limit applies to a mount. It applies to all anonymous volumes. Only an administrator can give a mount a driver.
+    /// Whether the limit applies to a mount. It applies to all anonymous volumes. Only an administrator can give a mount a driver other
+    /// than `martlet`.
     public func covers(_ mount: Mount) -> Bool {
         (mount.type ?? .volume) == .volume && mount.mounting == nil && mount.volumeName.map(sources.contains) ?? true
     }

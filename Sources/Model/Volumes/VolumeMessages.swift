@@ -7,7 +7,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var node: String
     /// Bytes of its files; nil if they were not counted.
     public var size: Int64?
-    /// `ok`, or what a user should know: `node down`, `missing`, `released`.
+    /// `ok`, or what a user should know: `node down`, `missing`, `released`, `set aside`, `moving to host2`.
     public var status: String
     /// The slots that are bound to it, such as `db.1`.
     public var slots: [String]
@@ -15,6 +15,10 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var users: [String]
     /// The labels that its node has reported; nil for none.
     public var labels: [String: String]?
+    /// Its standby copies; nil for none.
+    public var copies: [CopySummary]?
+    /// What needs a person, as a sentence.
+    public var warning: String?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {
         name = record.volume.name
@@ -38,6 +42,8 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         case users = "Users"
         case slots = "Slots"
         case labels = "Labels"
+        case copies = "Copies"
+        case warning = "Warning"
     }
 }
 

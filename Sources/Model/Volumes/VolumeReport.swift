@@ -9,6 +9,22 @@ public struct VolumeReport: Codable, Sendable, Equatable {
     public var engineID: String
     /// Sorted by name.
     public var volumes: [NodeVolume]
+    /// The standby copies that it keeps; nil if it cannot tell.
+    public var standbys: [Standby]?
+    /// The last step of each operation in its orders, by the operation's ID.
+    public var steps: [String: VolumeOperation.Step]?
+
+    /// A standby copy on the node.
+    public struct Standby: Codable, Sendable, Equatable {
+        /// With its lineage.
+        public var volume: NodeVolume
+        public var isComplete: Bool
+
+        public init(_ volume: NodeVolume, isComplete: Bool) {
+            self.volume = volume
+            self.isComplete = isComplete
+        }
+    }
 
     public init(engineID: String, volumes: [NodeVolume]) {
         self.engineID = engineID
@@ -18,8 +34,16 @@ public struct VolumeReport: Codable, Sendable, Equatable {
 
 /// A volume, as its node describes it.
 public struct NodeVolume: Codable, Sendable, Equatable {
+    /// Why a volume was given another name.
+    public enum SetAside: String, Codable, Sendable {
+        /// Another node has the same data, or newer data.
+        case moved
+        /// A copy was promoted in its place. It may have writes which that copy lacks.
+        case diverged
+    }
+
     public var name: String
-    /// Nil for a plain folder of the node. Otherwise see `mounting(driver:options:)`.
+    /// Nil if its data is on the node. Otherwise see `mounting(driver:options:)`.
     public var mounting: String?
     /// Bytes of its files; nil until they are counted.
     public var size: Int64?
@@ -29,6 +53,12 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     public var containers: [String]?
     /// See `VolumeLabel.reported(_:with:)`; nil for none.
     public var labels: [String: String]?
+    /// For the driver `martlet`: the ID of its `VolumeCopies`, and its options.
+    public var lineage: String?
+    public var options: [String: String]?
+    /// True if the node knows the volume, and does not find its data.
+    public var isLost: Bool?
+    public var setAside: SetAside?
 
     public init(name: String, mounting: String? = nil, owner: String? = nil, labels: [String: String]? = nil) {
         self.labels = labels
@@ -44,19 +74,26 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case owner = "Owner"
         case containers = "Containers"
         case labels = "Labels"
+        case lineage = "Lineage"
+        case options = "Options"
+        case isLost = "Lost"
+        case setAside = "SetAside"
     }
 
     /// The driver's name.
-    public var driver: String { mounting.map { String($0.cut(byte: " ").before) } ?? "local" }
+    public var driver: String {
+        mounting.map { String($0.cut(byte: " ").before) } ?? (lineage == nil ? "local" : VolumeSettings.driver)
+    }
 
     /// The name for messages. That of an anonymous volume has 64 digits.
     public var shortName: String { owner == nil ? name : String(name.prefix(12)) }
 
-    /// The driver and a digest of its options, which may contain passwords; nil for the local driver without options.
+    /// The driver and a digest of its options, which may contain passwords; nil for the local driver without options, and for
+    /// the driver `martlet`.
     public static func mounting(driver: String?, options: [String: String]?) -> String? {
         let driver = driver.flatMap { $0.isEmpty ? nil : $0 } ?? "local"
         let pairs = (options ?? [:]).map { Array("\($0.key)=\($0.value)".utf8) + [0] }
-        guard driver != "local" || !pairs.isEmpty else { return nil }
+        guard driver != VolumeSettings.driver, driver != "local" || !pairs.isEmpty else { return nil }
         let digest = Digest.sha256(Array(pairs.sorted { $0.lexicographicallyPrecedes($1) }.joined()))
         return "\(driver) \(Digest.hex(digest.prefix(8)))"
     }

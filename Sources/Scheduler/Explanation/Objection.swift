@@ -10,6 +10,8 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
     case encryption
     /// The task is on a network that has IPv6 addresses.
     case ipv6
+    /// The task has a volume of the driver `martlet`.
+    case btrfs
     case constraint(Constraint, actual: String)
     /// No task of that service is there, with which the task is to be.
     case without(String)
@@ -30,6 +32,7 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
         case .encryption:
             return "cannot encrypt: install wireguard-tools there, and wireguard-go if its kernel has no WireGuard"
         case .ipv6: return "has no IPv6 for containers: its kernel has it disabled, or its version is an earlier one"
+        case .btrfs: return "cannot keep volumes of the driver martlet: install btrfs-progs there"
         case .constraint(let constraint, let actual): return Self.text(constraint, actual)
         case .without(let name): return "runs no task of \(name)"
         case .beside(let name): return "runs a task of \(name)"
@@ -63,6 +66,7 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
         case .version: .version
         case .encryption: .encryption
         case .ipv6: .ipv6
+        case .btrfs: .btrfs
         case .constraint: .constraints
         case .without: .without
         case .beside: .beside

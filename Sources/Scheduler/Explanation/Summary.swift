@@ -45,6 +45,7 @@ struct Summary {
         case .version: "\(several) to be upgraded first, for options that the version there does not know"
         case .encryption: "no encryption on \(several): install wireguard-tools there"
         case .ipv6: "no IPv6 for containers on \(several)"
+        case .btrfs: "no volumes of the driver martlet on \(several): install btrfs-progs there"
         case .constraints: "scheduling constraints not satisfied on \(several): \(named)"
         case .without: "no task of \(named) on \(several)"
         case .beside: "to be apart from \(named) on \(several)"

@@ -44,6 +44,9 @@ public struct PendingTask: Sendable, Equatable {
             companions: companions)
         if task.mainTask != nil { features.insert(.groups) }
         if task.spec.mountsVolumeParts { features.insert(.volumeParts) }
+        if task.spec.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true {
+            features.formUnion([.volumeOrders, .btrfs])
+        }
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.requestsDevices { features.insert(.devices) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }

@@ -38,11 +38,14 @@ struct NodeColumns {
 
         /// Whether the version there would leave out something that the task needs.
         func isBeyond(_ node: NodeTraits) -> Bool {
-            isBeyondFirstRelease && node.isOfFirstRelease || !features.subtracting(.ipv6).isSubset(of: node.features)
+            isBeyondFirstRelease && node.isOfFirstRelease
+                || !features.subtracting([.ipv6, .btrfs]).isSubset(of: node.features)
         }
 
         /// Whether the task would have no IPv6 address there, and needs one. No upgrade helps where the host has no IPv6.
         func lacksIPv6(_ node: NodeTraits) -> Bool { features.contains(.ipv6) && !node.features.contains(.ipv6) }
+
+        func lacksBtrfs(_ node: NodeTraits) -> Bool { features.contains(.btrfs) && !node.features.contains(.btrfs) }
 
         /// Everything in which the node fails it.
         func objections(to node: NodeTraits, _ constraints: ConstraintSet) -> [Objection] {
@@ -55,6 +58,7 @@ struct NodeColumns {
             if isBeyond(node) { objections.append(.version) }
             if isEncrypted && !node.encrypts { objections.append(.encryption) }
             if lacksIPv6(node) { objections.append(.ipv6) }
+            if lacksBtrfs(node) { objections.append(.btrfs) }
             for constraint in constraints.constraints where !constraint.isSatisfied(by: node) {
                 objections.append(.constraint(constraint, actual: constraint.subject.value(on: node)))
             }
@@ -84,6 +88,7 @@ struct NodeColumns {
             if demand.isBeyond(node.traits) { return .version }
             if demand.isEncrypted && !node.traits.encrypts { return .encryption }
             if demand.lacksIPv6(node.traits) { return .ipv6 }
+            if demand.lacksBtrfs(node.traits) { return .btrfs }
             return constraints.isSatisfied(by: node.traits) ? nil : .constraints
         }
         if obstacles.count >= NodeColumns.maximumKept { obstacles = [:] }

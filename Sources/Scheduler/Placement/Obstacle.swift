@@ -6,6 +6,7 @@ enum Obstacle: Int {
     case version
     case encryption
     case ipv6
+    case btrfs
     case constraints
     case without
     case beside

@@ -74,6 +74,7 @@ final class TestMembers: MemberGroup, ClusterOperations {
     func managers() async -> [ManagerEndpoint] { [ManagerEndpoint(nodeID: "m1", address: "192.0.2.9:2377")] }
     var knowsLeader: Bool { state.withLock { $0.knowsLeader } }
     var isLeading: Bool { state.withLock { $0.isLeading } }
+    func confirmLeadership() {}
     func commandLevel() async -> Int { state.withLock { $0.level } }
     var consensus: ConsensusSettings {
         ConsensusSettings(

@@ -68,6 +68,8 @@ struct Draft {
         }
     }
 
+    mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }
+
     mutating func delete(task id: String) {
         guard let task = snapshot.get(ClusterTask.self, id) else { return }
         do { try transaction.remove(task) } catch { preconditionFailure("a planner renamed a network: \(error)") }

@@ -11,6 +11,8 @@ struct VolumePlacement {
     private let snapshot: Snapshot
     private let now: Timestamp
     private let context: PlacementContext
+    /// Those during which no task may start with their volumes.
+    private let operations: [VolumeOperation]
     /// The slot that is placed first, by stack and new shared volume. The others follow it in the next round.
     private var creators: [String: String] = [:]
     /// The time at which the youngest service of each stack was created.
@@ -20,6 +22,7 @@ struct VolumePlacement {
         self.now = now
         self.snapshot = snapshot
         self.context = context
+        operations = snapshot.operations.filter(\.holdsTasks)
     }
 
     /// - Parameters:
@@ -27,7 +30,12 @@ struct VolumePlacement {
     ///   - load: the present load of a node, by its ID.
     mutating func direct(_ group: inout SchedulingPass.Group, load: (String) -> NodeLoad?) {
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
-        switch VolumeHome(volumes, snapshot) {
+        let home = VolumeHome(volumes, snapshot)
+        let operation = operations.first { operation in
+            home.records.contains { operation.concerns($0.volume.name, on: $0.nodeID) }
+        }
+        if let operation { return group.hold(VolumeWait.text(for: operation, snapshot)) }
+        switch home {
         case .anywhere: chooseFirstNode(&group, volumes)
         case .undecided(let records): group.hold(VolumeWait.text(for: volumes.slot, among: records))
         case .node(let records):

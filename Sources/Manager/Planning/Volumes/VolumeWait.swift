@@ -12,9 +12,14 @@ enum VolumeWait {
     ) -> String {
         let host = records[0].hostname
         let begin = "\(prefix)\(names(records)) on node \(host)"
-        let advise = { (cause: String, remedy: String) in
-            "\(begin): \(cause). \(remedy), or give the data up with 'clusterctl volume release \(slot)'"
+        let copied = records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }.first {
+            copies in
+            !snapshot.isServed(copies) && copies.standbys.contains { $0.state == .complete }
         }
+        let otherWay =
+            copied.map { "use a standby copy with 'clusterctl volume promote \($0.volume.name)'" }
+            ?? "give the data up with 'clusterctl volume release \(slot)'"
+        let advise = { (cause: String, remedy: String) in "\(begin): \(cause). \(remedy), or \(otherWay)" }
         guard let node = snapshot.get(Node.self, records[0].nodeID), !node.status.hasLeft else {
             return advise("the node has left the cluster", "Join it again")
         }
@@ -28,6 +33,16 @@ enum VolumeWait {
         if !node.keepsBoundTasks { return advise("the node is drained", "Run 'clusterctl node activate \(host)'") }
         guard let objection else { return "\(begin): another task there is still stopping" }
         return advise(objection, "Change the service or the node so that it fits")
+    }
+
+    /// For a task that an operation holds.
+    static func text(for operation: VolumeOperation, _ snapshot: Snapshot) -> String {
+        let target = snapshot.hostname(of: operation.targetID)
+        let reason =
+            operation.isMove
+            ? "it is moving to \(target)"
+            : operation.isPromotion ? "its copy on \(target) is being promoted" : "a snapshot is being restored"
+        return "\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)"
     }
 
     /// For a slot that has several nodes to choose from.

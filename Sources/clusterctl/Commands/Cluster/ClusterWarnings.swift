@@ -19,7 +19,8 @@ struct ClusterWarnings {
         let names = nodes.namesByID
         let waits = services.flatMap { $0.serviceStatus?.volumeWaits ?? [] }.sorted()
         let ports = services.flatMap { $0.portWarnings(nodes: names) }
-        return (waits + spreadVolumes + ports + nodeProblems + oldEntries).map { Terminal.harmless($0) }
+        return (waits + volumes.compactMap(\.warning).sorted() + spreadVolumes + ports + nodeProblems + oldEntries).map
+        { Terminal.harmless($0) }
     }
 
     /// What nodes report about their hosts. The report of a node that is down may be outdated.

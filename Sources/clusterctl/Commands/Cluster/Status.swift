@@ -38,11 +38,9 @@ enum Status: Command {
             }
             return session.console.line(all.pretty)
         }
-        var volumes: [VolumeSummary] = []
-        if services.contains(where: { $0.value.spec.stack != nil }) {
-            // Earlier managers keep no records of volumes, and a token may lack the right to list them.
-            volumes = (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
-        }
+        // Earlier managers keep no records of volumes, and a token may lack the right to list them.
+        let volumes =
+            nodes.isEmpty ? [] : (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         let routes = services.contains { RouteSet.mayBeIn($0.value.spec) } ? try? await session.routes().value : nil
         session.console.write(text(info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes))
     }

@@ -72,7 +72,7 @@ enum DrainWait {
     }
 
     private static let boundHint =
-        "Use --stop-all to stop them until 'clusterctl node activate', or 'clusterctl volume release TASK' to move one without its data."
+        "Use --move-volumes to move them with their data, or --stop-all to stop them until 'clusterctl node activate'."
 
     /// Tasks that have not ended on their node.
     static func remaining(_ tasks: [ClusterTask]) -> [ClusterTask] {

@@ -11,6 +11,8 @@ enum NodeDrain: Command {
             .flag(
                 "stop-all",
                 "Also stop the tasks whose volumes are on the node. They start there again after 'node activate'"),
+            .flag("move-volumes", "Move the volumes that keep tasks on the node to other nodes, with these tasks"),
+            VolumeMove.bandwidthOption, .flag("plan", "With --move-volumes: show what would move, and change nothing"),
             .flag("detach", short: "d", "Do not wait"),
             .value("timeout", "DURATION", "How long to wait (default 5m)"),
         ],
@@ -23,6 +25,20 @@ enum NodeDrain: Command {
         guard !arguments.flag("wait") || !arguments.flag("detach") else {
             throw arguments.usage("--wait and --detach cannot be used together")
         }
+        let movesVolumes = arguments.flag("move-volumes")
+        guard
+            movesVolumes ? !arguments.flag("stop-all") : !arguments.flag("plan") && arguments.value("bandwidth") == nil
+        else {
+            throw arguments.usage("--plan and --bandwidth need --move-volumes, which cannot be used with --stop-all")
+        }
+        if movesVolumes {
+            // Nothing is drained unless all volumes can go.
+            let plans = try await moveVolumes(of: arguments.positionals, isPlan: true, arguments, in: session)
+            if arguments.flag("plan") {
+                return session.console.line(
+                    plans.isEmpty ? "no volume would move" : plans.map(\.plan).joined(separator: "\n"))
+            }
+        }
         var drained: [Node] = []
         try await session.forEach(arguments.positionals) { name in
             let node = try await NodeUpdate.change(name, session) { spec in
@@ -34,10 +50,30 @@ enum NodeDrain: Command {
             session.console.line(node.displayName)
             drained.append(node)
         }
-        if arguments.flag("wait") || session.console.isInteractive && !arguments.flag("detach") {
+        if movesVolumes {
+            let moves = try await moveVolumes(of: drained.map(\.id), isPlan: false, arguments, in: session)
+            for move in moves { session.console.line(move.plan) }
+            if arguments.flag("detach") { return }
+            try await OperationWait.run(moves, in: session)
+        }
+        if movesVolumes || arguments.flag("wait") || session.console.isInteractive && !arguments.flag("detach") {
             try await DrainWait.run(drained, arguments, in: session)
         } else if !arguments.flag("stop-all") {
             await DrainWait.warnOfBoundTasks(on: drained, in: session)
         }
+    }
+
+    private static func moveVolumes(
+        of nodes: [String], isPlan: Bool, _ arguments: Arguments, in session: Session
+    ) async throws -> [OperationSummary] {
+        var request = OperationRequest()
+        (request.bandwidth, request.isPlan) = (try arguments.bytes("bandwidth"), isPlan)
+        var moves: [OperationSummary] = []
+        for name in nodes {
+            let id = try await NodeInspect.load(name, session).value.id
+            moves += try await session.engine.fetch(
+                [OperationSummary].self, ["cluster", "nodes", id, "move-volumes"], method: .post, json: request)
+        }
+        return moves
     }
 }

@@ -6,14 +6,17 @@ enum VolumeCreate: Command {
         path: ["volume", "create"], summary: "Create a volume on this node",
         positionals: [.init("NAME", "Volume name (default a random one)", .optional)],
         options: [
-            .value("driver", short: "d", "DRIVER", "Volume driver (default local)"),
+            .value("driver", short: "d", "DRIVER", "local (the default), martlet, glusterfs or a plugin"),
             .repeated("opt", short: "o", "KEY=VALUE", "Driver option, such as type=nfs"),
             .repeated("label", short: "l", "KEY=VALUE", "Volume label"),
         ],
         examples: [
             .init(
                 "clusterctl volume create data --opt type=nfs --opt o=addr=192.0.2.9,rw --opt device=:/srv/data",
-                "Create a volume on an NFS server")
+                "Create a volume on an NFS server"),
+            .init(
+                "clusterctl volume create data --driver martlet -o copies=2 -o size=20G",
+                "Create a volume with a standby copy"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

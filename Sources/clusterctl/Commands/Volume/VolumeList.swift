@@ -35,7 +35,7 @@ enum VolumeList: Command {
 
     static func clusterListing(_ volumes: [Fetched<VolumeSummary>]) -> Listing {
         let sorted = volumes.sorted { ($0.value.name, $0.value.node) < ($1.value.name, $1.value.node) }
-        return Listing(
+        var listing = Listing(
             [
                 "VOLUME NAME": "Name", "NODE": "Node", "DRIVER": "Driver", "SIZE": "Size", "STATUS": "Status",
                 "USED BY": "Users",
@@ -48,6 +48,15 @@ enum VolumeList: Command {
                 ]
                 return .init(cells: cells, object: row.raw, id: volume.name)
             })
+        guard sorted.contains(where: { $0.value.copies != nil }) else { return listing }
+        listing.columns.append(.init(header: "COPIES", field: "Copies"))
+        for (place, row) in sorted.enumerated() {
+            let copies = (row.value.copies ?? []).map { copy in
+                "\(copy.node) (\(copy.status == "ok" ? copy.age.map { "\(Int($0))s old" } ?? "ok" : copy.status))"
+            }
+            listing.rows[place].cells.append(copies.joined(separator: ", "))
+        }
+        return listing
     }
 }
 

@@ -229,7 +229,9 @@ import Testing
         try world.report(volumes, from: other)
         try world.settle()
         let snapshot = world.snapshot
-        let rows = snapshot.volumes(named: "anonymous").map { ClusterVolumeRoutes.summary(of: $0, snapshot) }
+        let rows = snapshot.volumes(named: "anonymous").map {
+            VolumeOverview(snapshot, nil, at: world.now).summary(of: $0)
+        }
         let users = Dictionary(uniqueKeysWithValues: rows.map { ($0.node, $0.users) })
         #expect(users == [home: ["db.1 (moved)"], other: ["db.1"]])
     }

@@ -4,6 +4,7 @@ import Images
 import Model
 import Platform
 import Raft
+import Volumes
 
 @testable import Engine
 
@@ -108,6 +109,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
     }
     func size(of name: String) async -> Int64? { 0 }
     func notify(_ listener: Signal) { volumeListener = listener }
+    nonisolated var work: NodeVolumeWork? { nil }
 
     // MARK: Engine
 

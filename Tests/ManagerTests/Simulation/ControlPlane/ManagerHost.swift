@@ -199,6 +199,7 @@ private struct HostMembers: MemberGroup {
     func managers() async -> [ManagerEndpoint] { host.endpoints(life) }
     var knowsLeader: Bool { life.driver.core.leader != nil }
     var isLeading: Bool { life.driver.core.leader == host.place }
+    func confirmLeadership() throws { if !isLeading { throw Fixed() } }
     func members() async -> [GroupMember] { [] }
     func commandLevel() async -> Int { CommandLevel.current }
     var consensus: ConsensusSettings {

@@ -1,0 +1,39 @@
+import Model
+import Platform
+import Volumes
+
+/// Asks the leader of one connection for the leases of the node's volumes, and tells it of transfers and standby copies.
+struct VolumeWorkReporter: Sendable {
+    private enum Limits {
+        static let interval: Duration = .milliseconds(500)
+        /// Nearly the whole lease is left for an election, or a restart of the daemon.
+        static let renewal: Duration = .seconds(2)
+        /// The leader ages the copies by itself. They are reported again when they are so much younger than it thinks.
+        static let ageStep: Int64 = 500
+    }
+
+    let work: NodeVolumeWork
+    let time: any TimeSource
+
+    func run(_ connection: any DispatcherConnection) async throws {
+        var (told, toldAt, nextRenewal) = (VolumeActivity(), time.monotonic, time.monotonic)
+        while true {
+            if time.monotonic >= nextRenewal {
+                nextRenewal = time.monotonic + Limits.renewal
+                if work.needsLeases { try await connection.send(.leaseRequest(nanoseconds: time.nanoseconds)) }
+            }
+            let activity = await work.activity()
+            let passed = (time.monotonic - toldAt).nanoseconds / 1_000_000
+            let hasOtherAges = activity.ages.contains { lineage, age in
+                told.ages[lineage].map { abs($0 + passed - age) > Limits.ageStep } ?? true
+            }
+            if hasOtherAges || activity.ages.count != told.ages.count || activity.received != told.received
+                || activity.problems != told.problems
+            {
+                (told, toldAt) = (activity, time.monotonic)
+                try await connection.send(.volumeActivity(activity))
+            }
+            try await time.pause(for: Limits.interval)
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package import Model
+package import Platform
+import Synchronization
+
+/// The steps by which volumes leave this node and arrive on it. Each of them can be repeated after a crash.
+extension ContainerVolumes {
+    /// The folder in which an operation collects data. It is on the file system of the volumes.
+    package var incomingDirectory: String { store.local.incoming }
+
+    /// The operation that holds each held volume, by the volume's name.
+    package var holds: [String: String] { store.holds.withLock { $0 } }
+
+    /// Keeps further containers from mounting the volume, also after a restart of the daemon.
+    ///
+    /// - Throws: `EngineError.conflict` while containers still have it mounted. It is held all the same.
+    package func hold(_ name: String, by operationID: String) async throws {
+        await store.locks.enter(name)
+        defer { store.locks.leave(name) }
+        guard store.volume(name) != nil else { throw VolumeStore.missing(name) }
+        try await store.setHold(of: name, to: operationID)
+        try refuseMounted(name)
+    }
+
+    /// Lets containers mount the volume again, if this operation holds it.
+    package func release(_ name: String, from operationID: String) async throws {
+        await store.locks.enter(name)
+        defer { store.locks.leave(name) }
+        if holds[name] == operationID { try await store.setHold(of: name, to: nil) }
+    }
+
+    /// Adds a volume whose data exists already.
+    ///
+    /// - Parameter folder: for a plain volume, the folder in `incomingDirectory` that has its `_data`.
+    package func install(_ volume: Volume, from folder: String?) async throws {
+        await store.locks.enter(volume.name)
+        defer { store.locks.leave(volume.name) }
+        guard store.volume(volume.name) == nil else {
+            throw EngineError(.invalid, "a volume \(volume.name) exists there already")
+        }
+        try Volume.check(name: volume.name)
+        let local = store.local
+        try await runOnThread(named: "volume") { try local.add(volume, from: folder) }
+        store.set(volume.name, to: volume)
+        tell("create", volume.name)
+    }
+
+    /// Gives a volume a name that no service mounts, such as `db.old-20260102-030405`.
+    ///
+    /// - Parameter prepare: lets the volume's driver change the new description.
+    package func setAside(
+        _ name: String, as reason: NodeVolume.SetAside, at now: Timestamp,
+        prepare: (inout Volume) async throws -> Void
+    ) async throws {
+        await store.locks.enter(name)
+        defer { store.locks.leave(name) }
+        guard let volume = store.volume(name) else { return }
+        try refuseMounted(name)
+        var aside = store.aside(volume, as: reason, at: now)
+        try await prepare(&aside)
+        let (local, renamed) = (store.local, aside)
+        try await runOnThread(named: "volume") { try local.rename(name, to: renamed) }
+        store.holds.withLock { $0[name] = nil }
+        store.set(aside.name, to: aside)
+        store.set(name, to: nil)
+    }
+
+    private func refuseMounted(_ name: String) throws(EngineError) {
+        guard let container = mounting(name).first else { return }
+        throw EngineError(.conflict, "the container \(container.prefix(12)) still uses the volume \(name)")
+    }
+}
+
+extension VolumeStore {
+    /// The description of a volume once it is set aside. It is no longer anonymous, and belongs to no stack.
+    package func aside(_ volume: Volume, as reason: NodeVolume.SetAside, at now: Timestamp) -> Volume {
+        let digits = "\(now)".filter(\.isNumber)
+        let stem = volume.name.prefix(volume.isAnonymous ? 12 : 200)
+        let name = "\(stem).old-\(digits.prefix(8))-\(digits.dropFirst(8).prefix(6))"
+        var aside = volume.independent(
+            named: self.volume(name) == nil ? name : "\(name)-\(Identifier.randomHex(bytes: 3))")
+        aside.labels[Volume.setAsideLabel] = reason.rawValue
+        return aside
+    }
+}

@@ -1,0 +1,149 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Takes operations on volumes from phase to phase, stops their tasks, and binds the slots to the target in the end.
+///
+/// It runs before the other planners. While the tasks are stopped, `VolumePlacement` holds their successors.
+enum OperationPlanner {
+    /// How long an operation stays when its nodes have cleaned up, so that clients can read its outcome.
+    static let memory: Duration = .seconds(600)
+
+    static func plan(_ draft: inout Draft) {
+        for var operation in draft.snapshot.operations {
+            guard !operation.phase.isOver else {
+                if draft.snapshot.isSettled(operation), draft.now - operation.updatedAt > memory {
+                    draft.delete(operation)
+                }
+                continue
+            }
+            if isComplete(operation, draft.snapshot) {
+                handOver(operation, &draft)
+                operation.phase = .done
+            } else if let reason = failure(of: operation, draft.snapshot) {
+                (operation.phase, operation.error) = (.failed, reason)
+            } else {
+                advance(&operation, &draft)
+            }
+            draft.put(operation)
+        }
+    }
+
+    private static func advance(_ operation: inout VolumeOperation, _ draft: inout Draft) {
+        let snapshot = draft.snapshot
+        // `Failover` lets a promotion go on.
+        guard !operation.isPromotion else { return }
+        if operation.phase == .waiting {
+            let isTurn = !snapshot.operations.contains {
+                $0.isMove && $0.sourceID == operation.sourceID && $0.isUnderWay
+            }
+            if !operation.isMove { operation.phase = .stopping } else if isTurn { operation.phase = .copying }
+        } else if operation.phase == .copying, operation.steps[operation.targetID]?.phase == .copying,
+            [operation.sourceID, operation.targetID].allSatisfy({
+                snapshot.read(Node.self, $0, \.status.state) == .ready
+            })
+        {
+            // The copy may have taken hours.
+            operation.error = objection(to: operation, snapshot)
+            operation.phase = operation.error == nil ? .stopping : .failed
+        }
+        guard operation.phase == .stopping else { return }
+        let tasks = VolumeGroup(of: operation, snapshot).tasks
+        for task in tasks where task.mainTask == nil { draft.desire(.shutdown, of: task) }
+        if tasks.isEmpty { operation.phase = .finishing }
+    }
+
+    private static func objection(to move: VolumeOperation, _ snapshot: Snapshot) -> String? {
+        let group = VolumeGroup(of: move, snapshot)
+        guard group.names == move.volumes.map(\.name) else { return "its tasks have got further volumes meanwhile" }
+        return group.obstacle
+            ?? snapshot.get(Node.self, move.targetID).flatMap { group.objection(to: $0, PlacementContext(snapshot)) }
+    }
+
+    /// Whether the target has all the data. The source is not needed from then on.
+    private static func isComplete(_ operation: VolumeOperation, _ snapshot: Snapshot) -> Bool {
+        operation.phase == .finishing && operation.steps[operation.targetID] == .init(.finishing)
+            && operation.volumes.allSatisfy { snapshot.volume($0.name, on: operation.targetID)?.state == .present }
+    }
+
+    private static func failure(of operation: VolumeOperation, _ snapshot: Snapshot) -> String? {
+        let target = snapshot.hostname(of: operation.targetID)
+        if let step = operation.steps[operation.targetID] {
+            if let error = step.error { return "\(target): \(error)" }
+            if step.phase == .finishing { return "\(target) has lost the volume again" }
+        }
+        guard snapshot.isUp(operation.targetID) else { return "\(target) is down" }
+        let (source, records) = (
+            snapshot.hostname(of: operation.sourceID),
+            operation.volumes.map { snapshot.volume($0.name, on: operation.sourceID) }
+        )
+        let hasData = records.allSatisfy { $0?.state == .present }
+        guard !operation.isPromotion else {
+            let isBack = hasData && snapshot.read(Node.self, operation.sourceID, \.status.state) == .ready
+            return isBack ? "\(source) has returned, and keeps its data" : nil
+        }
+        guard snapshot.isUp(operation.sourceID) else { return "\(source) is down" }
+        return hasData ? nil : "the volume is no longer on \(source)"
+    }
+
+    /// A round may be committed in part, so each write here is right with only those before it, and can be made again.
+    private static func handOver(_ operation: VolumeOperation, _ draft: inout Draft) {
+        guard operation.sourceID != operation.targetID else { return }
+        let group = VolumeGroup(of: operation, draft.snapshot)
+        for lineage in operation.volumes.compactMap(\.lineage) {
+            guard var copies = draft.snapshot.get(VolumeCopies.self, lineage) else { continue }
+            (copies.primaryID, copies.engineID, copies[standby: operation.targetID]) = (operation.targetID, nil, nil)
+            draft.put(copies)
+        }
+        // A lost node reports no end of its tasks, and their successors are not to wait for that.
+        for var task in group.tasks {
+            (task.desiredState, task.boundVolumes) = (max(task.desiredState, .shutdown), nil)
+            if task.volumeWait != nil { task.status.error = nil }
+            draft.put(task)
+        }
+        for var record in group.records {
+            if operation.concerns(record.volume.name, on: record.nodeID),
+                var arrived = draft.snapshot.volume(record.volume.name, on: operation.targetID)
+            {
+                (arrived.slots, arrived.isReleased) = (Set(arrived.slots + record.slots).sorted(), nil)
+                arrived.volume.size = arrived.volume.size ?? record.volume.size
+                draft.put(volume: arrived)
+            }
+            (record.slots, record.isReleased) = ([], true)
+            if record.state == .present { draft.put(volume: record) } else { draft.delete(volume: record.id) }
+        }
+    }
+}
+
+extension VolumeOperation {
+    fileprivate var isUnderWay: Bool { phase != .waiting && !phase.isOver }
+
+    /// Whether no task may start with its volumes.
+    var holdsTasks: Bool { phase == .stopping || phase == .finishing || phase == .waiting && isPromotion }
+}
+
+extension Snapshot {
+    /// Oldest first.
+    var operations: [VolumeOperation] {
+        all(VolumeOperation.self).sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+    }
+
+    /// Whether a node has yet to clean up after an operation, or to do its part in it.
+    func awaits(_ nodeID: String, in operation: VolumeOperation) -> Bool {
+        (nodeID == operation.sourceID || nodeID == operation.targetID)
+            && !(operation.phase.isOver && operation.steps[nodeID]?.phase == operation.phase)
+            && read(Node.self, nodeID, \.status.hasLeft) == false
+    }
+
+    func isSettled(_ operation: VolumeOperation) -> Bool {
+        operation.phase.isOver && !awaits(operation.sourceID, in: operation)
+            && !awaits(operation.targetID, in: operation)
+    }
+
+    /// True also while a new leader or a restart of its daemon leaves that open.
+    func isUp(_ nodeID: String) -> Bool {
+        read(Node.self, nodeID) { $0.status.state != .down && !$0.status.hasLeft } ?? false
+    }
+
+    func hostname(of nodeID: String) -> String { read(Node.self, nodeID, \.description.hostname) ?? "a removed node" }
+}

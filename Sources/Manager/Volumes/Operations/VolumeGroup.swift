@@ -1,0 +1,110 @@
+internal import Model
+internal import Platform
+internal import Scheduler
+internal import Store
+
+/// Volumes of one node that can only leave it together, because the same slots use them.
+struct VolumeGroup {
+    /// Sorted by name.
+    let records: [ClusterVolume]
+    /// Sorted. Also those of removed services, which keep their bindings.
+    let slots: [String]
+    let nodeID: String
+    private let snapshot: Snapshot
+
+    /// The group of these records, which are of one node.
+    init(of first: [ClusterVolume], on nodeID: String, _ snapshot: Snapshot) {
+        var (records, slots, index) = (first, Set<String>(), 0)
+        while index < records.count {
+            for slot in records[index].slots + [records[index].volume.owner].compactMap(\.self)
+            where slots.insert(slot).inserted {
+                for other in snapshot.volumes(boundTo: slot) + snapshot.volumes(ownedBy: slot)
+                where other.nodeID == nodeID && snapshot.counts(other)
+                    && !records.contains(where: { $0.id == other.id })
+                {
+                    records.append(other)
+                }
+            }
+            index += 1
+        }
+        (self.records, self.slots) = (records.sorted { $0.volume.name < $1.volume.name }, slots.sorted())
+        (self.nodeID, self.snapshot) = (nodeID, snapshot)
+    }
+
+    /// The group that an operation has to stop, as it is now.
+    init(of operation: VolumeOperation, _ snapshot: Snapshot) {
+        let records = operation.volumes.compactMap { snapshot.volume($0.name, on: operation.sourceID) }
+        self.init(of: records, on: operation.sourceID, snapshot)
+    }
+
+    var names: [String] { records.map(\.volume.name) }
+
+    /// The services of the slots that are in use.
+    var services: [Service] { slots.compactMap(snapshot.service(usingSlot:)) }
+
+    /// The tasks of the slots on the node that have not ended, with those that run beside them.
+    var tasks: [ClusterTask] {
+        let all = snapshot.taskSet(onNode: nodeID).filter { !$0.status.state.isTerminal }
+        let own = Set(all.filter { $0.slot != nil && slots.contains($0.slotName) }.map(\.id))
+        return all.filter { own.contains($0.id) || own.contains($0.mainTask?.id ?? "") }
+    }
+
+    /// Why the tasks cannot be stopped for an operation; nil if they can.
+    var obstacle: String? {
+        if let record = records.first(where: { $0.state != .present }) {
+            return "the volume \(record.volume.shortName) is not on \(record.hostname) at present"
+        }
+        if let record = records.first(where: { $0.volume.containers?.isEmpty == false }) {
+            let names = (record.volume.containers ?? []).joined(separator: ", ")
+            return
+                "containers outside of services use the volume \(record.volume.shortName): \(names). Remove them first"
+        }
+        let (own, description) = (Set(tasks.map(\.id)), snapshot.read(Node.self, nodeID, \.description))
+        let others = snapshot.taskSet(onNode: nodeID).filter { task in
+            !task.status.state.isTerminal && !own.contains(task.id)
+                && task.localVolumeNames(nodeID: nodeID, description).contains(where: names.contains)
+        }
+        return others.first.map {
+            "the service \($0.serviceName) uses the same volume, and its task cannot leave the node"
+        }
+    }
+
+    /// Why a node cannot take the volumes and run their tasks; nil if it can.
+    func objection(to target: Node, _ context: PlacementContext) -> String? {
+        let host = target.description.hostname
+        guard target.status.state == .ready, target.isActive else {
+            return "\(host) is not ready, or is paused or drained"
+        }
+        guard target.takesVolumeOrders else { return "\(host) runs an earlier version of clusterd. Upgrade it first" }
+        if records.contains(where: { $0.volume.lineage != nil }), !target.hasBtrfs {
+            return "\(host) lacks the package btrfs-progs"
+        }
+        if let name = names.first(where: { snapshot.volume($0, on: target.id).map(snapshot.counts) == true }) {
+            return
+                "\(host) has a volume \(name.prefix(40)) already. Remove it with 'clusterctl volume rm --node \(host)', or choose another node"
+        }
+        var waiting: [(slot: String, task: PendingTask)] = []
+        for slot in slots {
+            guard let service = snapshot.service(usingSlot: slot), service.spec.replicas != 0, service.spec.group == nil
+            else { continue }
+            let task = service.example(slot: slot.split(byte: ".").last.flatMap { Int($0) })
+            if let volumes = context.volumes(of: task), volumes.names(on: target) != volumes.fixedNames {
+                return "the volumes of \(slot) have the node in their names"
+            }
+            waiting.append((slot, context.pending(task)))
+        }
+        // A task may need another one of the group on its node.
+        var load = DisplacementPass.loadOfStaying(on: target, context, snapshot)
+        while let next = waiting.firstIndex(where: { Scheduler.objection(to: $0.task, on: load) == nil }) {
+            load.add(waiting.remove(at: next).task)
+        }
+        return waiting.first.map {
+            "\($0.slot) cannot run on \(host): \(Scheduler.objection(to: $0.task, on: load) ?? "")"
+        }
+    }
+}
+
+extension Node {
+    var takesVolumeOrders: Bool { features?.contains(.volumeOrders) == true }
+    var hasBtrfs: Bool { features?.contains([.volumeOrders, .btrfs]) == true }
+}

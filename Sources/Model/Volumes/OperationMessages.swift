@@ -1,0 +1,94 @@
+/// The body of the requests that begin a move or a promotion.
+public struct OperationRequest: Codable, Sendable, Equatable {
+    /// The node that gets the volumes; nil lets the managers choose.
+    public var target: String?
+    /// For a move: bytes a second.
+    public var bandwidth: Int64?
+    /// For a move: turns plain folders into volumes of the driver `martlet` with these options.
+    public var options: [String: String]?
+    /// For a promotion: whether the tasks may start without those of their volumes that have no copy.
+    public var allowsEmpty: Bool?
+    /// True asks what would happen, and changes nothing.
+    public var isPlan: Bool?
+
+    public init(target: String? = nil) { self.target = target }
+
+    enum CodingKeys: String, CodingKey {
+        case target = "Target"
+        case bandwidth = "Bandwidth"
+        case options = "DriverOpts"
+        case allowsEmpty = "AllowEmpty"
+        case isPlan = "Plan"
+    }
+}
+
+/// A `VolumeOperation` as the API shows it.
+public struct OperationSummary: Codable, Sendable, Equatable {
+    public var id: String
+    /// `move`, `promotion` or `restore`.
+    public var kind: String
+    public var volumes: [String]
+    /// The slots that stop for it, such as `db.1`.
+    public var slots: [String] = []
+    /// The host names of its nodes.
+    public var source: String
+    public var target: String
+    public var targetID: String
+    public var phase: VolumeOperation.Phase
+    public var error: String?
+    /// Bytes of the volumes; nil if they were not counted yet.
+    public var size: Int64?
+    public var received: Int64?
+    /// For a promotion: the age of the oldest of the copies, in seconds.
+    public var age: Double?
+    /// Whether both nodes have cleaned up after it.
+    public var isSettled = false
+
+    public init(_ operation: VolumeOperation, source: String, target: String) {
+        id = operation.id
+        kind = operation.isMove ? "move" : operation.isPromotion ? "promotion" : "restore"
+        volumes = operation.volumes.map(\.shortName)
+        (self.source, self.target, targetID) = (source, target, operation.targetID)
+        (phase, error) = (operation.phase, operation.error)
+        let sizes = operation.volumes.compactMap(\.size)
+        size = sizes.count == volumes.count ? sizes.reduce(0, &+) : nil
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case id = "ID"
+        case kind = "Kind"
+        case volumes = "Volumes"
+        case slots = "Slots"
+        case source = "Source"
+        case target = "Target"
+        case targetID = "TargetID"
+        case phase = "Phase"
+        case error = "Error"
+        case size = "Size"
+        case received = "Received"
+        case age = "Age"
+        case isSettled = "Settled"
+    }
+}
+
+/// A standby copy in `VolumeSummary`.
+public struct CopySummary: Codable, Sendable, Equatable {
+    /// The host name of its node.
+    public var node: String
+    /// Seconds since the moment that it shows; nil if it is not complete, or its node is not connected.
+    public var age: Double?
+    /// `ok`, `copying` or `node down`.
+    public var status: String
+
+    public init(node: String, age: Double?, status: String) {
+        self.node = node
+        self.age = age
+        self.status = status
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case node = "Node"
+        case age = "Age"
+        case status = "Status"
+    }
+}

@@ -1,0 +1,89 @@
+public import Platform
+
+/// A change of volumes for which their tasks stop: a move, the promotion of standby copies, or the restore of a snapshot.
+///
+/// The data is the source's until the leader writes the phase `done`, and the target's from then on.
+public struct VolumeOperation: ClusterObject {
+    public static let table = "volume-operation"
+
+    /// What happens to the volumes.
+    public enum Kind: Codable, Sendable, Equatable {
+        /// With options, plain folders become volumes of the driver `martlet`.
+        case move(options: [String: String]?)
+        case promotion(isAutomatic: Bool)
+        /// Source and target are the same node.
+        case restore(snapshotID: String)
+    }
+
+    /// The phases in their order. Only moves have `copying`, and promotions have no `stopping`.
+    public enum Phase: String, Codable, Sendable {
+        /// A move waits for other moves from its node, a promotion for the end of the leases.
+        case waiting
+        /// The target copies while the tasks run.
+        case copying
+        case stopping
+        /// No container uses the volumes, and the target completes its copies.
+        case finishing
+        case done
+        case failed
+
+        /// Whether the outcome is decided. The nodes may still have to clean up.
+        public var isOver: Bool { self == .done || self == .failed }
+    }
+
+    /// A node's report that it has done its part of a phase, or has given up.
+    public struct Step: Codable, Sendable, Equatable {
+        public var phase: Phase
+        public var error: String?
+
+        public init(_ phase: Phase, error: String? = nil) {
+            self.phase = phase
+            self.error = error
+        }
+    }
+
+    public let id: String
+    public var version = ObjectVersion()
+    public var createdAt: Timestamp
+    public var updatedAt: Timestamp
+    public let kind: Kind
+    /// As the source had them at the beginning, sorted by name.
+    public let volumes: [NodeVolume]
+    /// Empty for a promotion of copies whose primary node is not known.
+    public let sourceID: String
+    public let targetID: String
+    /// Bytes a second.
+    public var bandwidth = VolumeSettings.defaultBandwidth
+    /// The images that the target fetches before the tasks stop.
+    public var images: [String] = []
+    public var phase = Phase.waiting
+    /// Why it has failed.
+    public var error: String?
+    /// The last step of each of the two nodes, by node ID.
+    public var steps: [String: Step] = [:]
+
+    public var name: String? { nil }
+
+    public init(
+        id: String, _ kind: Kind, _ volumes: [NodeVolume], from sourceID: String, to targetID: String, at now: Timestamp
+    ) {
+        self.id = id
+        self.kind = kind
+        self.volumes = volumes
+        self.sourceID = sourceID
+        self.targetID = targetID
+        createdAt = now
+        updatedAt = now
+    }
+
+    public var isMove: Bool { if case .move = kind { true } else { false } }
+    public var isPromotion: Bool { if case .promotion = kind { true } else { false } }
+
+    /// Whether it is about the volume with this lineage.
+    public func concerns(lineage: String) -> Bool { volumes.contains { $0.lineage == lineage } }
+
+    /// Whether it is about a volume of this name on a node.
+    public func concerns(_ name: String, on nodeID: String) -> Bool {
+        (nodeID == sourceID || nodeID == targetID) && volumes.contains { $0.name == name }
+    }
+}

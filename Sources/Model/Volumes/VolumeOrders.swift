@@ -1,0 +1,37 @@
+/// All that the leader wants of a node's volumes. Each message replaces the one before.
+public struct VolumeOrders: Codable, Sendable, Equatable {
+    /// The node that gets them.
+    public var nodeID: String
+    /// The operations of which it is the source or the target.
+    public var operations: [VolumeOperation] = []
+    /// The volumes of the driver `martlet` that it has, or keeps a copy of.
+    public var copies: [VolumeCopies] = []
+    /// The nodes that it fetches data from, by node ID.
+    public var peers: [String: Peer] = [:]
+
+    /// A node that sends data.
+    public struct Peer: Codable, Sendable, Equatable {
+        public var hostname: String
+        /// Its cluster port.
+        public var endpoint: ManagerEndpoint
+
+        public init(hostname: String, endpoint: ManagerEndpoint) {
+            self.hostname = hostname
+            self.endpoint = endpoint
+        }
+    }
+
+    public init(nodeID: String) { self.nodeID = nodeID }
+}
+
+/// What changes too often for the replicated state. Only the leader keeps it, in memory.
+public struct VolumeActivity: Codable, Sendable, Equatable {
+    /// The bytes that the node has received for each operation, by its ID.
+    public var received: [String: Int64] = [:]
+    /// The age of each complete standby copy in milliseconds, by lineage.
+    public var ages: [String: Int64] = [:]
+    /// Why a standby copy does not follow, by lineage.
+    public var problems: [String: String] = [:]
+
+    public init() {}
+}

@@ -1,0 +1,252 @@
+public import Engine
+public import Model
+public import Platform
+import Synchronization
+
+/// Carries out the leader's orders for the volumes of this node, and keeps up their pool, schedules and leases.
+public actor NodeVolumeWork {
+    /// Opens a connection with the purpose `volumes`.
+    public typealias Dial = @Sendable (ManagerEndpoint) async throws -> any ByteStream
+
+    /// The node's ways to the rest of its cluster.
+    public struct Links: Sendable {
+        let dial: Dial
+        let fetchImage: @Sendable (String) async throws -> Void
+
+        public init(dial: @escaping Dial, fetchImage: @escaping @Sendable (String) async throws -> Void) {
+            (self.dial, self.fetchImage) = (dial, fetchImage)
+        }
+    }
+
+    private enum Limits {
+        static let upkeep: Duration = .seconds(1)
+        /// The pauses between the attempts of a job.
+        static let firstRetry: Duration = .milliseconds(50)
+        static let longestRetry: Duration = .seconds(5)
+        /// The pauses of a step add up to this before it gives up. A restart of the other node's daemon fits into it.
+        static let patience: Duration = .seconds(45)
+    }
+
+    /// Whether this host can keep volumes of the driver `martlet`.
+    public static var hasBtrfs: Bool { Tool.btrfs.path != nil }
+
+    nonisolated let parts: VolumeParts
+    private var time: any TimeSource { parts.loop.time }
+    private var links: Links?
+    private var orders: VolumeOrders?
+    private var running: [String: (job: VolumeJob, task: Task<Void, Never>)] = [:]
+    private var steps: [String: VolumeOperation.Step] = [:]
+    private var memories: [String: OperationStep.Memory] = [:]
+    private var problems: [String: String] = [:]
+    private let received = Mutex<[String: Int64]>([:])
+    private var hadBtrfs = hasBtrfs
+    private var installationListener: Signal?
+    private var upkeepProblem: String?
+    private let log = Logger("volumes")
+
+    public init(_ drivers: VolumeDrivers, engine: NodeEngine) {
+        parts = VolumeParts(
+            volumes: engine.containers.containerVolumes, pool: drivers.martlet.pool, leases: drivers.martlet.leases,
+            rsync: Rsync(runDirectory: drivers.host.runDirectory, loop: drivers.loop), loop: drivers.loop)
+    }
+
+    // MARK: The cluster
+
+    /// Called when the node takes up its part in a cluster.
+    public func connect(_ links: Links) { self.links = links }
+
+    /// Called when it leaves. No other node takes its volumes over from then on.
+    public func leave() async {
+        await take(VolumeOrders(nodeID: ""))
+        (links, orders) = (nil, nil)
+        for lineage in parts.leases.lineages { parts.leases.lift(lineage) }
+    }
+
+    /// Wakes the listener from now on when btrfs-progs is installed or removed.
+    public func reportInstallation(to listener: Signal) { installationListener = listener }
+
+    /// Takes the leader's orders. The work goes on beside the caller.
+    public func take(_ orders: VolumeOrders) async {
+        self.orders = orders
+        let ids = Set(orders.operations.map(\.id))
+        (steps, memories) = (steps.filter { ids.contains($0.key) }, memories.filter { ids.contains($0.key) })
+        received.withLock { $0 = $0.filter { ids.contains($0.key) } }
+        startJobs()
+        // Before the tasks that come with these orders start.
+        for (name, holder) in parts.volumes.holds where !isHoldWanted(by: holder) {
+            try? await parts.volumes.release(name, from: holder)
+        }
+    }
+
+    private func isHoldWanted(by holder: String) -> Bool {
+        if case .yield = running[holder]?.job { return true }
+        guard let operation = orders?.operations.first(where: { $0.id == holder }) else { return false }
+        return operation.phase != .failed || !operation.isMove
+    }
+
+    /// Whether the node has to ask the leader for leases.
+    public nonisolated var needsLeases: Bool {
+        !parts.leases.lineages.isEmpty || parts.volumes.store.all.contains(where: \.settings.failsOver)
+    }
+
+    /// - Parameter start: when the node asked for them.
+    public nonisolated func take(leases lineages: [String], from start: Duration) async {
+        let own = Set(parts.volumes.store.all.compactMap(\.lineage))
+        do { try await parts.leases.extend(lineages.filter(own.contains), from: start) } catch {
+            log.error("cannot extend the leases of volumes", ["error": "\(error)"])
+        }
+    }
+
+    /// Serves a connection with the purpose `volumes`.
+    public nonisolated func serve(_ stream: any ByteStream, to peerID: String) async {
+        let sender = VolumeSender(volumes: parts.volumes, pool: parts.pool, rsync: parts.rsync, loop: parts.loop) {
+            await self.orders
+        }
+        do { try await sender.serve(stream, to: peerID) } catch {
+            log.info("sending a volume has failed", ["node": peerID, "error": "\(error)"])
+        }
+    }
+
+    // MARK: Reports
+
+    /// Adds what the engine does not know. The steps are read first, so that the report has the volumes which they have brought.
+    public func report(_ volumes: @Sendable () async -> VolumeReport) async -> VolumeReport {
+        let steps = steps
+        var report = await volumes()
+        report.steps = steps.isEmpty ? nil : steps
+        let indexes = try? await parts.pool.indexes()
+        for (place, volume) in report.volumes.enumerated() {
+            guard let lineage = volume.lineage, indexes?[lineage] == nil || !Files.exists(parts.pool.data(of: lineage))
+            else { continue }
+            report.volumes[place].isLost = true
+        }
+        report.standbys = indexes.map(standbys)?.sorted { $0.key < $1.key }.map { _, index in
+            var volume = index.volume
+            volume.labels = VolumeLabel.reported(volume.labels ?? [:])
+            return VolumeReport.Standby(volume, isComplete: index.current != nil)
+        }
+        return report
+    }
+
+    /// Without the volumes that are being created or converted.
+    private func standbys(among indexes: [String: SnapshotIndex]) -> [String: SnapshotIndex] {
+        let own = Set(parts.volumes.store.all.compactMap(\.lineage))
+        return indexes.filter {
+            !own.contains($0.key) && (!$0.value.snapshots.isEmpty || !Files.exists(parts.pool.data(of: $0.key)))
+        }
+    }
+
+    /// The progress of transfers, and the ages of the standby copies.
+    public func activity() async -> VolumeActivity {
+        var activity = VolumeActivity()
+        let indexes = (try? await parts.pool.indexes()) ?? [:]
+        // A clock that was set back must not make a copy look young.
+        activity.ages = standbys(among: indexes).compactMapValues {
+            $0.current.map { abs((time.wall - $0.askedAt).nanoseconds / 1_000_000) }
+        }
+        (activity.received, activity.problems) = (received.withLock { $0 }, problems)
+        return activity
+    }
+
+    // MARK: Jobs
+
+    private func startJobs() {
+        let wanted = orders.map { VolumeJob.all(for: $0, having: parts.volumes.store.all) } ?? [:]
+        let ending = running.filter { wanted[$0.key] != $0.value.job }
+        for (key, entry) in ending {
+            entry.task.cancel()
+            (running[key], problems[key]) = (nil, nil)
+        }
+        for (key, job) in wanted where running[key] == nil {
+            // Ends with its work, or when other orders come.
+            let task = Task {
+                for entry in ending.values { await entry.task.value }
+                await perform(job, as: key)
+            }
+            running[key] = (job, task)
+        }
+    }
+
+    private func perform(_ job: VolumeJob, as key: String) async {
+        var (pause, waited) = (Limits.firstRetry, Duration.zero)
+        while !Task.isCancelled {
+            let begin = time.monotonic
+            do {
+                try await attempt(job, as: key)
+                guard !Task.isCancelled else { return }
+                problems[key] = nil
+                guard case .follow(let volume, _) = job else { return finish(job, error: nil) }
+                pause = Limits.firstRetry
+                try await time.pause(for: VolumeSettings(stored: volume.options).interval - (time.monotonic - begin))
+            } catch {
+                guard !Task.isCancelled else { return }
+                if case .step(let operation, _) = job, !operation.phase.isOver,
+                    isFinal(error) || waited >= Limits.patience
+                {
+                    return finish(job, error: "\(error)")
+                }
+                if pause == Limits.longestRetry, problems.updateValue("\(error)", forKey: key) != "\(error)" {
+                    log.warning("work on a volume fails, trying again", ["of": key, "error": "\(error)"])
+                }
+                try? await time.pause(for: pause)
+                (waited, pause) = (waited + pause, min(pause * 2, Limits.longestRetry))
+            }
+        }
+    }
+
+    private func attempt(_ job: VolumeJob, as key: String) async throws {
+        switch job {
+        case .step(let operation, let source):
+            let memory = memories[operation.id] ?? OperationStep.Memory()
+            memories[operation.id] = memory
+            guard let links else { throw CancellationError() }
+            var receiver = source.flatMap(receiver)
+            receiver?.onReceived = { count in self.received.withLock { $0[key, default: 0] += Int64(count) } }
+            try await OperationStep(
+                operation: operation, nodeID: orders?.nodeID ?? "", parts: parts, receiver: receiver, memory: memory,
+                fetchImage: links.fetchImage
+            ).run()
+        case .follow(let volume, let source):
+            try await parts.rescueData(of: key)
+            let wasComplete = try await parts.pool.indexes()[key]?.current != nil
+            try await receiver(from: source)?.copySnapshots(
+                TransferRequest(name: volume.name, lineage: key), of: volume)
+            if !wasComplete { parts.volumes.store.wakeListener() }
+        case .drop(let lineage):
+            try await parts.rescueData(of: lineage)
+            try await parts.pool.delete(lineage)
+        case .yield(let name):
+            try await parts.volumes.hold(name, by: key)
+            try await parts.setAside(name, as: .diverged, keepsCopy: false)
+        }
+    }
+
+    private func receiver(from source: VolumeOrders.Peer) -> VolumeReceiver? {
+        links.map {
+            VolumeReceiver(source: source, dial: $0.dial, pool: parts.pool, rsync: parts.rsync, loop: parts.loop)
+        }
+    }
+
+    private func finish(_ job: VolumeJob, error: String?) {
+        if case .step(let operation, _) = job { steps[operation.id] = .init(operation.phase, error: error) }
+        parts.volumes.store.wakeListener()
+    }
+
+    // MARK: Upkeep
+
+    /// Runs until it is cancelled. It needs no cluster.
+    public func run() async {
+        defer { for entry in running.values { entry.task.cancel() } }
+        while (try? await time.pause(for: Limits.upkeep)) != nil {
+            if Self.hasBtrfs != hadBtrfs {
+                hadBtrfs.toggle()
+                installationListener?.wake()
+            }
+            // What the node has may have changed.
+            startJobs()
+            let problem = await VolumeUpkeep(parts: parts, orders: orders).run()
+            if let problem, problem != upkeepProblem { log.warning("the upkeep of volumes fails", ["error": problem]) }
+            upkeepProblem = problem
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import Engine
+import Glibc
+import Platform
+
+/// The btrfs file system with the node's volumes of the driver `martlet`: that of the data folder, or one in a file that grows.
+actor BtrfsPool {
+    private enum Limits {
+        /// For the metadata of btrfs. It is also the least that the file grows by.
+        static let overhead: Int64 = 512 << 20
+        /// The file grows by this part of its size when less than that is free.
+        static let share: Int64 = 5
+    }
+
+    nonisolated let directory: String
+    private nonisolated var file: String { directory + ".img" }
+    private let dataDirectory: String
+    private let loop: EventLoop
+    private let turn = Gate(width: 1)
+    private var isOpen = false
+
+    init(dataDirectory: String, loop: EventLoop) {
+        directory = dataDirectory + "/pool"
+        self.dataDirectory = dataDirectory
+        self.loop = loop
+    }
+
+    /// Whether the node has ever had such a volume.
+    nonisolated var exists: Bool { Files.exists(directory) || Files.exists(file) }
+
+    /// Makes `directory` usable, and creates the pool if there is none.
+    func open() async throws {
+        if isOpen { return }
+        await turn.enter()
+        defer { turn.leave() }
+        _ = try Tool.btrfs.command([])
+        try Files.createDirectories(directory, mode: 0o700)
+        if try await Tool.stat.run("-f", "-c", "%T", "--", directory, loop: loop) != "btrfs"
+            || Files.exists(file) && !Mounts.isMountPoint(directory)
+        {
+            if !Files.exists(file) { try await createFile() }
+            try await mountFile()
+        }
+        isOpen = true
+    }
+
+    private func createFile() async throws {
+        let new = file + ".new"
+        try Files.unlink(new)
+        try await allocate(new, bytes: Limits.overhead)
+        // Without -K it would discard the file's blocks, and a full disk would cause I/O errors inside the pool.
+        try await Tool.mkfs.run("-q", "-K", "-m", "single", "--", new, loop: loop)
+        try Files.rename(new, to: file)
+        try Files.syncDirectory(dataDirectory)
+    }
+
+    private func mountFile() async throws {
+        // A second device for a file that is still in use would destroy the file system.
+        let device = try await Tool.losetup.run("--find", "--show", "--nooverlap", "--", file, loop: loop)
+        // Saves a second cache of the data. Not every file system can do it.
+        _ = try? await Tool.losetup.run("--direct-io=on", device, loop: loop)
+        try await Tool.mount.run("-t", "btrfs", "-o", "noatime,nodiscard", "--", device, directory, loop: loop)
+        // The device goes with its last user.
+        try await Tool.losetup.run("--detach", device, loop: loop)
+        chmod(directory, 0o700)
+    }
+
+    /// Grows the pool until it can hold so many bytes in all, and has room for so many more.
+    func grow(toHold reserved: Int64, adding coming: Int64 = 0) async throws {
+        await turn.enter()
+        defer { turn.leave() }
+        guard Files.exists(file) else { return try FileSystem(path: directory).requireRoom(for: coming) }
+        let (free, total) = try FileSystem(path: directory).room()
+        let step = max(Limits.overhead, total / Limits.share)
+        let shortage = coming + step / 2 - free
+        let wanted = max(reserved + Limits.overhead, shortage > 0 ? total + shortage + step / 2 : 0)
+        guard wanted > total else { return }
+        try await allocate(file, bytes: (wanted >> 20 + 1) << 20)
+        let device = try await Tool.losetup.run("--noheadings", "--output=NAME", "--associated", file, loop: loop)
+        try await Tool.losetup.run("--set-capacity", device, loop: loop)
+        try await Tool.btrfs.run("-q", "filesystem", "resize", "max", directory, loop: loop)
+    }
+
+    private func allocate(_ path: String, bytes: Int64) async throws {
+        let present = Int64((try? Files.size(path)) ?? 0)
+        guard present < bytes else { return }
+        try FileSystem(path: dataDirectory).requireRoom(for: bytes - present)
+        try await runOnThread(named: "volume-pool") {
+            let file = try Files.open(path, O_WRONLY | O_CREAT, mode: 0o600)
+            let status = posix_fallocate(file.rawValue, off_t(present), off_t(bytes - present))
+            guard status == 0 else { throw SystemError(errno: status, call: "posix_fallocate", subject: path) }
+            try checked(fsync(file.rawValue), "fsync", path)
+        }
+    }
+}

@@ -1,0 +1,90 @@
+import DockerAPI
+import Engine
+public import HTTP
+import Model
+import Platform
+
+/// The leader's requests about single volumes of this node. The leader has checked the caller's rights.
+public struct SnapshotRoutes: Sendable {
+    /// The paths of all of them begin with this.
+    public static let prefix = "/volumes/"
+
+    private let parts: VolumeParts
+
+    public init(_ work: NodeVolumeWork) { parts = work.parts }
+
+    public var router: Router {
+        var router = Router()
+        router.get("/volumes/{name}/snapshots") { request in
+            let lineage = try find(request).lineage
+            return try .json(try await parts.pool.indexes()[lineage]?.snapshots.filter { $0.kind != .copy } ?? [])
+        }
+        router.change(.post, "/volumes/{name}/snapshots") { try await create($0) }
+        router.change(.delete, "/volumes/{name}/snapshots/{snapshot}") { request in
+            try await parts.pool.change(try find(request).lineage) { volume in
+                let snapshot = try volume.index.snapshot(called: try request.capture("snapshot"))
+                volume.index.snapshots.removeAll { $0 == snapshot }
+            }
+            return HTTPResponse(.noContent)
+        }
+        router.change(.post, "/volumes/{name}/clone") { try await clone($0) }
+        router.change(.delete, "/volumes/{name}") { request in
+            try await parts.volumes.remove(try request.capture("name"))
+            return HTTPResponse(.noContent)
+        }
+        return router
+    }
+
+    private func find(_ request: HTTPRequest) throws -> (volume: Volume, lineage: String) {
+        let name = try request.capture("name")
+        guard let volume = parts.volumes.store.volume(name), let lineage = volume.lineage else {
+            throw EngineError(
+                .notFound, "this node has no volume \(name.prefix(255)) of the driver \(VolumeSettings.driver)")
+        }
+        return (volume, lineage)
+    }
+
+    private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let name = try await request.decode(SnapshotRequest.self).name
+        guard name.map({ ObjectName.isValid($0, minimumLength: 1) }) ?? true else {
+            throw EngineError(
+                .invalid,
+                "the name of a snapshot has letters, digits, '_', '.' and '-', and begins with a letter or digit")
+        }
+        let (volume, lineage) = try find(request)
+        // The last pass of a move may be over, and the snapshot would stay behind.
+        guard parts.volumes.holds[volume.name] == nil else {
+            throw EngineError(.conflict, "the volume \(volume.name) is being moved or replaced. Try again in a moment")
+        }
+        let snapshot = try await parts.pool.change(lineage) { volume in
+            try volume.index.checkNew(named: name)
+            return try await volume.takeSnapshot(.manual, named: name)
+        }
+        return try .json(snapshot, status: .created)
+    }
+
+    /// The clone shares its blocks with the snapshot, and has no standby copies.
+    private func clone(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let (body, (volume, lineage)) = (try await request.decode(SnapshotRequest.self), try find(request))
+        var clone = volume.independent(named: body.name ?? "")
+        try Volume.check(name: clone.name)
+        let own = Identifier.randomHex(bytes: 16)
+        (clone.lineage, clone.createdAt) = (own, parts.loop.time.wall)
+        clone.options = volume.options.filter { $0.key == "size" }
+        do {
+            try await parts.pool.change(lineage) { original in
+                let source =
+                    try body.snapshot.map { original.path(of: try original.index.snapshot(called: $0).id) }
+                    ?? original.data
+                try await parts.pool.change(own, describedAs: NodeVolume(clone)) {
+                    try await $0.createData(from: source)
+                }
+            }
+            try await parts.volumes.install(clone, from: nil)
+        } catch {
+            try? await parts.pool.delete(own)
+            throw error
+        }
+        return HTTPResponse(.created)
+    }
+}

@@ -1,0 +1,70 @@
+import Engine
+import Platform
+
+/// Copies a folder between nodes with rsync: a daemon for one connection on the sender, and a client on the receiver.
+struct Rsync: Sendable {
+    /// The daemon reads inside the volume alone. A running container could otherwise lead it to the host's files with a link.
+    private static let configuration = """
+        log file = /dev/null
+        [volume]
+        path = %VOLUME%
+        use chroot = yes
+        read only = yes
+        uid = 0
+        gid = 0
+        numeric ids = yes
+        munge symlinks = no
+        reverse lookup = no
+
+        """
+    /// The exit status when files of the sender were deleted during the copy.
+    private static let vanished = ExitStatus.exited(24)
+    /// File systems take times from a clock that is some milliseconds behind, and some keep only seconds.
+    private static let timeSlackSeconds: Int64 = 2
+
+    let runDirectory: String
+    let loop: EventLoop
+
+    func send(_ folder: String, over link: ProgramLink) async throws {
+        let file = runDirectory + "/rsyncd.conf"
+        try Files.replace(file, with: Array(Self.configuration.utf8), mode: 0o600)
+        var command = try Tool.rsync.command(["--daemon", "--config=\(file)"])
+        command.environment?["VOLUME"] = folder
+        // The client gets its errors.
+        _ = try await link.runAttached(command)
+    }
+
+    /// Has the next copy compare the content of the files that may have changed although their time and size are the same. A write to
+    /// a mapped page that is dirty already changes neither.
+    ///
+    /// - Parameter syncedAt: that of the last complete copy; nil distrusts all files.
+    func distrustFiles(in folder: String, changedSince syncedAt: Timestamp?) async throws {
+        let since = syncedAt.map { $0.seconds - Self.timeSlackSeconds }
+        let command = try Tool.find.command(
+            [folder, "-type", "f"] + (since.map { ["-newermt", "@\($0)"] } ?? []) + [
+                "-exec", "touch", "-h", "--", "{}", "+",
+            ])
+        let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
+        guard output.status.isSuccess else { throw Tool.find.failure(output) }
+    }
+
+    /// Whether changed blocks can be written in place. That would also change a file that is no longer a hard link on the sender.
+    func canWriteInPlace(in folder: String) async throws -> Bool {
+        try await Tool.find.run(folder, "-type", "f", "-links", "+1", "-print", "-quit", loop: loop).isEmpty
+    }
+
+    /// - Parameter isFinal: whether the sender's files stand still.
+    func receive(into folder: String, inPlace: Bool, isFinal: Bool, over link: ProgramLink) async throws {
+        // Without --modify-window, a change of the same size within one second is lost.
+        let options = ["-aHAXS", "--numeric-ids", "--delete", "--modify-window=-1", "--no-whole-file", "--timeout=100"]
+        var command = try Tool.rsync.command(
+            options + (inPlace ? ["--inplace"] : []) + ["--", "rsync://source/volume/", "."])
+        command.workingDirectory = folder
+        command.environment?["RSYNC_CONNECT_PROG"] =
+            "cat <&\(ProgramLink.descriptor) & exec cat >&\(ProgramLink.descriptor)"
+        let output = try await link.run(command)
+        guard output.status.isSuccess || !isFinal && output.status == Self.vanished else {
+            throw Tool.rsync.failure(output)
+        }
+    }
+}

@@ -1,0 +1,39 @@
+public import Engine
+import Model
+public import Platform
+
+/// The places and facts of the daemon that volumes depend on.
+public struct VolumeHost: Sendable {
+    let dataDirectory: String
+    let runDirectory: String
+    /// The control group above the processes that outlive the daemon.
+    let cgroup: String
+    /// The path of `clusterd`.
+    let program: String
+    /// Whether the node belongs to a cluster, connected or not.
+    let isMember: @Sendable () -> Bool
+
+    public init(_ engine: NodeEngine.Configuration, program: String, isMember: @escaping @Sendable () -> Bool) {
+        (dataDirectory, runDirectory, cgroup) = (engine.dataDirectory, engine.runDirectory, engine.cgroupParent)
+        self.program = program
+        self.isMember = isMember
+    }
+}
+
+/// The daemon's own volume drivers. The engine needs them when it opens, because it may start containers then.
+public struct VolumeDrivers: Sendable {
+    let host: VolumeHost
+    let martlet: MartletDriver
+    let loop: EventLoop
+
+    public init(_ host: VolumeHost, loop: EventLoop) {
+        (self.host, self.loop) = (host, loop)
+        martlet = MartletDriver(
+            pool: PoolVolumes(dataDirectory: host.dataDirectory, loop: loop), leases: VolumeLeases(host, loop: loop))
+    }
+
+    /// For `NodeEngine.Configuration.volumeDrivers`.
+    public var byName: [String: any VolumeDriver] {
+        [VolumeSettings.driver: martlet, GlusterDriver.name: GlusterDriver(host: host, loop: loop)]
+    }
+}

@@ -1,0 +1,108 @@
+import HTTP
+import Model
+import Platform
+
+/// Follows operations on volumes to their end, and shows their progress.
+enum OperationWait {
+    private static let interval: Duration = .milliseconds(200)
+    /// How long the nodes get to clean up, so that a following command finds the volumes as they stay.
+    private static let cleanUp: Duration = .seconds(10)
+
+    static let nodeOption = Syntax.Option.value(
+        "node", "NODE", "The node that has the volume, if several have one of that name")
+
+    static func run(_ begun: [OperationSummary], in session: Session) async throws {
+        let progress = session.console.progress()
+        var (open, failures, ends) = (begun, [String](), [String: ContinuousClock.Instant]())
+        while !open.isEmpty {
+            try await Task.sleep(for: interval)
+            let all: [OperationSummary]
+            do { all = try await list(in: session) } catch let error as EngineError where error.isTransient {
+                progress?.show(["no manager responds. The nodes go on"])
+                continue
+            }
+            open = open.compactMap { first in
+                guard var operation = all.first(where: { $0.id == first.id }) else { return nil }
+                operation.slots = first.slots
+                guard operation.phase.isOver else { return operation }
+                let end = ends[operation.id, default: .now]
+                ends[operation.id] = end
+                let isCleaning =
+                    !operation.isSettled && operation.kind != "promotion" && ContinuousClock.now - end < cleanUp
+                if isCleaning { return operation }
+                progress?.clear()
+                if operation.phase == .done {
+                    session.console.line(operation.outcome)
+                } else {
+                    failures.append(operation.outcome)
+                }
+                return nil
+            }
+            progress?.show(open.map(\.progress))
+        }
+        progress?.clear()
+        guard failures.isEmpty else { throw Failure(failures.joined(separator: "\n")) }
+    }
+
+    static func list(in session: Session) async throws -> [OperationSummary] {
+        try await session.engine.fetch([OperationSummary].self, ["cluster", "volume-operations"])
+    }
+}
+
+extension OperationSummary {
+    private var subject: String { volumes.joined(separator: ", ") }
+    private var tasks: String { slots.joined(separator: ", ") }
+
+    /// What will happen, for a plan or a question.
+    var plan: String {
+        switch kind {
+        case "move":
+            let bytes = size.map(ByteSize.decimal) ?? "size not counted yet"
+            return "move \(subject) (\(bytes)) from \(source) to \(target)" + (slots.isEmpty ? "" : ", with \(tasks)")
+        case "promotion":
+            let age = age.map { ", which is \(DurationText.human(.seconds($0)).firstLowercased) old" } ?? ""
+            return "use the copy of \(subject) on \(target)\(age)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
+        default: return "replace the data of \(subject) on \(target)" + (slots.isEmpty ? "" : ", and restart \(tasks)")
+        }
+    }
+
+    var progress: String {
+        // Holes and later passes count too.
+        let total = size.flatMap { $0 >= received ?? 0 ? " of \(ByteSize.decimal($0))" : nil } ?? ""
+        let bytes = received.map { ByteSize.decimal($0) + total } ?? "preparing"
+        let state =
+            switch phase {
+            case .waiting: kind == "promotion" ? "waiting for the lease of \(source) to end" : "waiting for its turn"
+            case .copying: "copying to \(target), \(bytes)"
+            case .stopping: "stopping \(tasks)"
+            case .finishing: kind == "move" ? "copying the last changes" : "replacing the data"
+            case .done, .failed: "cleaning up"
+            }
+        return "\(subject): \(state)"
+    }
+
+    var outcome: String {
+        if let error {
+            return Terminal.harmless("the \(kind) of \(subject) has failed: \(error)")
+                + (kind == "move" ? "\nThe data stays on \(source)." : "")
+        }
+        return switch kind {
+        case "move":
+            "\(subject) moved to \(target). The old copy on \(source) is set aside until 'clusterctl volume rm' removes it"
+        case "promotion": "\(subject) is on \(target) now"
+        default: "\(subject) is restored. Its state before that is kept as a snapshot"
+        }
+    }
+}
+
+extension Arguments {
+    /// The query that `OperationWait.nodeOption` stands for.
+    var nodeQuery: [(String, String?)] { value("node").map { [("node", $0)] } ?? [] }
+
+    /// Asks before data is replaced, unless `--yes` is given.
+    func confirm(_ question: String, in session: Session) async throws {
+        guard !flag("yes") else { return }
+        guard session.input.isTerminal else { throw Failure("\(question) Confirm it with --yes") }
+        guard try await session.agrees(to: question) else { throw Failure("nothing was changed") }
+    }
+}

@@ -1,0 +1,144 @@
+import Model
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct VolumeOperationTests {
+    private static let automatic = ["copies": "2", "failover": "auto"]
+
+    private func copies(_ cluster: VolumeSimulation) -> VolumeCopies? {
+        cluster.world.snapshot.get(VolumeCopies.self, VolumeSimulation.lineage)
+    }
+
+    /// A cluster in which the task has written, and the copies are complete.
+    private func cluster(_ options: [String: String]?) throws -> VolumeSimulation {
+        var cluster = try VolumeSimulation(seed: 31, options: options)
+        try cluster.run(steps: 30)
+        try #require(cluster.writer == "node2")
+        return cluster
+    }
+
+    @Test(
+        arguments: [nil, ["copies": "2"], automatic, ["copies": "3", "failover": "auto"]], 1...4 as ClosedRange<UInt64>)
+    func randomMovesAndFaultsLoseNoWriteAndNeverHaveTwoWriters(options: [String: String]?, seed: UInt64) throws {
+        var cluster = try VolumeSimulation(seed: seed, options: options)
+        for _ in 0..<1_200 {
+            try cluster.disturb()
+            try cluster.step()
+        }
+        for node in cluster.machines.keys {
+            (cluster.machines[node]!.isPowered, cluster.machines[node]!.isLinked) = (true, true)
+        }
+        try cluster.run(steps: 200)
+        let snapshot = cluster.world.snapshot
+        #expect(cluster.writer != nil && cluster.machines.values.count { $0.volume != nil } == 1)
+        #expect(snapshot.operations.allSatisfy(snapshot.isSettled))
+        #expect(cluster.leftBehind.isSubset(of: cluster.machines.values.flatMap(\.setAside).joined()))
+        #expect(
+            copies(cluster)?.standbys.map(\.state)
+                == options.map { Array(repeating: .complete, count: Int($0["copies"]!)! - 1) })
+        #expect(cluster.outcomes.values.contains("move done"))
+    }
+
+    @Test func copyIsPromotedOnceTheLeaseOfACutOffNodeHasEnded() throws {
+        var cluster = try cluster(Self.automatic)
+        let (standby, cut) = (copies(cluster)?.standbys.first?.nodeID, cluster.world.elapsed)
+        cluster.machines["node2"]?.isLinked = false
+        while cluster.writer == "node2" || cluster.writer == nil, cluster.world.elapsed - cut < .seconds(90) {
+            try cluster.step()
+        }
+        #expect(cluster.writer == standby && (35...50).contains((cluster.world.elapsed - cut).seconds))
+    }
+
+    @Test func nodeThatReturnsWithinItsLeaseKeepsItsTask() throws {
+        var cluster = try cluster(Self.automatic)
+        let container = cluster.machines["node2"]?.container
+        cluster.machines["node2"]?.isLinked = false
+        try cluster.run(steps: 25)
+        cluster.machines["node2"]?.isLinked = true
+        try cluster.run(steps: 80)
+        #expect(
+            cluster.machines["node2"]?.container == container && Array(cluster.outcomes.values) == ["promotion failed"])
+    }
+
+    @Test func newLeaderWaitsForAWholeLease() throws {
+        var cluster = try cluster(Self.automatic)
+        cluster.machines["node2"]?.isLinked = false
+        try cluster.run(steps: 40)
+        try cluster.changeLeader()
+        try cluster.run(steps: 49)
+        #expect(cluster.world.snapshot.operations.map(\.phase) == [.waiting])
+        try cluster.run(steps: 30)
+        #expect(cluster.writer != nil)
+    }
+
+    @Test func copyOlderThanItsMaximumAgeIsPromotedOnlyByAUser() throws {
+        var cluster = try cluster(Self.automatic)
+        let standby = try #require(copies(cluster)?.standbys.first?.nodeID)
+        for node in cluster.machines.keys { cluster.powerOff(node) }
+        try cluster.run(steps: 200)
+        cluster.machines[standby]?.isPowered = true
+        try cluster.run(steps: 100)
+        #expect(cluster.writer == nil)
+        let overview = VolumeOverview(
+            cluster.world.snapshot, (cluster.failover, cluster.world.elapsed), at: cluster.world.now)
+        let warning = overview.summary(of: try #require(overview.snapshot.volume("data", on: "node2"))).warning
+        #expect(
+            warning
+                == "the volume data on node2 is not promoted automatically: the copy of data is older than max-age allows"
+        )
+        try cluster.promote()
+        try cluster.run(steps: 40)
+        #expect(cluster.writer == standby)
+    }
+
+    @Test func lostCopyIsMadeAgainAndDroppedOnlyAfterThat() throws {
+        var cluster = try cluster(["copies": "2"])
+        let lost = try #require(copies(cluster)?.standbys.first?.nodeID)
+        cluster.powerOff(lost)
+        try cluster.run(steps: 30)
+        #expect(copies(cluster)?.standbys == [.init(nodeID: lost, state: .complete)])
+        cluster.world.elapsed += StandbyPlanner.lostAfter
+        try cluster.world.reconcile()
+        #expect(copies(cluster)?[standby: lost] == .complete && copies(cluster)?.standbys.count == 2)
+        try cluster.run(steps: 30)
+        cluster.machines[lost]?.isPowered = true
+        try cluster.run(steps: 30)
+        #expect(cluster.machines[lost]?.standby == nil && copies(cluster)?.standbys.map(\.state) == [.complete])
+    }
+
+    @Test(arguments: [true, false]) func copiesAreDeletedWithARemovedVolumeAndKeptForALostOne(isLost: Bool) throws {
+        var cluster = try cluster(["copies": "2"])
+        try cluster.world.commit { $0.delete(Service.self, "db") }
+        try cluster.run(steps: 20)
+        cluster.machines["node2"]?.volume = nil
+        cluster.machines["node2"]?.hasSession = !isLost
+        try cluster.run(steps: 30)
+        #expect(cluster.machines.values.contains { $0.standby != nil } == isLost && (copies(cluster) != nil) == isLost)
+    }
+
+    @Test func moveIsRefusedBeforeAnythingStops() throws {
+        var cluster = try cluster(nil)
+        func refusal(to node: String?) -> String? {
+            #expect(throws: Refusal.self) { try cluster.move(to: node) }?.description
+        }
+        #expect(refusal(to: "node2") == "the volume data is on node2 already")
+        try cluster.world.change(Node.self, "node1") {
+            $0.features = DispatchFeatures.current.subtracting(.volumeOrders)
+        }
+        #expect(refusal(to: "node1") == "node1 runs an earlier version of clusterd. Upgrade it first")
+        try cluster.world.updateService("db") {
+            $0.taskTemplate.placement = Placement(constraints: ["node.hostname!=node3"])
+        }
+        #expect(refusal(to: "node3")?.hasPrefix("db.1 cannot run on node3: ") == true)
+        #expect(refusal(to: nil)?.hasPrefix("no other node can take the volume data. node1 runs") == true)
+        var used = NodeVolume(name: "data")
+        used.containers = ["visitor"]
+        try cluster.world.report([used], from: "node2")
+        #expect(
+            refusal(to: "node3") == "containers outside of services use the volume data: visitor. Remove them first")
+    }
+}
