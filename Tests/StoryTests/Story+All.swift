@@ -53,6 +53,9 @@ extension Story {
         Story("stacks", seconds: 30, needs: "docker", "curl"),
         Story("traffic", seconds: 15, needs: "tcpdump"),
         Story("updates", seconds: 70, needs: "docker"),
+        Story("volume-copies", seconds: 95, needs: "btrfs"),
+        Story("volume-gluster", seconds: 45, needs: "glusterd", "glusterfs"),
+        Story("volume-moves", seconds: 35, needs: "rsync", "python3", "btrfs"),
         Story("volumes", seconds: 10, needs: "docker"),
     ]
 
