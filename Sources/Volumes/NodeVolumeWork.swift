@@ -237,6 +237,7 @@ public actor NodeVolumeWork {
     /// Runs until it is cancelled. It needs no cluster.
     public func run() async {
         defer { for entry in running.values { entry.task.cancel() } }
+        async let _: Void = parts.leases.watch()
         while (try? await time.pause(for: Limits.upkeep)) != nil {
             if Self.hasBtrfs != hadBtrfs {
                 hadBtrfs.toggle()

@@ -8,14 +8,11 @@ public struct VolumeHost: Sendable {
     let runDirectory: String
     /// The control group above the processes that outlive the daemon.
     let cgroup: String
-    /// The path of `clusterd`.
-    let program: String
     /// Whether the node belongs to a cluster, connected or not.
     let isMember: @Sendable () -> Bool
 
-    public init(_ engine: NodeEngine.Configuration, program: String, isMember: @escaping @Sendable () -> Bool) {
+    public init(_ engine: NodeEngine.Configuration, isMember: @escaping @Sendable () -> Bool) {
         (dataDirectory, runDirectory, cgroup) = (engine.dataDirectory, engine.runDirectory, engine.cgroupParent)
-        self.program = program
         self.isMember = isMember
     }
 }

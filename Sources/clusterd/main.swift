@@ -15,8 +15,8 @@ do { arguments = try ProgramArguments.read() } catch {
 switch arguments.first {
 case "resolver":
     exit(await ResolverCommand.run(arguments: Array(arguments.dropFirst())))
-case LeaseGuard.command where arguments.count == 2:
-    exit(LeaseGuard.run(directory: arguments[1], time: SystemTime()))
+case LeaseGuard.command:
+    exit(LeaseGuard.run(time: SystemTime()))
 case "cleanup":
     exit(await CleanupCommand.run(arguments: Array(arguments.dropFirst())))
 case "--help", "-h", "help":

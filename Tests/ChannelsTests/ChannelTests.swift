@@ -40,7 +40,7 @@ import Testing
         ) { channel in
             do {
                 switch channel.purpose {
-                case .api, .containers, .images, .discovery:
+                case .api, .containers, .images, .discovery, .volumes:
                     while true {
                         let bytes = try await channel.stream.read(upTo: 100)
                         if bytes.isEmpty { return }
@@ -107,8 +107,8 @@ import Testing
         let listener = try Self.listen(loop)
         defer { listener.close() }
         let allowed: [PeerIdentity.Role: Set<ChannelPurpose>] = [
-            .manager: [.raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery],
-            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery], .stranger: [.join],
+            .manager: [.raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery, .volumes],
+            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes], .stranger: [.join],
         ]
         let roles: [(PeerIdentity.Role, any ChannelAuthentication)] = [
             (.manager, try Self.node("m2", .manager)), (.worker, try Self.node("w1")), (.stranger, Self.joiner),
@@ -145,7 +145,7 @@ import Testing
                     try await Channel.connect(
                         to: listener.address, purpose: purpose, authentication: authentication, loop: loop)
                 }
-                if [.notice, .images].contains(purpose) {
+                if [.notice, .images, .volumes].contains(purpose) {
                     #expect(try await connect().peer.role == .worker)
                 } else {
                     await #expect(throws: ChannelError.worker, "\(role) \(purpose)") { _ = try await connect() }

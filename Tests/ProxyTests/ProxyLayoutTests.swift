@@ -17,7 +17,7 @@ import Testing
             layout.follow(table)
                 == .init(
                     additions: [
-                        "add server b0/1.t2.80 10.1.0.3:80 weight 256 pool-max-conn -1 pool-purge-delay 5s",
+                        "add server b0/1.t2.80 10.1.0.3:80 weight 256 pool-max-conn -1 pool-purge-delay 200ms",
                         "enable server b0/1.t2.80",
                     ],
                     removals: ["disable server b0/1.t1.80"]))

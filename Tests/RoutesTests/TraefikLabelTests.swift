@@ -25,6 +25,11 @@ import Testing
         #expect(set.routes.isEmpty && set.notes.first?.contains(words) == true, "\(set)")
     }
 
+    @Test func ruleOfTraefik1GivesANote() {
+        let set = RouteSet(["traefik.frontend.rule": "Host:a.test"])
+        #expect(set.routes.isEmpty && set.notes.first?.contains("Traefik 1") == true)
+    }
+
     @Test func labelsCountOnlyWhereTheyAreTurnedOn() {
         let labels = [Self.rule: "Host(`a.test`)"]
         #expect(RouteSet([:], onContainers: labels).routes.count == 1)

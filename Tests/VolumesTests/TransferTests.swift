@@ -46,6 +46,22 @@ import Testing
             ])
     }
 
+    @Test(.enabled(if: Probe.hasProgram("rsync")), .timeLimit(.minutes(1))) func receiverNoticesTheEndOfTheConnection()
+        async throws
+    {
+        let folder = try TemporaryDirectory()
+        let loop = try EventLoop(name: "test")
+        defer { loop.stop() }
+        let (sender, receiver) = try SocketStream.pair(loop: loop)
+        defer { sender.close() }
+        try await sender.shutdownWrite()
+        let (rsync, path) = (Rsync(runDirectory: folder.path, loop: loop), folder.path)
+        let link = ProgramLink(to: receiver, loop: loop)
+        await #expect(throws: EngineError.self) {
+            try await rsync.receive(into: path, inPlace: true, isFinal: true, over: link)
+        }
+    }
+
     @Test func paceKeepsTheRateAndSavesUpNoTime() {
         var (pace, now) = (Pace(bytesPerSecond: 1 << 20, at: .zero), Duration.seconds(100))
         for _ in 0..<1_024 { now += pace.pause(after: 10 << 10, at: now) ?? .zero }
@@ -57,7 +73,7 @@ import Testing
         volume.lineage = "01"
         var (orders, copies) = (VolumeOrders(nodeID: "own"), VolumeCopies(id: "01", volume, at: .zero))
         (copies.primaryID, copies[standby: "standby"], copies[standby: "former"]) = ("own", .pending, .dropping)
-        var move = VolumeOperation(id: "m", .move(options: nil), [volume], from: "own", to: "target", at: .zero)
+        var move = VolumeOperation(id: "m", .move(converting: [:]), [volume], from: "own", to: "target", at: .zero)
         move.phase = .copying
         (orders.copies, orders.operations) = ([copies], [move])
         func readers(_ request: TransferRequest) -> [String] {

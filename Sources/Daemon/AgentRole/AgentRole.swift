@@ -260,14 +260,11 @@ actor AgentRole {
 
     /// The resolver is this very program, started as `clusterd resolver`, in a control group beside those of the containers.
     static func resolverLaunch(below cgroup: String) throws -> ResolverClient.Launch {
-        .init(executable: try ownProgram(), cgroup: cgroup + "/resolver")
-    }
-
-    /// The path of this program.
-    static func ownProgram() throws -> String {
         var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = try checked(readlink("/proc/self/exe", &buffer, buffer.count), "readlink", "/proc/self/exe")
-        return String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return .init(
+            executable: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self),
+            cgroup: cgroup + "/resolver")
     }
 }
 

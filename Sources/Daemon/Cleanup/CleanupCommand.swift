@@ -2,6 +2,7 @@ import Agent
 import Engine
 import Glibc
 import Platform
+import Volumes
 
 /// `clusterd cleanup`: stops this node's containers and removes what the stopped daemon left on the host.
 public enum CleanupCommand {
@@ -74,6 +75,8 @@ public enum CleanupCommand {
                 engineID: engineID, dataDirectory: configuration.dataDirectory,
                 runDirectory: configuration.runDirectory)
             settings.runtime = configuration.runtime
+            let host = VolumeHost(settings) { false }
+            settings.volumeDrivers = VolumeDrivers(host, loop: loop).byName
             let engine = try await NodeEngine.open(settings, loop: loop).containers
             let running = await engine.list().filter { $0.state == .running }
             guard !running.isEmpty else { return }

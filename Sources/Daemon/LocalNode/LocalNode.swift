@@ -51,7 +51,7 @@ actor LocalNode {
         settings.addressPools[0] = configuration.gatewaySubnets
         settings.nameServers = HostNetwork.nameServers
         let identity = IdentityFile(dataDirectory: configuration.dataDirectory).path
-        let host = VolumeHost(settings, program: try AgentRole.ownProgram()) { Files.exists(identity) }
+        let host = VolumeHost(settings) { Files.exists(identity) }
         let drivers = VolumeDrivers(host, loop: loops.agent)
         settings.volumeDrivers = drivers.byName
         let engine = try await NodeEngine.open(settings, loop: loops.agent)

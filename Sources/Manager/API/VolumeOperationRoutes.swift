@@ -171,7 +171,7 @@ struct VolumeOperationRoutes: Sendable {
             throw Refusal(
                 .invalid,
                 "the volume \(record.volume.name) has the driver \(record.volume.driver), which has no snapshots. "
-                    + "'clusterctl volume move --driver martlet' converts a plain folder")
+                    + "'clusterctl volume move --driver martlet' converts a named plain volume")
         }
         return try await ask(record, method ?? request.method, path, body: body)
     }

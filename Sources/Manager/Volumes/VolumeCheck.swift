@@ -18,11 +18,10 @@ struct VolumeCheck {
 
     /// - Throws: `Refusal` for an external volume of a stack that no node has, and for changed options of a volume that exists.
     func check() throws {
+        try checkDrivers()
         for mount in mounts where !mount.uses("{{") {
-            guard let volume = mount.volumeName else { continue }
+            guard let volume = mount.volumeName, spec.stack != nil else { continue }
             try Refusal.naming(.mount(mount.target)) {
-                if mount.hasSnapshots { try checkIsConverted(volume) }
-                guard spec.stack != nil else { return }
                 // Stacks label the volumes that they create.
                 if mount.volumeOptions?.labels?[StackLabel.name] == nil {
                     try checkExistence(of: volume)
@@ -58,7 +57,15 @@ struct VolumeCheck {
                 + "\(VolumeLabel.allowsOverlap)=true")
     }
 
-    /// Its node would refuse the task, because a volume cannot change its driver in place.
+    /// Refuses the driver `martlet` for a volume that exists with another one. Its node would refuse every further task.
+    func checkDrivers() throws {
+        let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
+        for mount in mounts
+        where mount.hasSnapshots && !before.contains(where: { $0.hasSnapshots && $0.source == mount.source }) {
+            try Refusal.naming(.mount(mount.target)) { try checkIsConverted(mount.source ?? "") }
+        }
+    }
+
     private func checkIsConverted(_ volume: String) throws(Refusal) {
         let plain = snapshot.volumes(named: volume).first { record in
             record.state == .present && record.volume.lineage == nil && record.isReleased != true

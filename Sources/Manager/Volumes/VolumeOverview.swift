@@ -77,6 +77,15 @@ struct VolumeOverview {
             return nil
         }
         guard !operations.contains(where: { $0.concerns(lineage: copies.id) }) else { return nil }
+        if settings.failsOver, let id = copies.primaryID, let record = snapshot.volume(copies.volume.name, on: id) {
+            let others = VolumeGroup(of: [record], on: id, snapshot).records.filter {
+                !VolumeSettings(stored: $0.volume.options).failsOver
+            }
+            if !others.isEmpty {
+                return "will not be promoted automatically, because its tasks also use volumes without failover=auto: "
+                    + "\(VolumeWait.names(others)). Give these the same options, or mount a tmpfs in their place"
+            }
+        }
         if standbys.count < settings.copies - 1, wall - copies.updatedAt > Allocator.retryDelay {
             return
                 "has \(standbys.count + 1) of \(settings.copies) copies. A further one needs an active node with btrfs-progs that "

@@ -4,7 +4,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
     public var target: String?
     /// For a move: bytes a second.
     public var bandwidth: Int64?
-    /// For a move: turns plain folders into volumes of the driver `martlet` with these options.
+    /// For a move: gives the named volume the driver `martlet`, with these options.
     public var options: [String: String]?
     /// For a promotion: whether the tasks may start without those of their volumes that have no copy.
     public var allowsEmpty: Bool?

@@ -8,8 +8,8 @@ public struct VolumeOperation: ClusterObject {
 
     /// What happens to the volumes.
     public enum Kind: Codable, Sendable, Equatable {
-        /// With options, plain folders become volumes of the driver `martlet`.
-        case move(options: [String: String]?)
+        /// The plain volumes named here get the driver `martlet`, with these options.
+        case move(converting: [String: [String: String]])
         case promotion(isAutomatic: Bool)
         /// Source and target are the same node.
         case restore(snapshotID: String)
@@ -47,7 +47,7 @@ public struct VolumeOperation: ClusterObject {
     public var createdAt: Timestamp
     public var updatedAt: Timestamp
     public let kind: Kind
-    /// As the source had them at the beginning, sorted by name.
+    /// As the source had them at the beginning, named ones first.
     public let volumes: [NodeVolume]
     /// Empty for a promotion of copies whose primary node is not known.
     public let sourceID: String
@@ -59,6 +59,8 @@ public struct VolumeOperation: ClusterObject {
     public var phase = Phase.waiting
     /// Why it has failed.
     public var error: String?
+    /// Whether that was an error on the target.
+    public var hasTargetFailed = false
     /// The last step of each of the two nodes, by node ID.
     public var steps: [String: Step] = [:]
 

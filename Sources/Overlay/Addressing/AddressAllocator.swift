@@ -115,11 +115,13 @@ public struct AddressAllocator: Sendable, Equatable {
     }
 
     private func exhausted() -> OverlayError {
-        let resting = restingUntil.isEmpty ? "" : ", \(restingUntil.count) released and resting for \(quarantine)"
+        let released = restingUntil.keys.count { !withheld.contains($0) }
+        let resting = released == 0 ? "" : ", \(released) released and resting for \(quarantine)"
         let count = withheld.subtracting(inUse).count
         let kept =
             count == 0
-            ? "" : ", \(count) kept for the proxies of nodes that are down, until these return or are removed"
+            ? ""
+            : ", \(count) kept for the proxies of nodes that are down, until these return or 'clusterctl node rm' removes them"
         return OverlayError(
             .addressesExhausted, "no free address in subnet \(subnet): \(inUse.count) in use\(resting)\(kept)")
     }

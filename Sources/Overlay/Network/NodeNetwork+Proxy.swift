@@ -47,6 +47,8 @@ extension NodeNetwork {
         // The rules come before the first leg.
         if !sandbox.namespace.exists { try makeLegs(Self.proxyID, AttachedSandbox(legs: [], hasGateway: false)) }
         let rules = try sandbox.ensure(Self.proxyRules) ? 1 : 0
+        // A request on an open connection to a lost node fails after about 13 seconds, and not after 15 minutes.
+        try sandbox.namespace.run { try NamespaceSetting.set("ipv4/tcp_retries2", "5") }
         let changes = try makeLegs(Self.proxyID, AttachedSandbox(legs: legs, hasGateway: false)).changes
         proxyLegs = legs
         return rules + changes

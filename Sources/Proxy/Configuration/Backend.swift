@@ -65,8 +65,9 @@ struct Backend {
     /// What follows the name of a server, in the file and in `add server`.
     func definition(of server: Server) -> String {
         let transport = [.h2c: " proto h2", .https: " ssl verify none"][profile.options.upstream ?? .http] ?? ""
-        // Servers that HAProxy 2.6 adds at run time lack these defaults, and would get a new connection for each request.
-        return "\(server.address) weight \(server.weight) pool-max-conn -1 pool-purge-delay 5s\(transport)"
+        // Servers that HAProxy 2.6 adds at run time lack these defaults, and would get a new connection for each request. With this delay, idle
+        // connections end after about a second. A request would fail if a task closed one just then, as gunicorn does after two.
+        return "\(server.address) weight \(server.weight) pool-max-conn -1 pool-purge-delay 200ms\(transport)"
     }
 
     /// The pages that its rules refer to, by path.

@@ -11,6 +11,9 @@ struct TraefikLabels {
     /// The settings of each object, by kind (`http.routers`, `tcp.services`) and then by name.
     private var objects: [String: [String: Settings]] = [:]
 
+    /// Whether they have a rule in the form of Traefik 1.
+    private(set) var hasFormerRule = false
+
     static func areIn(_ spec: ServiceSpec) -> Bool {
         [spec.labels, spec.taskTemplate.containerSpec?.labels].contains { labels in
             labels?.keys.contains { $0.hasPrefix(bytes: prefix) } ?? false
@@ -26,12 +29,13 @@ struct TraefikLabels {
                     continue
                 }
                 if parts == ["enable"] { isEnabled = value.lowercased() != "false" }
+                if parts.suffix(2) == ["frontend", "rule"] { hasFormerRule = true }
                 guard parts.count == 4 else { continue }
                 objects["\(parts[0]).\(parts[1])", default: [:]][String(parts[2]), default: [:]][String(parts[3])] =
                     value
             }
         }
-        if !isEnabled { objects = [:] }
+        if !isEnabled { (objects, hasFormerRule) = ([:], false) }
     }
 
     /// The objects of a kind, sorted by name.

@@ -151,7 +151,9 @@ struct TraefikMiddlewares {
     private static func origin(_ pattern: String, _ replacement: String, for route: WebRoute) throws(RouteMistake)
         -> String?
     {
-        let unsupported = RouteMistake("only an expression that changes the host and keeps the path is supported")
+        let unsupported = RouteMistake(
+            "only an expression that changes the host and keeps the path is supported. Take it out of the router's middlewares"
+        )
         var head = pattern.hasSuffix("$") ? String(pattern.dropLast()) : pattern
         if let tail = ["/?(.*)", "/(.*)", "/(.+)", "(/.*)?", "(/.*)"].first(where: head.hasSuffix) {
             head.removeLast(tail.count)

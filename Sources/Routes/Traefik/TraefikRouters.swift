@@ -17,6 +17,9 @@ struct TraefikRouters {
 
     init(_ labels: TraefikLabels) {
         self.labels = labels
+        if labels.hasFormerRule {
+            notes.append("the labels of Traefik 1 are not read. Use those of Traefik 2, or martlet.route")
+        }
         var found: [WebRoute] = []
         // A router with an unknown rule whose middlewares might guard a part of what the others serve.
         var guardian: String?

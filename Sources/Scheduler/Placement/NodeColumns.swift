@@ -58,7 +58,7 @@ struct NodeColumns {
             if isBeyond(node) { objections.append(.version) }
             if isEncrypted && !node.encrypts { objections.append(.encryption) }
             if lacksIPv6(node) { objections.append(.ipv6) }
-            if lacksBtrfs(node) { objections.append(.btrfs) }
+            if lacksBtrfs(node), !isBeyond(node) { objections.append(.btrfs) }
             for constraint in constraints.constraints where !constraint.isSatisfied(by: node) {
                 objections.append(.constraint(constraint, actual: constraint.subject.value(on: node)))
             }

@@ -9,6 +9,7 @@ final class VolumeLeases: Sendable {
         /// How long a container waits for a lease before its start fails.
         static let wait: Duration = .seconds(20)
         static let poll: Duration = .milliseconds(50)
+        static let watch: Duration = .seconds(1)
         static let guardStart: Duration = .seconds(30)
     }
 
@@ -73,13 +74,27 @@ final class VolumeLeases: Sendable {
         try? files.setCgroup(of: containerID, using: lineage, to: nil)
     }
 
+    /// Does the guard's work too, in case that hangs, and logs the leases that end. Runs until it is cancelled.
+    func watch() async {
+        var ended: Set<String> = []
+        while (try? await loop.time.pause(for: Limits.watch)) != nil {
+            let now = loop.time.monotonic
+            LeaseGuard.enforce(files, at: now)
+            let present = Set(files.ends.filter { $0.value <= now }.keys)
+            for lineage in present.subtracting(ended).sorted() {
+                Logger("volumes").warning(
+                    "the lease of a volume has ended, its containers are killed", ["lineage": lineage])
+            }
+            ended = present
+        }
+    }
+
     /// Starts the guard if there are leases and it does not run.
     func ensureGuard() async throws {
         await starting.enter()
         defer { starting.leave() }
         guard !files.ends.isEmpty, !LeaseGuard.isRunning(files) else { return }
-        var command = ChildProcess.Command(host.program, [LeaseGuard.command, files.directory], workingDirectory: "/")
-        command.isSessionLeader = true
+        var command = LeaseGuard.launch(files)
         command.cgroups = try Cgroups.system.makeAccountingGroups("\(host.cgroup)/\(LeaseGuard.command)")
         var child: ChildProcess?
         let isRunning = try await loop.time.poll(every: Limits.poll, within: Limits.guardStart) {

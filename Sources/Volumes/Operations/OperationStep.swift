@@ -56,6 +56,7 @@ struct OperationStep: Sendable {
     private func takeOver() async throws {
         for source in operation.volumes where volumes.store.volume(source.name)?.arrivedBy != operation.id {
             try refuseOther(named: source.name)
+            try await discardPreparedData(of: source)
             let labels = operation.isMove ? try await copy(source, isFinal: true) : nil
             var volume = Volume(arriving(source), labels: labels ?? [:], at: parts.loop.time.wall)
             volume.arrivedBy = operation.id
@@ -70,9 +71,7 @@ struct OperationStep: Sendable {
 
     /// The description that a volume has on the target.
     private func arriving(_ source: NodeVolume) -> NodeVolume {
-        guard case .move(let options?) = operation.kind, source.lineage == nil, source.owner == nil else {
-            return source
-        }
+        guard case .move(let wanted) = operation.kind, let options = wanted[source.name] else { return source }
         var converted = source
         (converted.lineage, converted.options) = (VolumeParts.lineage(from: "\(operation.id) \(source.name)"), options)
         return converted
@@ -84,10 +83,19 @@ struct OperationStep: Sendable {
         return try await parts.pool.change(lineage) { volume in
             guard let current = volume.index.current else { throw EngineError(.notFound, "its copy is not complete") }
             try await volume.createData(from: volume.path(of: current.snapshotID))
+            volume.index.preparedBy = operation.id
             // The source may go on as a standby.
             volume.index.bases = [operation.sourceID: [current.snapshotID]]
             return volume.index.volume.labels ?? [:]
         }
+    }
+
+    /// Undoes `makeWritable` for a volume that could not be installed. The node keeps its standby copy.
+    private func discardPreparedData(of volume: NodeVolume) async throws {
+        guard let lineage = volume.lineage, try await parts.pool.indexes()[lineage]?.preparedBy == operation.id,
+            !volumes.store.all.contains(where: { $0.lineage == lineage })
+        else { return }
+        try await parts.pool.change(lineage) { try await $0.deletePreparedData() }
     }
 
     /// - Returns: the labels of a plain volume.
@@ -158,6 +166,8 @@ struct OperationStep: Sendable {
                 try await parts.setAside(source.name, as: .moved, keepsCopy: source.lineage != nil)
             } else if !isDone && isTarget, source.lineage == nil, let converted = arriving(source).lineage {
                 try await parts.pool.delete(converted)
+            } else if !isDone {
+                try await discardPreparedData(of: source)
             }
             try await volumes.release(source.name, from: operation.id)
         }

@@ -44,6 +44,11 @@ struct PoolVolume: Sendable {
         return snapshot
     }
 
+    mutating func deletePreparedData() async throws {
+        try await delete([data])
+        index.preparedBy = nil
+    }
+
     /// Replaces `data` by the content of a snapshot, in one step.
     func replaceData(by snapshotID: String) async throws {
         let next = folder + "/next"

@@ -20,6 +20,8 @@ struct SnapshotIndex: Codable, Sendable, Equatable {
     var snapshots: [VolumeSnapshot] = []
     /// Nil once this node has taken a snapshot of its own, and before the first copy is complete.
     var current: Current?
+    /// The operation that has made `data` from that state. No container has used it unless the volume was installed.
+    var preparedBy: String?
     /// The snapshots that each other node may build on, by node ID.
     var bases: [String: [String]] = [:]
     /// A digest of the program that each service has last started with the volume, by the service's name.

@@ -60,8 +60,9 @@ struct Rsync: Sendable {
         var command = try Tool.rsync.command(
             options + (inPlace ? ["--inplace"] : []) + ["--", "rsync://source/volume/", "."])
         command.workingDirectory = folder
-        command.environment?["RSYNC_CONNECT_PROG"] =
-            "cat <&\(ProgramLink.descriptor) & exec cat >&\(ProgramLink.descriptor)"
+        // The second `cat` would keep rsync from noticing the end of the connection.
+        let connection = ProgramLink.descriptor
+        command.environment?["RSYNC_CONNECT_PROG"] = "{ cat <&\(connection); kill $$; } & exec cat >&\(connection)"
         let output = try await link.run(command)
         guard output.status.isSuccess || !isFinal && output.status == Self.vanished else {
             throw Tool.rsync.failure(output)

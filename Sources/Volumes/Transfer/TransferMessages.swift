@@ -1,4 +1,5 @@
 import Engine
+import Glibc
 import Model
 import Platform
 
@@ -66,5 +67,6 @@ extension ByteStream {
 
 /// Whether another attempt would fail in the same way.
 func isFinal(_ error: any Error) -> Bool {
-    (error as? EngineError).map { [.invalid, .unsupported, .notFound].contains($0.code) } ?? false
+    (error as? EngineError).map { [.invalid, .unsupported, .notFound].contains($0.code) }
+        ?? ((error as? SystemError)?.errno == ENOSPC)
 }

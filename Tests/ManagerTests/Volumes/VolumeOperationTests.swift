@@ -95,6 +95,16 @@ import Testing
         #expect(cluster.writer == standby)
     }
 
+    @Test func anotherCopyIsPromotedIfTheFirstNodeFails() throws {
+        var cluster = try cluster(["copies": "3", "failover": "auto"])
+        cluster.powerOff("node2")
+        for _ in 0..<100 where cluster.world.snapshot.operations.isEmpty { try cluster.step() }
+        let first = try #require(cluster.world.snapshot.operations.first)
+        cluster.machines[first.targetID]?.steps[first.id] = .init(.finishing, error: "the disk is full")
+        try cluster.run(steps: 70)
+        #expect(cluster.writer != nil && cluster.writer != first.targetID)
+    }
+
     @Test func lostCopyIsMadeAgainAndDroppedOnlyAfterThat() throws {
         var cluster = try cluster(["copies": "2"])
         let lost = try #require(copies(cluster)?.standbys.first?.nodeID)

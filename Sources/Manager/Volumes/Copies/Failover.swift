@@ -8,7 +8,7 @@ internal import Store
 public struct Failover: Sendable {
     /// Covers clocks that run at different rates, and the time that a kill takes.
     static let margin: Duration = .seconds(5)
-    /// After a promotion that has failed.
+    /// Before a node is tried again on which a promotion has failed.
     static let retryDelay: Duration = .seconds(20)
 
     /// Former leaders granted their last leases before this.
@@ -104,9 +104,8 @@ public struct Failover: Sendable {
         }
         if let reason = tooOld(promotion, at: now) { throw Refusal(.invalid, reason) }
         let hasFailed = snapshot.operations.contains {
-            $0.isPromotion && $0.sourceID == node.id && $0.concerns(lineage: copies.id) && $0.phase == .failed
-                && $0.steps[$0.targetID]?.phase == .failed && wall - $0.updatedAt < Self.retryDelay
-                && $0.steps[node.id] == nil
+            $0.concerns(lineage: copies.id) && $0.targetID == promotion.targetID && $0.hasTargetFailed
+                && wall - $0.updatedAt < Self.retryDelay
         }
         return hasFailed ? nil : promotion
     }

@@ -22,6 +22,7 @@ enum OperationPlanner {
                 operation.phase = .done
             } else if let reason = failure(of: operation, draft.snapshot) {
                 (operation.phase, operation.error) = (.failed, reason)
+                operation.hasTargetFailed = operation.steps[operation.targetID]?.error != nil
             } else {
                 advance(&operation, &draft)
             }

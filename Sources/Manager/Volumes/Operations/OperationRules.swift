@@ -14,7 +14,9 @@ struct OperationRules {
     /// - Parameter node: the node that has it, if the caller has named one.
     func record(named name: String, on node: String?, for access: AccessPolicy.Access) throws -> ClusterVolume {
         let nodeID = try node.map { try view.findNode($0).id }
-        let all = snapshot.volumes(named: name).filter {
+        // Messages show the beginning of the name of an anonymous volume.
+        let named = snapshot.volumes(named: name)
+        let all = (named.isEmpty ? snapshot.all(ClusterVolume.self) { $0.volume.shortName == name } : named).filter {
             view.shows($0) && snapshot.counts($0) && $0.nodeID == nodeID ?? $0.nodeID
         }
         let used = all.filter { $0.isReleased != true }
@@ -44,15 +46,19 @@ struct OperationRules {
         let group = try stoppable(record)
         let target = try request.target.map { try view.findNode($0) } ?? bestTarget(for: group)
         guard target.id != record.nodeID else {
-            throw Refusal(.invalid, "the volume \(record.volume.name) is on \(record.hostname) already")
+            throw Refusal(
+                .invalid,
+                "the volume \(record.volume.name) is on \(record.hostname) already"
+                    + (request.options == nil ? "" : ". Only a move to another node converts it"))
         }
         if let objection = group.objection(to: target, PlacementContext(snapshot)) {
             throw Refusal(.invalid, objection)
         }
         try refuseBusy(group.names, on: target.id)
-        if let options = request.options { try checkConversion(of: group, on: target, to: options) }
+        if let options = request.options { try checkConversion(of: record.volume, in: group, on: target, to: options) }
         var move = operation(
-            .move(options: request.options), group.records.map(\.volume), from: record.nodeID, to: target.id)
+            .move(converting: request.options.map { [record.volume.name: $0] } ?? [:]), group.records.map(\.volume),
+            from: record.nodeID, to: target.id)
         move.bandwidth = request.bandwidth ?? VolumeSettings.defaultBandwidth
         guard VolumeSettings.bandwidths.contains(move.bandwidth) else {
             throw Refusal(.invalid, "the bandwidth must be 64K or more")
@@ -76,6 +82,11 @@ struct OperationRules {
 
     /// A node with copies of the volumes, or else the one with the fewest volumes.
     private func bestTarget(for group: VolumeGroup) throws -> Node {
+        guard !view.all(Node.self).isEmpty else {
+            throw Refusal(
+                .forbidden,
+                "Permission denied: token \(view.caller) lacks read of node, which is needed to move a volume")
+        }
         let context = PlacementContext(snapshot)
         let copies = group.records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }
         let rank = { (node: Node) in
@@ -96,18 +107,23 @@ struct OperationRules {
         )
     }
 
-    private func checkConversion(of group: VolumeGroup, on target: Node, to options: [String: String]) throws {
+    private func checkConversion(
+        of volume: NodeVolume, in group: VolumeGroup, on target: Node, to options: [String: String]
+    ) throws {
         do { _ = try VolumeSettings(options) } catch { throw Refusal(.invalid, error.description) }
         guard target.hasBtrfs else {
             throw Refusal(.invalid, "\(target.description.hostname) lacks the package btrfs-progs")
         }
-        guard group.records.contains(where: { $0.volume.lineage == nil && $0.volume.owner == nil }) else {
+        guard volume.lineage == nil else {
             throw Refusal(
-                .invalid, "there is no plain folder to convert. Change the options in the service or its Compose file")
+                .invalid, "the volume \(volume.name) has the driver martlet already. Change its options in the service")
+        }
+        guard volume.owner == nil else {
+            throw Refusal(.invalid, "an anonymous volume cannot be converted. Use a named one")
         }
         for service in group.services {
             for mount in service.spec.taskTemplate.containerSpec?.mounts ?? []
-            where mount.volumeOptions?.driverConfig?.name == "local" && group.names.contains(mount.source ?? "") {
+            where mount.volumeOptions?.driverConfig?.name == "local" && mount.source == volume.name {
                 throw Refusal(
                     .invalid,
                     "\(service.name ?? "") asks for the driver local for \(mount.source ?? ""). Leave the driver out first"
@@ -184,14 +200,19 @@ struct OperationRules {
             )
         }
         let targetID = try request.target.map { try view.findNode($0).id }
-        let candidates = copies.standbys.compactMap { standby -> (age: Duration, nodeID: String)? in
+        let candidates = copies.standbys.compactMap { standby -> (setbacks: Int, age: Duration, nodeID: String)? in
             guard standby.nodeID == targetID ?? standby.nodeID, let node = snapshot.get(Node.self, standby.nodeID),
                 snapshot.isUp(node.id),
                 group.services.allSatisfy({ ConstraintEnforcer.fits($0, on: node) }) || targetID != nil,
                 all.allSatisfy({ snapshot.volume($0.volume.name, on: node.id).map(snapshot.counts) != true })
             else { return nil }
             let ages = all.compactMap { $0[standby: node.id] == .complete ? age($0.id, node.id) : nil }
-            return ages.count == all.count ? (ages.max() ?? .zero, node.id) : nil
+            // A node whose disk is full may have the newest copy, because its pool has room.
+            let failures = snapshot.operations.count {
+                $0.concerns(lineage: copies.id) && $0.targetID == node.id && $0.hasTargetFailed
+            }
+            return ages.count == all.count
+                ? (failures + (node.problem == nil ? 0 : 1), ages.max() ?? .zero, node.id) : nil
         }
         guard let best = candidates.min(by: { $0 < $1 }) else {
             throw Refusal(

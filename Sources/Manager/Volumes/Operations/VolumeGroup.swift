@@ -5,7 +5,7 @@ internal import Store
 
 /// Volumes of one node that can only leave it together, because the same slots use them.
 struct VolumeGroup {
-    /// Sorted by name.
+    /// Sorted by name, and the anonymous ones last.
     let records: [ClusterVolume]
     /// Sorted. Also those of removed services, which keep their bindings.
     let slots: [String]
@@ -27,7 +27,10 @@ struct VolumeGroup {
             }
             index += 1
         }
-        (self.records, self.slots) = (records.sorted { $0.volume.name < $1.volume.name }, slots.sorted())
+        (self.records, self.slots) = (
+            records.sorted { ($0.volume.owner ?? "", $0.volume.name) < ($1.volume.owner ?? "", $1.volume.name) },
+            slots.sorted()
+        )
         (self.nodeID, self.snapshot) = (nodeID, snapshot)
     }
 

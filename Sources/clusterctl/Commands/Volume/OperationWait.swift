@@ -89,7 +89,7 @@ extension OperationSummary {
         return switch kind {
         case "move":
             "\(subject) moved to \(target). The old copy on \(source) is set aside until 'clusterctl volume rm' removes it"
-        case "promotion": "\(subject) is on \(target) now"
+        case "promotion": "\(subject) promoted on \(target)"
         default: "\(subject) is restored. Its state before that is kept as a snapshot"
         }
     }

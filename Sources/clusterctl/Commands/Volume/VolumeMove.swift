@@ -13,7 +13,7 @@ enum VolumeMove: Command {
         ],
         options: [
             OperationWait.nodeOption, bandwidthOption,
-            .value("driver", "DRIVER", "martlet converts plain folders to volumes with snapshots and copies"),
+            .value("driver", "DRIVER", "martlet converts VOLUME to a volume with snapshots and copies"),
             .repeated("opt", short: "o", "KEY=VALUE", "Option of that driver, such as copies=2"),
             .flag("plan", "Show what would move, and change nothing"), .flag("detach", short: "d", "Do not wait"),
             .flag("cancel", "End a move that is under way. The data stays where it was"),
