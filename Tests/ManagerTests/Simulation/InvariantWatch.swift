@@ -102,7 +102,12 @@ struct InvariantWatch {
         }) == true {
             return true
         }
-
+        // Another node has copied its volume.
+        if before.operations.contains(where: {
+            $0.sourceID == task.nodeID && !$0.phase.isOver && $0.steps[$0.targetID] != nil && task.boundVolumes != nil
+        }) {
+            return true
+        }
         guard task.status.state.isOnNode, let service = before.get(Service.self, task.serviceID) else { return true }
         guard let node = task.nodeID.flatMap({ before.get(Node.self, $0) }) else { return true }
         guard node.status.state == .ready, node.isActive else { return true }

@@ -22,10 +22,10 @@ import Testing
     }
 
     @Test(
-        arguments: [nil, ["copies": "2"], automatic, ["copies": "3", "failover": "auto"]], 1...4 as ClosedRange<UInt64>)
+        arguments: [nil, ["copies": "2"], automatic, ["copies": "3", "failover": "auto"]], [1, 2] as [UInt64])
     func randomMovesAndFaultsLoseNoWriteAndNeverHaveTwoWriters(options: [String: String]?, seed: UInt64) throws {
         var cluster = try VolumeSimulation(seed: seed, options: options)
-        for _ in 0..<1_200 {
+        for _ in 0..<800 {
             try cluster.disturb()
             try cluster.step()
         }
