@@ -224,7 +224,7 @@ struct DispatcherSessionTests {
         }
         try await eventually { acknowledged() == [4] }
         #expect(
-            manager.registrations.first?.features == .current.subtracting([.images, .volumes]),
+            manager.registrations.first?.features == .current.subtracting([.images, .volumes, .volumeOrders]),
             "this session has neither images nor volumes"
         )
         let next = NetworkStateChanges(base: 4, revision: 6)
