@@ -33,7 +33,8 @@ struct ProxyPlan: Sendable {
             let old = former?.services[service.id]
             guard old?.service.version == service.version || RouteSet.mayBeIn(service.spec) else { continue }
             services[service.id] = RoutedService.make(service, snapshot, endpoints, after: old)
-            if services[service.id] !== old { isChanged = true }
+            // Most steps of a task change no route, and the table may have thousands.
+            if let new = services[service.id], new !== old, old.map(new.servesSame) != true { isChanged = true }
         }
         stamps = [snapshot.stamp(of: SiteCertificate.self), snapshot.stamp(of: ProxyConfiguration.self)]
         if let former, !isChanged, former.services.count == services.count, former.stamps == stamps {
@@ -60,7 +61,14 @@ struct ProxyPlan: Sendable {
     private mutating func makeTable(_ snapshot: Snapshot, after former: ProxyPlan?) {
         table.listeners = snapshot.proxySettings.listeners
         addRoutes()
-        addCertificates(snapshot)
+        if let former, former.stamps == stamps, former.ownCertificates == ownCertificates,
+            hasSameHosts(as: former.table)
+        {
+            (table.certificates, table.challenges) = (former.table.certificates, former.table.challenges)
+            wantedHosts = former.wantedHosts
+        } else {
+            addCertificates(snapshot)
+        }
         table.revision = former?.table.revision ?? 0
         guard table != former?.table else {
             step = former?.step
@@ -68,6 +76,11 @@ struct ProxyPlan: Sendable {
         }
         table.revision = snapshot.revision
         step = former.map { ($0.table.revision, table.changes(since: $0.table)) }
+    }
+
+    private func hasSameHosts(as former: ProxyTable) -> Bool {
+        table.routes.count == former.routes.count
+            && table.routes.allSatisfy { former.routes[$0.key]?.route == $0.value.route }
     }
 
     /// Two services have a place while a deployment passes it on. The younger one serves it as soon as it has a task that is ready.

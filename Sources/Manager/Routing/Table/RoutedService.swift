@@ -9,7 +9,7 @@ final class RoutedService: Sendable {
     /// What follows from the service's labels.
     struct Claims: Sendable {
         /// A certificate from secrets.
-        struct OwnCertificate: Sendable {
+        struct OwnCertificate: Sendable, Equatable {
             let secret: String
             let pem: Base64Bytes
             let notAfter: Timestamp
@@ -65,6 +65,11 @@ final class RoutedService: Sendable {
         }
         if former.stamps.tasks == tasks, !endpoints.dependsOnOthers(service.id) { return former }
         return RoutedService(service, former.claims, snapshot, endpoints, (claims, tasks))
+    }
+
+    /// Whether it adds the same to the table of the proxies.
+    func servesSame(as other: RoutedService) -> Bool {
+        routes == other.routes && claims.certificates == other.claims.certificates
     }
 
     private init(
