@@ -40,7 +40,10 @@ struct Tool: Sendable {
 
     /// Runs it to its end, and returns its output.
     @discardableResult
-    func run(_ arguments: String..., loop: EventLoop) async throws -> String {
+    func run(_ arguments: String..., loop: EventLoop) async throws -> String { try await run(arguments, loop: loop) }
+
+    @discardableResult
+    func run(_ arguments: [String], loop: EventLoop) async throws -> String {
         let output = try await ChildProcess.run(try command(arguments), timeout: Self.longestRun, loop: loop)
         guard output.status.isSuccess else { throw failure(output) }
         return output.stdoutText.trimmed

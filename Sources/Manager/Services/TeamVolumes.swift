@@ -68,7 +68,7 @@ struct TeamVolumes {
         let placeholders = TaskPlaceholders(task, nodeID: nodeID, node: snapshot.read(Node.self, nodeID, \.description))
         for source in (task.spec.containerSpec?.mounts ?? []).compactMap(\.volumeName) {
             let name = (try? placeholders.expand(source)) ?? source
-            let record = snapshot.get(ClusterVolume.self, ClusterVolume.id(name, on: nodeID))
+            let record = snapshot.volume(name, on: nodeID)
             guard record.map({ team.mayMount($0.volume) }) ?? allowsUnknown else { throw refusal(ofVolume: name) }
         }
         try check(anonymous: anonymous(of: task).filter { $0.nodeID == nodeID }, of: task)

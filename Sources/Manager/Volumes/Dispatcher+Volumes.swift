@@ -14,12 +14,12 @@ extension Dispatcher {
 
     /// Sends the node's orders if they have changed. They go before its tasks, which may need a volume that the orders release.
     func sendVolumeOrders(to session: AgentSession) async throws {
-        guard deliveries[session.id]?.features.contains(.volumeOrders) == true,
-            store.snapshot.volumeOrders(for: session.nodeID) != volumeOrders[session.id]
-        else { return }
+        guard deliveries[session.id]?.features.contains(.volumeOrders) == true else { return }
+        let unconfirmed = store.snapshot.volumeOrders(for: session.nodeID)
+        guard unconfirmed != volumeOrders[session.id] else { return }
         // A deposed leader's orders could have a node set aside the volume that it has just taken over.
         let hasVolumes = !store.snapshot.volumes(onNode: session.nodeID).isEmpty
-        if hasVolumes || !store.snapshot.volumeOrders(for: session.nodeID).copies.isEmpty {
+        if hasVolumes || !unconfirmed.copies.isEmpty {
             guard (try? await members.confirmLeadership()) != nil else {
                 return resume(session, after: Self.failoverInterval)
             }

@@ -16,7 +16,7 @@ public struct VolumeReport: Codable, Sendable, Equatable {
 
     /// A standby copy on the node.
     public struct Standby: Codable, Sendable, Equatable {
-        /// With its lineage.
+        /// The volume that it is a copy of. Its `lineage` is always set.
         public var volume: NodeVolume
         public var isComplete: Bool
 

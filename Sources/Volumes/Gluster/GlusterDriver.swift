@@ -8,8 +8,9 @@ struct GlusterDriver: VolumeDriver {
     /// The options `servers` and `volume`.
     struct Source: Equatable {
         let servers: [String]
-        /// With a folder in it, if only that is mounted.
+        /// The name of the GlusterFS volume.
         let volume: String
+        /// The folder of the volume that is mounted; nil mounts the whole volume.
         let folder: String?
 
         init(_ options: [String: String], name: String) throws(EngineError) {

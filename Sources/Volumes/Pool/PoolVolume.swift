@@ -81,8 +81,6 @@ struct PoolVolume: Sendable {
     private func delete(_ subvolumes: [String]) async throws {
         let present = subvolumes.filter(Files.exists)
         guard !present.isEmpty else { return }
-        let command = try Tool.btrfs.command(["-q", "subvolume", "delete", "--"] + present)
-        let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
-        guard output.status.isSuccess else { throw Tool.btrfs.failure(output) }
+        try await Tool.btrfs.run(["-q", "subvolume", "delete", "--"] + present, loop: loop)
     }
 }

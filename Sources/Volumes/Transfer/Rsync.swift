@@ -39,13 +39,9 @@ struct Rsync: Sendable {
     ///
     /// - Parameter syncedAt: that of the last complete copy; nil distrusts all files.
     func distrustFiles(in folder: String, changedSince syncedAt: Timestamp?) async throws {
-        let since = syncedAt.map { $0.seconds - Self.timeSlackSeconds }
-        let command = try Tool.find.command(
-            [folder, "-type", "f"] + (since.map { ["-newermt", "@\($0)"] } ?? []) + [
-                "-exec", "touch", "-h", "--", "{}", "+",
-            ])
-        let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
-        guard output.status.isSuccess else { throw Tool.find.failure(output) }
+        let isRecent = syncedAt.map { ["-newermt", "@\($0.seconds - Self.timeSlackSeconds)"] } ?? []
+        try await Tool.find.run(
+            [folder, "-type", "f"] + isRecent + ["-exec", "touch", "-h", "--", "{}", "+"], loop: loop)
     }
 
     /// Whether changed blocks can be written in place. That would also change a file that is no longer a hard link on the sender.

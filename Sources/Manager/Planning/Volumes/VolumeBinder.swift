@@ -40,7 +40,7 @@ enum VolumeBinder {
         let named = volumes.names(on: node).map { name in
             // The node's report replaces these labels with the real ones.
             let expected = NodeVolume(name: name, labels: volumes.team(mounting: name, on: node.id)?.labels)
-            return draft.snapshot.get(ClusterVolume.self, ClusterVolume.id(name, on: node.id))
+            return draft.snapshot.volume(name, on: node.id)
                 ?? ClusterVolume(expected, on: node, state: state, at: draft.now)
         }
         // The node will refuse the task, and the slot keeps the data that it has elsewhere.
