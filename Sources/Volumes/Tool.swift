@@ -13,7 +13,6 @@ struct Tool: Sendable {
     static let mount = Tool(name: "mount", package: "mount")
     static let find = Tool(name: "find", package: "findutils")
     static let du = Tool(name: "du", package: "coreutils")
-    static let stat = Tool(name: "stat", package: "coreutils")
 
     /// Some tools read every file of a volume, and transfers have a limit on silence instead.
     static let longestRun: Duration = .seconds(30 * 86_400)
@@ -64,7 +63,19 @@ struct FileSystem: Sendable {
     /// What volumes leave free on the host's disk, so that the daemon can go on writing.
     static let reserve: Int64 = 256 << 20
 
+    /// The values of `f_type` in statfs(2).
+    enum Kind: Int {
+        case btrfs = 0x9123_683E
+        case fuse = 0x6573_5546
+    }
+
     let path: String
+
+    /// Nil for other file systems, and for one that does not answer.
+    var kind: Kind? {
+        var status = statfs()
+        return statfs(path, &status) == 0 ? Kind(rawValue: Int(status.f_type)) : nil
+    }
 
     /// Its free bytes, and all of them.
     func room() throws(SystemError) -> (free: Int64, total: Int64) {

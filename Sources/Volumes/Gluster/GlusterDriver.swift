@@ -88,11 +88,10 @@ struct GlusterDriver: VolumeDriver {
         }
     }
 
-    /// False also for a mount whose client has died.
+    /// Whether a client answers at this path. One system call decides it: a client that fails is mounted for a moment,
+    /// and a second call could already see the empty folder below it.
     private func isMounted(_ path: String) async throws -> Bool {
-        try await runOnThread(named: "volume") {
-            try Mounts.below(Files.parent(of: path)).contains(path) && (try? FileSystem(path: path).room()) != nil
-        }
+        try await runOnThread(named: "volume") { FileSystem(path: path).kind == .fuse }
     }
 
     private func path(of volume: Volume) -> String {

@@ -34,9 +34,7 @@ actor BtrfsPool {
         defer { turn.leave() }
         _ = try Tool.btrfs.command([])
         try Files.createDirectories(directory, mode: 0o700)
-        if try await Tool.stat.run("-f", "-c", "%T", "--", directory, loop: loop) != "btrfs"
-            || Files.exists(file) && !Mounts.isMountPoint(directory)
-        {
+        if FileSystem(path: directory).kind != .btrfs || Files.exists(file) && !Mounts.isMountPoint(directory) {
             if !Files.exists(file) { try await createFile() }
             try await mountFile()
         }
