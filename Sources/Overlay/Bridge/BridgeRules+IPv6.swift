@@ -21,17 +21,12 @@ extension BridgeRules {
         }
         table.maps = [published]
         let toPublished = FilterTable.Rule(.destinationIsLocal + [.verdict(.jump("published"))])
+        let loopback = FilterTable.Rule(
+            .destination(IPv6Address.loopback) + [.verdict(.accept)], comment: "::1 never leaves this host")
+        table.chains.append(.init("published", [.init(.transportAndPort(in: "published"))]))
+        table.translateDestinations(at: .prerouting, [toPublished])
+        table.translateDestinations(at: .output, [loopback, toPublished])
         table.chains += [
-            .init("published", [.init(.transportAndPort(in: "published"))]),
-            .init(
-                "prerouting", .nat, .prerouting, priority: FilterTable.Priority.destinationTranslation, [toPublished]),
-            .init(
-                "output", .nat, .output, priority: FilterTable.Priority.destinationTranslation,
-                [
-                    .init(
-                        .destination(IPv6Address.loopback) + [.verdict(.accept)], comment: "::1 never leaves this host"),
-                    toPublished,
-                ]),
             .init(
                 "postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation,
                 networks.flatMap(Self.ipv6Translations)),

@@ -55,11 +55,10 @@ struct BridgeRules: Sendable, Equatable {
         ]
         let toPublished = FilterTable.Rule(.destinationIsLocal + [.verdict(.jump("published"))])
         table.chains = published.map { .init($0.name, $0.rules) }
+        table.chains.append(.init("published", [.init(.transportAndPort(in: "published"))]))
+        table.translateDestinations(at: .prerouting, [toPublished])
+        table.translateDestinations(at: .output, [toPublished])
         table.chains += [
-            .init("published", [.init(.transportAndPort(in: "published"))]),
-            .init(
-                "prerouting", .nat, .prerouting, priority: FilterTable.Priority.destinationTranslation, [toPublished]),
-            .init("output", .nat, .output, priority: FilterTable.Priority.destinationTranslation, [toPublished]),
             .init(
                 "postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation,
                 networks.flatMap(Self.translations)),

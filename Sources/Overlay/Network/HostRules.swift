@@ -50,12 +50,10 @@ struct HostRules: Sendable, Equatable {
             table.chains.append(.init("own", [.init(.transportAndPort(in: "own"))]))
             toOwn = [.init(.destination(in: Self.loopback) + [.verdict(.jump("own"))])]
         }
+        table.chains.append(.init("published", [.init(.transportAndPort(in: "published"))]))
+        table.translateDestinations(at: .prerouting, [toPublished])
+        table.translateDestinations(at: .output, toOwn + [toPublished])
         table.chains += [
-            .init("published", [.init(.transportAndPort(in: "published"))]),
-            .init(
-                "prerouting", .nat, .prerouting, priority: FilterTable.Priority.destinationTranslation, [toPublished]),
-            .init(
-                "output", .nat, .output, priority: FilterTable.Priority.destinationTranslation, toOwn + [toPublished]),
             .init("postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation, translations),
             .init("refuse", refusal),
             .init(

@@ -28,10 +28,9 @@ struct IngressRules: Sendable, Equatable {
             .init(
                 "port-\(port.name)", [.init(.translateDestination(toOneOf: port.backends, port: port.targetPort))])
         }
+        table.translateDestinations(
+            at: .prerouting, [.init(.input(Sandbox.gatewayInterface) + .transportAndPort(in: "published"))])
         table.chains += [
-            .init(
-                "prerouting", .nat, .prerouting, priority: FilterTable.Priority.destinationTranslation,
-                [.init(.input(Sandbox.gatewayInterface) + .transportAndPort(in: "published"))]),
             .init(
                 "postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation,
                 [

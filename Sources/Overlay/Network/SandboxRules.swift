@@ -73,12 +73,9 @@ struct SandboxRules: Sendable, Equatable {
         table.chains = served.map { service in
             .init("service-\(service.key)", [.init(.translateDestination(toOneOf: service.value))])
         }
+        table.translateDestinations(at: .output, [lookup("services")])
+        table.translateDestinations(at: .prerouting, [lookup("services")])
         table.chains += [
-            .init(
-                "output", .nat, .output, priority: FilterTable.Priority.destinationTranslation, [lookup("services")]),
-            .init(
-                "prerouting", .nat, .prerouting, priority: FilterTable.Priority.destinationTranslation,
-                [lookup("services")]),
             .init(
                 "refuse",
                 [
@@ -93,11 +90,10 @@ struct SandboxRules: Sendable, Equatable {
     }
 
     private func add(_ proxies: Proxies, to table: inout FilterTable) {
-        table.maps.append(.init(name: "proxies", key: .address, elements: proxies.addresses.map { .init($0, .accept) }))
-        let source: [FilterExpression] = [.payload(.network, offset: 12, length: 4, into: 1)]
+        let allowed = proxies.addresses.map { [FilterExpression].source(in: IPv4Prefix(address: $0, length: 32)) }
         table.chains += [
             // Dropped, not refused: a new proxy that this node has not heard of yet sends its packet again.
-            .init("proxy", [.init(source + [.verdictMap("proxies", register: 1)]), .init([.verdict(.drop)])]),
+            .init("proxy", accepting: allowed, otherwise: .drop),
             .init(
                 "proxy-input", .filter, .input, priority: FilterTable.Priority.filter,
                 [
@@ -109,12 +105,11 @@ struct SandboxRules: Sendable, Equatable {
     }
 
     private func add(_ ingress: Ingress, to table: inout FilterTable) {
-        table.maps.append(
-            .init(
-                name: "published", key: .transportAndPort,
-                elements: ingress.ports.map { .init(transport: $0.transport.number, port: $0.number, .accept) }))
+        let allowed = ingress.ports.map {
+            [FilterExpression].transport($0.transport.number, destinationPort: $0.number)
+        }
         table.chains += [
-            .init("ingress", [.init(.transportAndPort(in: "published")), .init([.verdict(.goto("refuse"))])]),
+            .init("ingress", accepting: allowed, otherwise: .goto("refuse")),
             .init(
                 "input", .filter, .input, priority: FilterTable.Priority.filter,
                 [

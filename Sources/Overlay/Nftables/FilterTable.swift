@@ -13,6 +13,17 @@ struct FilterTable: Sendable, Hashable {
     var maps: [VerdictMap] = []
     var chains: [Chain]
 
+    /// Adds a NAT chain that is named after its hook, and a copy at the next priority.
+    ///
+    /// While the table is replaced, a packet can pass the new chain before it has rules and the former one after its maps were
+    /// emptied. The copy translates that packet.
+    mutating func translateDestinations(at hook: Hook, _ rules: [Rule]) {
+        chains += [
+            Chain("\(hook)", .nat, hook, priority: Priority.destinationTranslation, rules),
+            Chain("\(hook)-again", .nat, hook, priority: Priority.destinationTranslation + 1, rules),
+        ]
+    }
+
     /// Where a base chain is hooked in.
     enum Hook: UInt32, Sendable {
         // The NF_INET_* numbers.
@@ -64,6 +75,11 @@ struct FilterTable: Sendable, Hashable {
             self.name = name
             self.base = nil
             self.rules = rules
+        }
+
+        /// An allow list with one rule for each entry. A map would deny everything for a moment whenever the table is replaced.
+        init(_ name: String, accepting matches: [[FilterExpression]], otherwise verdict: Verdict) {
+            self.init(name, matches.map { Rule($0 + [.verdict(.accept)]) } + [Rule([.verdict(verdict)])])
         }
     }
 

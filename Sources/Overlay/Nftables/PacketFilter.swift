@@ -35,7 +35,9 @@ final class PacketFilter {
         }
     }
 
-    /// Makes the table be exactly this, in one step; connections that are tracked already keep their translation.
+    /// Makes the table be exactly this, in one transaction; connections that are tracked already keep their translation.
+    ///
+    /// The former rules still run for a moment after the commit, with empty maps. No rule may deny a packet because a map lacks it.
     func replace(_ table: FilterTable, sealed seal: Seal? = nil) throws {
         try transact(FilterEncoder.replacement(of: table, comment: (seal ?? Seal(table)).fingerprint))
     }
