@@ -18,9 +18,9 @@ enum Clusterctl {
         let words: [String]
         do { words = try ProgramArguments.read() } catch {
             Console.standard().warn("clusterctl: \(error)")
-            exit(Failure.Exit.usage)
+            exitProcess(Failure.Exit.usage)
         }
-        exit(await run(words, environment: environment, console: .standard()))
+        exitProcess(await run(words, environment: environment, console: .standard()))
     }
 
     /// Runs one command line and returns its exit status: 0 done, 1 failed, 64 not understood, 69 no daemon reached.

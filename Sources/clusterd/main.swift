@@ -10,15 +10,15 @@ import Volumes
 let arguments: [String]
 do { arguments = try ProgramArguments.read() } catch {
     try? Files.write(STDERR_FILENO, Array("clusterd: \(error)\n".utf8))
-    exit(64)
+    exitProcess(64)
 }
 switch arguments.first {
 case "resolver":
-    exit(await ResolverCommand.run(arguments: Array(arguments.dropFirst())))
+    exitProcess(await ResolverCommand.run(arguments: Array(arguments.dropFirst())))
 case LeaseGuard.command:
-    exit(LeaseGuard.run(time: SystemTime()))
+    exitProcess(LeaseGuard.run(time: SystemTime()))
 case "cleanup":
-    exit(await CleanupCommand.run(arguments: Array(arguments.dropFirst())))
+    exitProcess(await CleanupCommand.run(arguments: Array(arguments.dropFirst())))
 case "--help", "-h", "help":
     print(DaemonConfiguration.usage, terminator: "")
 case let word? where word.hasPrefix("--help="):
@@ -26,11 +26,11 @@ case let word? where word.hasPrefix("--help="):
     guard let format = ManualPage.Format(rawValue: String(word.dropFirst("--help=".count))) else {
         let text = "clusterd: --help takes \(formats.joined(separator: " or ")), or no value\n"
         try? Files.write(STDERR_FILENO, Array(text.utf8))
-        exit(64)
+        exitProcess(64)
     }
     print(DaemonConfiguration.referencePage.text(format), terminator: "")
 case "--version", "-v", "version":
     print("clusterd \(EngineAPI.product)")
 default:
-    exit(await DaemonCommand.run(arguments: arguments))
+    exitProcess(await DaemonCommand.run(arguments: arguments))
 }

@@ -36,7 +36,7 @@ struct Console: Sendable {
             do {
                 try Files.write(stream == .output ? STDOUT_FILENO : STDERR_FILENO, bytes)
             } catch {
-                exit(1)
+                exitProcess(1)
             }
         }
     }
