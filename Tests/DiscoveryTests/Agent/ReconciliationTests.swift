@@ -288,6 +288,15 @@ import Testing
         #expect(node.publish().contains(.put(.service(service))))
     }
 
+    @Test func tagsRegisteredWhileTheDaemonStartsReplaceThoseInTheCatalog() {
+        var node = Node()
+        var service = CatalogService(node: "host1", id: "web", name: "web", tags: ["primary"], enableTagOverride: true)
+        node.apply([.put(.service(service))])
+        node.register("web", tags: ["replica"], overrides: true)
+        service.tags = ["replica"]
+        #expect(node.publish().contains(.put(.service(service))))
+    }
+
     /// Row "Containers die while the registering part is down": whatever happened meanwhile, the catalog is as the node in the end.
     @Test(arguments: 1...20 as ClosedRange<UInt64>) func theCatalogIsAsTheNodeInTheEnd(seed: UInt64) {
         var random = Seeded(seed)

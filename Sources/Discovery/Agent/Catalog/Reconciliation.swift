@@ -86,7 +86,6 @@ struct Reconciliation: Sendable {
         if known == nil || own != [node.id, node.name] {
             // Another catalog, or another place in it: all is compared, and nothing was written there.
             (comparison, written, refused) = (.zero, [:], RefusedServices())
-            marked = marked.mapValues { _ in false }
             own = [node.id, node.name]
         }
         if isAbsent || now < retry ?? .zero { return [] }
