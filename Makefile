@@ -37,7 +37,7 @@ help:
 	@echo 'make bench      containers, replicas and failover, beside Docker (deploy/bench); make bench-kv: the key-value store, beside etcd'
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
-	@echo 'make bench-volumes   moves and failover of PostgreSQL, and the cost of copies'
+	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'

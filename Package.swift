@@ -68,7 +68,7 @@ let package = Package(
             "Agent", on: ["Proxy", "Volumes", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
         // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME;
-        // moves, snapshots and copies of volumes.
+        // moves, snapshots, copies and backups of volumes, and CSI.
         floor(
             "Builder",
             on: [
@@ -76,7 +76,7 @@ let package = Package(
             ]),
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
-        floor("Volumes", on: ["Engine", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
+        floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -149,7 +149,7 @@ let package = Package(
         tests("OverlayTests", of: ["Overlay", "Model", "Platform", "CLinux"]),
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
-        tests("VolumesTests", of: ["Volumes", "Engine", "Model", "Platform"]),
+        tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(

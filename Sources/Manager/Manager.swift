@@ -11,6 +11,7 @@ internal import Synchronization
 public final class Manager: Sendable {
     private struct Term {
         let dispatcher: Dispatcher
+        let backups: BackupLoop?
         let tasks: [Task<Void, Never>]
     }
 
@@ -60,7 +61,12 @@ public final class Manager: Sendable {
     // MARK: Leading
 
     /// Begins to plan and to dispatch: this manager leads. Everything starts from a full view of the state.
-    public func startLeading() {
+    ///
+    /// - Parameters:
+    ///   - nodeClient: nil calls no CSI plugins.
+    ///   - storage: nil makes no backups.
+    public func startLeading(nodeClient: ClusterAPI.NodeClient? = nil, backingUpTo storage: (any BackupStorage)? = nil)
+    {
         stopLeading()
         let dispatcher = Dispatcher(store: store, proposer: proposer, clock: clock, members: members, logs: logs)
         let controlPlane = ControlPlane(store: store, proposer: proposer, clock: clock, identifiers: identifiers)
@@ -76,17 +82,29 @@ public final class Manager: Sendable {
             awaitState: dispatcher.awaitProxies)
         let certificates = CertificateLoop(
             store: store, proposer: proposer, clock: clock, proxies: proxies, environment: acme)
+        let nodes = BackupLoop.Nodes(
+            isConnected: { await dispatcher.sessions[$0] != nil },
+            lookUpImages: { [weak self] in await self?.lookUpImages(named: $0, digests: $1) ?? ImageLookup() })
+        let backups = storage.map { BackupLoop($0, store: store, proposer: proposer, clock: clock, nodes: nodes) }
+        let controllers = nodeClient.map { client in
+            ControllerLoop(store: store, proposer: proposer, clock: clock) { [store] call, nodeID in
+                try await client(nodeID, store.snapshot.hostname(of: nodeID)).callNode(
+                    .post, ControllerCall.path, json: call
+                )
+                .decode(ControllerCall.Answer.self)
+            }
+        }
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
         }
         // Ended by `stopLeading`: a term has no scope of its own.
-        let tasks = [
+        let tasks: [Task<Void, Never>] = [
             Task { await planning() }, Task { await dispatcher.run() }, Task { await rotation.run() },
             Task { await roles.run() }, Task { await scaling.run() }, Task { await errors.run() },
-            Task { await certificates.run() },
+            Task { await certificates.run() }, Task { await backups?.run() }, Task { await controllers?.run() },
         ]
-        term.withLock { $0 = Term(dispatcher: dispatcher, tasks: tasks) }
+        term.withLock { $0 = Term(dispatcher: dispatcher, backups: backups, tasks: tasks) }
     }
 
     /// Stops planning and sends the agents away; no task is touched.
@@ -206,6 +224,9 @@ extension Manager: ClusterOperations {
         guard let failover = await dispatcher?.failover else { return nil }
         return (failover, clock.monotonic)
     }
+
+    /// Nil if this manager does not lead.
+    public var backupLoop: BackupLoop? { term.withLock { $0?.backups } }
 
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }

@@ -76,6 +76,14 @@ public struct Schema: Sendable {
             of: VolumeCopies.self, uniqueNames: false, level: CommandLevel.volumes,
             indexes: [VolumeIndex.node: { $0.standbys.map(\.nodeID) + [$0.primaryID].compactMap(\.self) }]),
         TableSchema(of: VolumeOperation.self, uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(
+            of: CSIVolume.self, level: CommandLevel.volumes, indexes: [VolumeIndex.node: { $0.claims.map(\.nodeID) }]),
+        TableSchema(of: CSINode.self, uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(of: BackupConfiguration.self, uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(of: ClusterBackup.self, uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(
+            of: VolumeBackup.self, uniqueNames: false, level: CommandLevel.volumes,
+            indexes: [VolumeIndex.name: { [$0.volume.name] }]),
         TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
         TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
     ]
@@ -148,10 +156,12 @@ public enum VolumeIndex {
     public static let slot = "slot"
     /// The slot that an anonymous volume belongs to.
     public static let owner = "owner"
+    /// Volumes that wait to be restored. Its only key is its name.
+    public static let awaited = "awaited"
 
     static let keys: [String: @Sendable (ClusterVolume) -> [String]] = [
         name: { [$0.volume.name] }, node: { [$0.nodeID] }, slot: { $0.slots },
-        owner: { [$0.volume.owner].compactMap(\.self) },
+        owner: { [$0.volume.owner].compactMap(\.self) }, awaited: { $0.awaitedBackup == nil ? [] : [awaited] },
     ]
 }
 

@@ -31,6 +31,7 @@ public actor NodeVolumeWork {
     public static var hasBtrfs: Bool { Tool.btrfs.path != nil }
 
     nonisolated let parts: VolumeParts
+    nonisolated let csi: CSIDriver
     private var time: any TimeSource { parts.loop.time }
     private var links: Links?
     private var orders: VolumeOrders?
@@ -39,15 +40,19 @@ public actor NodeVolumeWork {
     private var memories: [String: OperationStep.Memory] = [:]
     private var problems: [String: String] = [:]
     private let received = Mutex<[String: Int64]>([:])
+    private let backedUp = Mutex<Int64?>(nil)
+    private let backupTurn = Gate(width: 1)
     private var hadBtrfs = hasBtrfs
     private var installationListener: Signal?
     private var upkeepProblem: String?
     private let log = Logger("volumes")
 
     public init(_ drivers: VolumeDrivers, engine: NodeEngine) {
+        csi = drivers.csi
         parts = VolumeParts(
             volumes: engine.containers.containerVolumes, pool: drivers.martlet.pool, leases: drivers.martlet.leases,
-            rsync: Rsync(runDirectory: drivers.host.runDirectory, loop: drivers.loop), loop: drivers.loop)
+            rsync: Rsync(runDirectory: drivers.host.runDirectory, loop: drivers.loop),
+            containers: engine.containers, host: drivers.host, loop: drivers.loop)
     }
 
     // MARK: The cluster
@@ -73,6 +78,7 @@ public actor NodeVolumeWork {
         received.withLock { $0 = $0.filter { ids.contains($0.key) } }
         startJobs()
         // Before the tasks that come with these orders start.
+        await csi.take(orders.csi)
         for (name, holder) in parts.volumes.holds where !isHoldWanted(by: holder) {
             try? await parts.volumes.release(name, from: holder)
         }
@@ -107,6 +113,25 @@ public actor NodeVolumeWork {
         }
     }
 
+    // MARK: Backups
+
+    /// restic on this node, for the leader's own work.
+    package nonisolated func restic(_ repository: BackupRepository) -> Restic { parts.restic(repository) }
+
+    /// See `VolumeHost.backupDirectory`.
+    package nonisolated var backupDirectory: String { parts.host.backupDirectory }
+
+    /// One at a time: the request of a former leader may still be running.
+    nonisolated func backUp(_ request: VolumeBackupRequest) async throws -> [SavedVolume] {
+        await backupTurn.enter()
+        defer {
+            backedUp.withLock { $0 = nil }
+            backupTurn.leave()
+        }
+        return try await VolumeSaver(request: request, parts: parts) { bytes in self.backedUp.withLock { $0 = bytes } }
+            .run()
+    }
+
     // MARK: Reports
 
     /// Adds what the engine does not know. The steps are read first, so that the report has the volumes which they have brought.
@@ -114,6 +139,7 @@ public actor NodeVolumeWork {
         let steps = steps
         var report = await volumes()
         report.steps = steps.isEmpty ? nil : steps
+        if case let own = await csi.report, own != CSIReport() { report.csi = own }
         let indexes = try? await parts.pool.indexes()
         for (place, volume) in report.volumes.enumerated() {
             guard let lineage = volume.lineage, indexes?[lineage] == nil || !Files.exists(parts.pool.data(of: lineage))
@@ -145,6 +171,7 @@ public actor NodeVolumeWork {
             $0.current.map { abs((time.wall - $0.askedAt).nanoseconds / 1_000_000) }
         }
         (activity.received, activity.problems) = (received.withLock { $0 }, problems)
+        activity.backedUp = backedUp.withLock { $0 }
         return activity
     }
 
@@ -204,7 +231,8 @@ public actor NodeVolumeWork {
             receiver?.onReceived = { count in self.received.withLock { $0[key, default: 0] += Int64(count) } }
             try await OperationStep(
                 operation: operation, nodeID: orders?.nodeID ?? "", parts: parts, receiver: receiver, memory: memory,
-                fetchImage: links.fetchImage
+                fetchImage: links.fetchImage, backups: orders?.backups,
+                meter: { bytes in self.received.withLock { $0[key] = bytes } }
             ).run()
         case .follow(let volume, let source):
             try await parts.rescueData(of: key)
@@ -238,6 +266,10 @@ public actor NodeVolumeWork {
     public func run() async {
         defer { for entry in running.values { entry.task.cancel() } }
         async let _: Void = parts.leases.watch()
+        async let _: Void = csi.run(parts.containers, parts.volumes)
+        await backupTurn.enter()
+        await parts.pause.resume()
+        backupTurn.leave()
         while (try? await time.pause(for: Limits.upkeep)) != nil {
             if Self.hasBtrfs != hadBtrfs {
                 hadBtrfs.toggle()

@@ -9,8 +9,11 @@ struct Tool: Sendable {
     static let mkfs = Tool(name: "mkfs.btrfs", package: "btrfs-progs")
     static let rsync = Tool(name: "rsync", package: "rsync")
     static let glusterfs = Tool(name: "glusterfs", package: "glusterfs-client")
+    static let restic = Tool(name: "restic", package: "restic")
+    static let ssh = Tool(name: "ssh", package: "openssh-client")
     static let losetup = Tool(name: "losetup", package: "mount")
     static let mount = Tool(name: "mount", package: "mount")
+    static let findmnt = Tool(name: "findmnt", package: "util-linux")
     static let find = Tool(name: "find", package: "findutils")
     static let du = Tool(name: "du", package: "coreutils")
 
@@ -89,6 +92,12 @@ struct FileSystem: Sendable {
         let (free, needed) = (try room().free, bytes + Self.reserve)
         guard free < needed else { return }
         throw EngineError(.invalid, "the disk has \(free >> 20) MiB free, and \(needed >> 20) MiB are needed")
+    }
+
+    /// Gives two paths each other's file or folder, in one step.
+    static func exchange(_ one: String, _ other: String) throws(SystemError) {
+        // 2 is RENAME_EXCHANGE.
+        try checked(cl_renameat2(AT_FDCWD, one, AT_FDCWD, other, 2), "renameat2", other)
     }
 
     /// Returns once all that was written to it is on the disk.

@@ -21,16 +21,20 @@ public struct VolumeHost: Sendable {
 public struct VolumeDrivers: Sendable {
     let host: VolumeHost
     let martlet: MartletDriver
+    let csi: CSIDriver
     let loop: EventLoop
 
     public init(_ host: VolumeHost, loop: EventLoop) {
-        (self.host, self.loop) = (host, loop)
+        (self.host, self.loop, csi) = (host, loop, CSIDriver(host: host, loop: loop))
         martlet = MartletDriver(
             pool: PoolVolumes(dataDirectory: host.dataDirectory, loop: loop), leases: VolumeLeases(host, loop: loop))
     }
 
     /// For `NodeEngine.Configuration.volumeDrivers`.
     public var byName: [String: any VolumeDriver] {
-        [VolumeSettings.driver: martlet, GlusterDriver.name: GlusterDriver(host: host, loop: loop)]
+        [
+            VolumeSettings.driver: martlet, GlusterDriver.name: GlusterDriver(host: host, loop: loop),
+            CSIContainers.driver: csi,
+        ]
     }
 }

@@ -1,6 +1,7 @@
 import DockerAPI
 import Engine
 import Model
+import Volumes
 
 extension ContainerSpecification {
     /// The container of a task on this node.
@@ -40,6 +41,7 @@ extension ContainerSpecification {
         if spec.options != HostOptions() { options = spec.options }
         logDriver = task.spec.logDriver?.name
         logOptions = task.spec.logDriver?.options
+        CSIContainers.adapt(&self, of: task)
     }
 }
 

@@ -40,7 +40,9 @@ public struct EngineVolumes: NodeVolumes {
             }
         }
         // Each `docker run --rm` may create an anonymous volume. The managers have no use for those.
-        let kept = engine.containers.volumes.all.filter { !$0.isAnonymous || $0.owner != nil }
+        let kept = engine.containers.volumes.all.filter {
+            (!$0.isAnonymous || $0.owner != nil) && $0.driver != CSIContainers.driver
+        }
         let volumes = kept.prefix(VolumeReport.limit).map { volume in
             let labels = VolumeLabel.reported(volume.labels)
             var described = NodeVolume(

@@ -28,7 +28,7 @@ struct VolumeWorkReporter: Sendable {
                 told.ages[lineage].map { abs($0 + passed - age) > Limits.ageStep } ?? true
             }
             if hasOtherAges || activity.ages.count != told.ages.count || activity.received != told.received
-                || activity.problems != told.problems
+                || activity.problems != told.problems || activity.backedUp != told.backedUp
             {
                 (told, toldAt) = (activity, time.monotonic)
                 try await connection.send(.volumeActivity(activity))

@@ -158,9 +158,19 @@ extension ServiceConversion {
             report(volume)
             if let source = mount.source { mount.source = try self.volume(source, &options, at: taker.place) }
             if options != Mount.VolumeOptions() { mount.volumeOptions = options }
+        case "cluster":
+            // A stack does not create such a volume, and its name gets no prefix.
+            guard let source = mount.source, let definition = project["volumes"]?.fields?[source] else { break }
+            guard let external = StackNames.external(definition, source) else {
+                throw ComposeError(
+                    "the cluster volume \(source) must be external. Create it with 'clusterctl volume create --scope'",
+                    at: taker.place)
+            }
+            mount.source = external
         default:
             throw ComposeError(
-                "\(taker.path): clusters have no mounts of type \(type). Use volume, bind or tmpfs", at: taker.place)
+                "\(taker.path): clusters have no mounts of type \(type). Use volume, bind, tmpfs or cluster",
+                at: taker.place)
         }
         return mount
     }

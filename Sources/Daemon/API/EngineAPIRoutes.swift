@@ -17,6 +17,7 @@ enum EngineAPIRoutes {
         let (engine, sharesImages) = (node.agent.engine, node.configuration.sharesImages)
         let cluster = ClusterForwarding(time: node.time) { try await node.clusterAuthority() }
         let networks = NetworkRoutes(node: node, cluster: cluster)
+        let csi = CSIVolumeForwarding(node: node, cluster: cluster)
         let names = ServiceImageNames(
             images: node.images, leader: { try await cluster.respond(to: $0) },
             takesDigests: { await node.takesImageDigests },
@@ -32,7 +33,7 @@ enum EngineAPIRoutes {
             BuildRoutes(builder: node.builder).register(in: &routes)
             ImageRoutes(node: engine, parseChanges: ConfigurationChanges.parse).register(in: &routes)
             EventRoutes(events: engine.containers.events).register(in: &routes)
-            VolumeRoutes(node: engine) { policy(of: $0, on: node) }.register(in: &routes)
+            VolumeRoutes(node: engine, policy: { policy(of: $0, on: node) }, others: csi.list).register(in: &routes)
             UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
             networks.register(in: &routes)
@@ -47,6 +48,7 @@ enum EngineAPIRoutes {
         let start = routes.route(.post, "/exec/{exec}/start")
         routes.intercept(start.method, start.pattern) { try await commands.start($0, by: start) }
         networks.intercept(in: &routes)
+        csi.intercept(in: &routes)
         if sharesImages {
             routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }
             routes.intercept(.post, "/services/{id}/update") { try await names.respond(to: $0) }
@@ -80,11 +82,9 @@ enum EngineAPIRoutes {
         let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
         let table = Self.table(of: containerRoutes(of: engine))
         let images = DistributionRoutes(images: engine.images)
-        let snapshots = volumes.map { SnapshotRoutes($0).router }
+        let volumes = volumes.map { NodeVolumeRoutes($0).router }
         return { request in
-            if let snapshots, request.path.hasPrefix(SnapshotRoutes.prefix) {
-                return try await snapshots.respond(to: request)
-            }
+            if let volumes, NodeVolumeRoutes.serves(request.path) { return try await volumes.respond(to: request) }
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             guard let match = try? table.match(request) else {

@@ -15,8 +15,6 @@ enum MissingCalls {
         routes.node.get("/containers/{id}/checkpoints", write.unaudited, checkpoints)
         routes.node.post("/containers/{id}/checkpoints", write, checkpoints)
         routes.node.on(.delete, "/containers/{id}/checkpoints/{checkpoint}", write, checkpoints)
-        routes.node.on(
-            .put, "/volumes/{name}", .write(.volume, .all, reach: .never), unsupported("docker volume update"))
     }
 
     private static func unsupported(_ command: String) -> HTTPHandler {

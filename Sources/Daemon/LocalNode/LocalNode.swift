@@ -206,10 +206,22 @@ actor LocalNode {
         } catch let error as StoreError {
             throw HTTPError(.badRequest, "\(error). Nothing was changed")
         }
-        return try await restore(backup, advertise: advertise, dataPath: dataPath)
+        return try await restore(advertise: advertise, dataPath: dataPath) { (backup, nil) }
     }
 
-    private func restore(_ backup: Backup, advertise: String?, dataPath: String?) async throws -> RestoreAnswer {
+    /// Makes a cluster of this node with the state and the images in a target of backups. The volumes follow.
+    func recover(_ request: RecoveryRequest) async throws -> RestoreAnswer {
+        guard let volumes else { throw HTTPError(.notImplemented, "this node cannot run restic") }
+        return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) {
+            [images, time] in
+            let (id, state) = try await StoredCluster(request, volumes: volumes).fetch(into: images, time: time)
+            return (state, ClusterRecovery(of: id, request))
+        }
+    }
+
+    private func restore(
+        advertise: String?, dataPath: String?, fetch: @Sendable () async throws -> (Backup, ClusterRecovery?)
+    ) async throws -> RestoreAnswer {
         try await changing("restore") {
             try refuseLocked()
             guard membership == nil else {
@@ -218,8 +230,9 @@ actor LocalNode {
                     "This node is already part of a swarm. Restore the backup on a node that is not in a cluster, or leave this "
                         + "one first with 'clusterctl leave --force'", reason: ErrorReason.alreadyAMember)
             }
+            let (backup, recovery) = try await fetch()
             let restored = try await Membership.restore(
-                backup, advertise: advertise, dataPath: dataPath, in: try environment())
+                backup, for: recovery, advertise: advertise, dataPath: dataPath, in: try environment())
             membership = restored
             let identity = await restored.identity
             let hasNewRoot = (try? CertificatePolicy.replacement(in: backup.snapshot, now: time.wall)) != nil

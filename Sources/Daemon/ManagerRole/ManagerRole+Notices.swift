@@ -48,7 +48,8 @@ extension ManagerRole {
     func callLostNodes() async {
         while !Task.isCancelled {
             try? await time.sleep(for: NoticeLimits.interval)
-            guard isLeading else { continue }
+            // A restore may still be removing the nodes of the cluster that has made the backup.
+            guard isLeading, store.snapshot.has(Node.self, identity.nodeID) else { continue }
             await call(store.snapshot.all(Node.self) { $0.status.state != .ready && !$0.status.hasLeft })
         }
     }

@@ -61,6 +61,19 @@ extension ManagerRole {
             })
     }
 
+    /// Nil on a node without volumes of its own, as in tests.
+    func backupStorage(through nodes: NodeConnections) -> ResticStorage? {
+        environment.volumes.map { volumes in
+            ResticStorage(
+                nodeID: identity.nodeID, volumes: volumes, images: environment.images, time: time, client: nodes.client
+            ) {
+                [weak self] in
+                guard let self else { throw CancellationError() }
+                return try await backup().pieces
+            }
+        }
+    }
+
     /// The warning for a backup of a state that differs from the others'; nil if it does not differ.
     ///
     /// - Throws: `HTTPError` 503 where there is a leader, and so a better copy.
@@ -115,8 +128,9 @@ extension ManagerRole {
     /// Puts this node into the state that it came up with, in the place of the managers that are in it.
     ///
     /// - Parameter root: takes the place of the state's own, which can issue nothing any more.
-    func takeOver(with root: CertificateAuthority?) async throws {
+    func takeOver(with root: CertificateAuthority?, for recovery: ClusterRecovery?) async throws {
         try await waitToLead()
+        try await ClusterRecovery.write(recovery, to: store, through: proposer, at: time.wall)
         try await manager.takeOver(by: try asJoiner(.active))
         if let root {
             try await manager.replaceRoot(by: root)

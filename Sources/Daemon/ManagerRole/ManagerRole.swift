@@ -248,7 +248,7 @@ actor ManagerRole {
         proposer.reconsider()
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
-        manager.startLeading()
+        manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
         await forgetFormerManagers(former)
     }
 

@@ -72,7 +72,8 @@ extension Membership {
 
     /// A cluster that is gone, from a backup of its state, with this node as its only manager.
     static func restore(
-        _ backup: Backup, advertise: String?, dataPath: String?, in environment: MembershipEnvironment
+        _ backup: Backup, for recovery: ClusterRecovery?, advertise: String?, dataPath: String?,
+        in environment: MembershipEnvironment
     ) async throws -> Membership {
         guard let cluster = backup.snapshot.all(Cluster.self).first else {
             throw HTTPError(.badRequest, "the backup does not contain a cluster")
@@ -95,7 +96,7 @@ extension Membership {
         return try await begin(identity, in: environment) {
             try await ManagerRole.layDown(backup, for: identity, environment)
         } found: {
-            try await $0.takeOver(with: newRoot)
+            try await $0.takeOver(with: newRoot, for: recovery)
         }
     }
 

@@ -6,18 +6,27 @@ import Platform
 
 /// The Engine API's routes for volumes of this node.
 public struct VolumeRoutes: Sendable {
+    /// Returns further elements of `GET /volumes`.
+    public typealias Others = @Sendable (HTTPRequest) async throws -> [any Encodable & Sendable]
+
     private static let filters: Set<String> = ["dangling", "driver", "label", "name"]
     private static let pruneFilters: Set<String> = ["all", "label", "label!"]
+    private static let notOfNode = EngineError(.unsupported, "only the managers of a cluster have cluster volumes")
 
     let node: NodeEngine
     private let policy: @Sendable (HTTPRequest) -> AccessPolicy?
+    private let others: Others
     private var engine: ContainerEngine { node.containers }
     private var volumes: VolumeStore { node.containers.volumes }
 
-    /// - Parameter policy: finds the policy of a request's token; nil for a caller without one.
-    public init(node: NodeEngine, policy: @escaping @Sendable (HTTPRequest) -> AccessPolicy?) {
-        self.node = node
-        self.policy = policy
+    /// - Parameters:
+    ///   - policy: finds the policy of a request's token; nil for a caller without one.
+    ///   - others: finds the cluster volumes for a list.
+    public init(
+        node: NodeEngine, policy: @escaping @Sendable (HTTPRequest) -> AccessPolicy?,
+        others: @escaping Others = { _ in [] }
+    ) {
+        (self.node, self.policy, self.others) = (node, policy, others)
     }
 
     /// Adds `/volumes` to the API.
@@ -27,6 +36,8 @@ public struct VolumeRoutes: Sendable {
             try await create($0)
         }
         routes.node.change(.post, "/volumes/prune", .write(.volume, .all, reach: .never)) { try await prune($0) }
+        // The daemon forwards it to the leader.
+        routes.node.on(.put, "/volumes/{name}", .write(.volume, .all, reach: .never)) { _ in throw Self.notOfNode }
         routes.node.get("/volumes/{name...}", .read(.volume, .byLabels)) { try await inspect($0) }
         routes.node.change(.delete, "/volumes/{name...}", .write(.volume, .byLabels, reach: .never)) {
             try await remove($0)
@@ -64,7 +75,7 @@ public struct VolumeRoutes: Sendable {
             if let isDangling, engine.containerVolumes.users(of: volume.name).isEmpty != isDangling { continue }
             found.append(volume)
         }
-        return try .json(EngineVolumeList(volumes: found))
+        return try .json(EngineVolumeList(volumes: found + (try await others(request))))
     }
 
     /// Volumes made here, and those that plugins know besides.
@@ -97,9 +108,7 @@ public struct VolumeRoutes: Sendable {
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
         let body = try await request.decodeIfPresent(VolumeRequest.self)
-        guard body?.clusterSpecification == nil else {
-            throw EngineError(.unsupported, "cluster volumes are not supported yet")
-        }
+        guard body?.clusterSpecification == nil else { throw Self.notOfNode }
         var volume = Volume(name: body?.name ?? "")
         volume.driver = body?.driver ?? ""
         volume.options = body?.options ?? [:]
@@ -170,10 +179,17 @@ public struct VolumeRoutes: Sendable {
 }
 
 struct EngineVolumeList: Encodable {
-    var volumes: [EngineVolume]
-    var warnings: [String] = []
+    var volumes: [any Encodable]
+
     enum CodingKeys: String, CodingKey {
         case volumes = "Volumes"
         case warnings = "Warnings"
+    }
+
+    func encode(to encoder: any Encoder) throws {
+        var members = encoder.container(keyedBy: CodingKeys.self)
+        var list = members.nestedUnkeyedContainer(forKey: .volumes)
+        for volume in volumes { try list.encode(volume) }
+        try members.encode([String](), forKey: .warnings)
     }
 }

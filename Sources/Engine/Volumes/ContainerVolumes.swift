@@ -50,6 +50,13 @@ package final class ContainerVolumes: Sendable {
         state.withLock { $0.holders[name] ?? [] }.map(\.container).sorted()
     }
 
+    /// Runs `body` while no container mounts or unmounts the volume.
+    package func holdingName(_ name: String, _ body: @Sendable () async throws -> Void) async rethrows {
+        await store.locks.enter(name)
+        defer { store.locks.leave(name) }
+        try await body()
+    }
+
     /// The containers that have the volume, running or not.
     func users(of name: String) -> [String] { state.withLock { $0.users[name] ?? [] }.sorted() }
 

@@ -18,7 +18,8 @@ public struct HeldManifest: Codable, Sendable, Equatable {
         self.heldAt = heldAt
     }
 
-    var content: [ContentDigest] { [digest] + manifests + blobs }
+    /// The manifest with all that it names.
+    public var content: [ContentDigest] { [digest] + manifests + blobs }
 }
 
 extension ImageStore {

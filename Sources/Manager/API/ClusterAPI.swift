@@ -45,6 +45,8 @@ public struct ClusterAPI: Sendable {
         PlacementRoutes.register(in: &leader)
         ClusterVolumeRoutes.register(in: &leader)
         VolumeOperationRoutes.register(in: &leader)
+        CSIVolumeRoutes.register(in: &leader)
+        BackupRoutes.register(in: &leader)
         ProxyRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in
             try .json(api.operations.clusterImages(named: request.query["name"]))

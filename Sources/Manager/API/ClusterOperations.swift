@@ -34,6 +34,9 @@ public protocol ClusterOperations: Sendable {
     /// What the leader knows of standby copies, and its monotonic time; nil if this manager does not lead.
     func failoverState() async -> (failover: Failover, now: Duration)?
 
+    /// Runs the backups; nil if this manager does not lead.
+    var backupLoop: BackupLoop? { get }
+
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -65,6 +68,8 @@ extension ClusterOperations {
     public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? { nil }
     /// Without a term no node reports on its copies.
     public func failoverState() async -> (failover: Failover, now: Duration)? { nil }
+    /// Without a term no backup runs.
+    public var backupLoop: BackupLoop? { nil }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

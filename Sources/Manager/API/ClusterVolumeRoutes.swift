@@ -17,7 +17,9 @@ struct ClusterVolumeRoutes: Sendable {
             let records = node.map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
             return try .json(
                 records.filter { view.shows($0) && snapshot.counts($0) }.map(overview.summary)
-                    + (node == nil ? overview.orphans(where: view.shows) : []))
+                    + (node == nil
+                        ? overview.orphans(where: view.shows) + CSIVolumeOverview(snapshot, for: request).summaries
+                        : []))
         }
         leader.post("/cluster/volumes/bind", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, choice, view in

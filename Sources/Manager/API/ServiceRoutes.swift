@@ -263,6 +263,10 @@ struct ServiceRoutes: Sendable {
                 spec.taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,
                 "the volume driver martlet"
             ),
+            (
+                !spec.taskTemplate.clusterMounts.isEmpty || spec.labels?[CSILabel.plugin] != nil, CommandLevel.volumes,
+                "CSI"
+            ),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

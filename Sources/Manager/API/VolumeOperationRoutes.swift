@@ -141,9 +141,13 @@ struct VolumeOperationRoutes: Sendable {
         return try await relay(["clone"], body: body)
     }
 
-    /// Removes a volume on its node, or the standby copies that are left of one.
+    /// Removes a volume on its node, the standby copies that are left of one, or one that waits to be restored.
     private func remove() async throws -> HTTPResponse {
         let rules = try rules(api.snapshot)
+        if let record = try? record(rules), record.awaitedBackup != nil, record.slots.isEmpty {
+            try await api.update { $0.delete(ClusterVolume.self, record.id) }
+            return HTTPResponse(.noContent)
+        }
         guard (try? record(rules, for: .read)) == nil,
             let copies = try? rules.copies(named: try request.capture("name"), on: request.query["node"])
         else { return try await ask(try record(rules), .delete, []) }
@@ -187,16 +191,7 @@ struct VolumeOperationRoutes: Sendable {
             throw Refusal(.unsupported, "\(record.hostname) runs an earlier version of clusterd. Run the command there")
         }
         let target = "/volumes/" + ([record.volume.name] + path).map(PercentCoding.encode).joined(separator: "/")
-        let response = try await client.send(
-            HTTPRequest(
-                method, target, headers: ["Content-Type": "application/json"],
-                body: HTTPBody(try body.map(HTTPJSON.encode) ?? [])))
-        let bytes = try await response.body.collect(upTo: HTTPJSON.defaultLimit)
-        guard response.status.code >= 300 else {
-            return HTTPResponse(response.status, headers: ["Content-Type": "application/json"], body: HTTPBody(bytes))
-        }
-        let message = (try? HTTPJSON.decode([String: String].self, from: bytes))?["message"]
-        throw HTTPError(response.status, message ?? "\(record.hostname) answers \(response.status)")
+        return try await client.callNode(method, target, json: body)
     }
 }
 

@@ -43,6 +43,16 @@ extension VolumeCopies: LabelledObject {
     func accessLabels(in snapshot: Snapshot) -> [String: String] { volume.labels ?? [:] }
 }
 
+extension CSIVolume: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .volume }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { labels }
+}
+
+extension VolumeBackup: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .volume }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { volume.labels ?? [:] }
+}
+
 extension VolumeOperation: LabelledObject {
     static var accessKind: AccessPolicy.Kind { .volume }
     /// The labels that all of its volumes have.

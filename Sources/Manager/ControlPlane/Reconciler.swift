@@ -30,8 +30,10 @@ struct Reconciler {
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))
+        if scope.isWide || scope.hasVolumeChanges { RecoveryPlanner.plan(&draft) }
         OperationPlanner.plan(&draft)
         if scope.isWide || scope.hasVolumeChanges { StandbyPlanner.plan(&draft) }
+        ClaimPlanner.prune(&draft)
         FirstBindings.plan(&draft)
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)
@@ -60,6 +62,7 @@ struct Reconciler {
         for (id, stamp) in placing where draft.snapshot.pendingTasks(ofService: id).stamp != stamp {
             VolumeBinder.plan(id, &draft)
         }
+        ClaimPlanner.release(&draft)
         draft.finish()
         return draft
     }

@@ -43,7 +43,12 @@ extension Scope {
             guard old?.matters != new?.matters, let record = new ?? old else { break }
             hasVolumeChanges = true
             nodes.insert(record.nodeID)
-        case VolumeOperation.table, VolumeCopies.table: hasVolumeChanges = true
+        case CSIVolume.table:
+            hasVolumeChanges = true
+            for volume in [change.before(CSIVolume.self), change.after(CSIVolume.self)] {
+                nodes.formUnion(volume?.claims.map(\.nodeID) ?? [])
+            }
+        case VolumeOperation.table, VolumeCopies.table, CSINode.table: hasVolumeChanges = true
         case Cluster.table, ProxyConfiguration.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.

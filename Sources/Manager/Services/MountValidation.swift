@@ -1,5 +1,6 @@
 internal import DockerAPI
 internal import Model
+internal import Platform
 
 /// Rules for mounts of services. Errors use Docker's words.
 enum MountValidation {
@@ -40,8 +41,18 @@ enum MountValidation {
                 }
                 guard VolumeSubpath(subpath) != nil else { throw wrong(VolumeSubpath.rule) }
             }
-        case .npipe, .cluster, .image:
-            throw ServiceValidation.unsupported("a mount of type \(type.rawValue) (only volume, bind and tmpfs)")
+        case .cluster:
+            guard let source = mount.source, !source.isEmpty else {
+                throw wrong("field Source must be the name of a cluster volume")
+            }
+            guard !source.hasPrefix(bytes: "group:"), !mount.uses(".Node.") else {
+                throw wrong(
+                    "groups of volumes and placeholders of the node are not supported. Use a name such as data-{{.Task.Slot}}"
+                )
+            }
+        case .npipe, .image:
+            throw ServiceValidation.unsupported(
+                "a mount of type \(type.rawValue) (only volume, bind, tmpfs and cluster)")
         }
         if type != .bind, mount.bindOptions != nil { throw wrong("field BindOptions must not be specified") }
         if type != .volume, mount.volumeOptions != nil { throw wrong("field VolumeOptions must not be specified") }

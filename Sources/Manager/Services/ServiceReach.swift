@@ -57,6 +57,9 @@ struct ServiceReach: Sendable {
             default: .path(mount.source ?? "")
             }
         }
+        if let plugin = spec.labels?[CSILabel.plugin] {
+            outline.mounts.append(.path("the volumes of the CSI plugin \(plugin)"))
+        }
         outline.options = container.options
         outline.addedCapabilities = container.capabilityAdd ?? []
         let hooks = (container.postStart ?? []) + (container.preStop ?? [])

@@ -35,6 +35,7 @@ struct ServiceValidation: Sendable {
             spec.mode = .replicated(1)
         }
         try spec.checkUpdateLabels()
+        try spec.checkPluginLabels()
         do {
             _ = try spec.schedule()
             _ = try spec.jobParameters()

@@ -16,7 +16,8 @@ enum ServiceWarnings {
             ScheduleLabel.overlap,
             ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
-            UpdateLabel.maxErrors, RouteLabels.main,
+            UpdateLabel.maxErrors, RouteLabels.main, BackupLabel.include, BackupLabel.pause, BackupLabel.command,
+            CSILabel.plugin, CSILabel.type,
         ] + ScaleLabel.all).sorted()
 
     /// - Parameter former: the service before the change; nil for a new one.

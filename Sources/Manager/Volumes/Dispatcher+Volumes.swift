@@ -19,7 +19,7 @@ extension Dispatcher {
         guard unconfirmed != volumeOrders[session.id] else { return }
         // A deposed leader's orders could have a node set aside the volume that it has just taken over.
         let hasVolumes = !store.snapshot.volumes(onNode: session.nodeID).isEmpty
-        if hasVolumes || !unconfirmed.copies.isEmpty {
+        if hasVolumes || !unconfirmed.copies.isEmpty || !unconfirmed.csi.isEmpty {
             guard (try? await members.confirmLeadership()) != nil else {
                 return resume(session, after: Self.failoverInterval)
             }
@@ -55,6 +55,7 @@ extension Snapshot {
     func volumeOrders(for nodeID: String) -> VolumeOrders {
         var orders = VolumeOrders(nodeID: nodeID)
         if count(VolumeOperation.self) > 0 { orders.operations = operations.filter { awaits(nodeID, in: $0) } }
+        orders.csi = csiOrders(for: nodeID)
         if count(VolumeCopies.self) > 0 {
             let lineages =
                 indexed(VolumeCopies.self, by: VolumeIndex.node, nodeID).map(\.id)
@@ -65,6 +66,9 @@ extension Snapshot {
             guard let node = get(Node.self, id), let address = node.clusterAddress else { continue }
             orders.peers[id] = .init(
                 hostname: node.description.hostname, endpoint: ManagerEndpoint(nodeID: id, address: address))
+        }
+        if orders.operations.contains(where: { $0.isRecovery && $0.targetID == nodeID && $0.phase == .copying }) {
+            orders.backups = try? backupRepository(.volumes)
         }
         return orders
     }

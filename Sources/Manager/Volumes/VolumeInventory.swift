@@ -27,7 +27,7 @@ struct VolumeInventory {
     func write(to transaction: inout Transaction) throws -> Bool {
         guard let node = transaction.get(Node.self, nodeID) else { return true }
         return try noteCopies(in: &transaction) && noteVolumes(on: node, in: &transaction)
-            && noteSteps(in: &transaction)
+            && noteSteps(in: &transaction) && noteCSI(in: &transaction)
     }
 
     private func noteVolumes(on node: Node, in transaction: inout Transaction) throws -> Bool {

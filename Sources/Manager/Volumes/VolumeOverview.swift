@@ -108,7 +108,8 @@ struct VolumeOverview {
 
     func summary(of operation: VolumeOperation) -> OperationSummary {
         var summary = OperationSummary(
-            operation, source: snapshot.hostname(of: operation.sourceID),
+            operation,
+            source: operation.isRecovery && operation.sourceID.isEmpty ? "" : snapshot.hostname(of: operation.sourceID),
             target: snapshot.hostname(of: operation.targetID))
         summary.slots = VolumeGroup(of: operation, snapshot).slots.filter { snapshot.service(usingSlot: $0) != nil }
         summary.received = failover.activity(of: operation.targetID)?.received[operation.id]
@@ -146,6 +147,7 @@ struct VolumeOverview {
             return operation.isMove
                 ? "moving to \(target)" : operation.isPromotion ? "promoting \(target)" : "restoring"
         }
+        if record.awaitedBackup != nil { return "to be restored" }
         if record.volume.setAside != nil, record.slots.isEmpty { return "set aside" }
         if record.isReleased == true, record.slots.allSatisfy({ snapshot.service(usingSlot: $0) == nil }) {
             return "released"

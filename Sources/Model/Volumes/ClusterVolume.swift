@@ -31,6 +31,8 @@ public struct ClusterVolume: ClusterObject {
     public var slots: [String] = []
     /// Whether a user has given its data up, so that no slot goes to its node for it. Nil for no.
     public var isReleased: Bool?
+    /// After the restore of a cluster: the `VolumeBackup` that another node is to restore in its place.
+    public var awaitedBackup: String?
 
     public var name: String? { nil }
 
@@ -59,5 +61,6 @@ public struct ClusterVolume: ClusterObject {
         case state = "State"
         case slots = "Slots"
         case isReleased = "Released"
+        case awaitedBackup = "AwaitedBackup"
     }
 }

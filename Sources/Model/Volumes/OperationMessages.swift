@@ -1,4 +1,4 @@
-/// The body of the requests that begin a move or a promotion.
+/// The body of the requests that begin a move, a promotion or the restore of a backup.
 public struct OperationRequest: Codable, Sendable, Equatable {
     /// The node that gets the volumes; nil lets the managers choose.
     public var target: String?
@@ -6,7 +6,9 @@ public struct OperationRequest: Codable, Sendable, Equatable {
     public var bandwidth: Int64?
     /// For a move: gives the named volume the driver `martlet`, with these options.
     public var options: [String: String]?
-    /// For a promotion: whether the tasks may start without those of their volumes that have no copy.
+    /// For a backup: the name of a new volume that gets its files.
+    public var name: String?
+    /// Whether the tasks may start without those of their volumes that have no copy, or no backup.
     public var allowsEmpty: Bool?
     /// True asks what would happen, and changes nothing.
     public var isPlan: Bool?
@@ -17,6 +19,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
         case target = "Target"
         case bandwidth = "Bandwidth"
         case options = "DriverOpts"
+        case name = "Name"
         case allowsEmpty = "AllowEmpty"
         case isPlan = "Plan"
     }
@@ -25,7 +28,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
 /// A `VolumeOperation` as the API shows it.
 public struct OperationSummary: Codable, Sendable, Equatable {
     public var id: String
-    /// `move`, `promotion` or `restore`.
+    /// `move`, `promotion`, `restore` for a snapshot, or `recovery` for a backup.
     public var kind: String
     public var volumes: [String]
     /// The slots that stop for it, such as `db.1`.
@@ -46,7 +49,13 @@ public struct OperationSummary: Codable, Sendable, Equatable {
 
     public init(_ operation: VolumeOperation, source: String, target: String) {
         id = operation.id
-        kind = operation.isMove ? "move" : operation.isPromotion ? "promotion" : "restore"
+        kind =
+            switch operation.kind {
+            case .move: "move"
+            case .promotion: "promotion"
+            case .restore: "restore"
+            case .recovery: "recovery"
+            }
         volumes = operation.volumes.map(\.shortName)
         (self.source, self.target, targetID) = (source, target, operation.targetID)
         (phase, error) = (operation.phase, operation.error)

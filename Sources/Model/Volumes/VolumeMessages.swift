@@ -32,6 +32,13 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         labels = record.volume.labels
     }
 
+    /// `node` lists the nodes that it is attached to.
+    public init(_ volume: CSIVolume, status: String, users: [String]) {
+        (name, driver, size, labels) = (volume.volumeName, volume.plugin, volume.info?.capacity, volume.labels)
+        (nodeID, node) = ("", volume.claims.map(\.hostname).sorted().joined(separator: ", "))
+        (self.status, self.users, slots) = (status, users, [])
+    }
+
     enum CodingKeys: String, CodingKey {
         case name = "Name"
         case driver = "Driver"

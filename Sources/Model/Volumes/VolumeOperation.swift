@@ -1,6 +1,6 @@
 public import Platform
 
-/// A change of volumes for which their tasks stop: a move, the promotion of standby copies, or the restore of a snapshot.
+/// A change of volumes for which their tasks stop: a move, the promotion of standby copies, or the restore of a snapshot or a backup.
 ///
 /// The data is the source's until the leader writes the phase `done`, and the target's from then on.
 public struct VolumeOperation: ClusterObject {
@@ -13,9 +13,11 @@ public struct VolumeOperation: ClusterObject {
         case promotion(isAutomatic: Bool)
         /// Source and target are the same node.
         case restore(snapshotID: String)
+        /// The target restores backups: the ID of a `VolumeBackup` for the name of each volume. It may be the source too.
+        case recovery(backups: [String: String])
     }
 
-    /// The phases in their order. Only moves have `copying`, and promotions have no `stopping`.
+    /// The phases in their order. Only moves and recoveries have `copying`, and promotions have no `stopping`.
     public enum Phase: String, Codable, Sendable {
         /// A move waits for other moves from its node, a promotion for the end of the leases.
         case waiting
@@ -49,7 +51,7 @@ public struct VolumeOperation: ClusterObject {
     public let kind: Kind
     /// As the source had them at the beginning, named ones first.
     public let volumes: [NodeVolume]
-    /// Empty for a promotion of copies whose primary node is not known.
+    /// Empty for a promotion of copies whose primary node is not known, and for a recovery that replaces no volume.
     public let sourceID: String
     public let targetID: String
     /// Bytes a second.
@@ -80,6 +82,7 @@ public struct VolumeOperation: ClusterObject {
 
     public var isMove: Bool { if case .move = kind { true } else { false } }
     public var isPromotion: Bool { if case .promotion = kind { true } else { false } }
+    public var isRecovery: Bool { if case .recovery = kind { true } else { false } }
 
     /// Whether it is about the volume with this lineage.
     public func concerns(lineage: String) -> Bool { volumes.contains { $0.lineage == lineage } }

@@ -8,6 +8,10 @@ public struct VolumeOrders: Codable, Sendable, Equatable {
     public var copies: [VolumeCopies] = []
     /// The nodes that it fetches data from, by node ID.
     public var peers: [String: Peer] = [:]
+    /// The CSI volumes that it claims.
+    public var csi: [CSIOrder] = []
+    /// Nil unless it is restoring a backup.
+    public var backups: BackupRepository?
 
     /// A node that sends data.
     public struct Peer: Codable, Sendable, Equatable {
@@ -32,6 +36,8 @@ public struct VolumeActivity: Codable, Sendable, Equatable {
     public var ages: [String: Int64] = [:]
     /// Why a standby copy does not follow, by lineage.
     public var problems: [String: String] = [:]
+    /// The bytes that the running backup has read.
+    public var backedUp: Int64?
 
     public init() {}
 }

@@ -13,6 +13,8 @@ public struct VolumeReport: Codable, Sendable, Equatable {
     public var standbys: [Standby]?
     /// The last step of each operation in its orders, by the operation's ID.
     public var steps: [String: VolumeOperation.Step]?
+    /// Nil if it has no plugin, and claims no such volume.
+    public var csi: CSIReport?
 
     /// A standby copy on the node.
     public struct Standby: Codable, Sendable, Equatable {
@@ -40,6 +42,8 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case moved
         /// A copy was promoted in its place. It may have writes which that copy lacks.
         case diverged
+        /// A backup was restored in its place.
+        case replaced
     }
 
     public var name: String

@@ -26,7 +26,7 @@ extension ChildProcess {
     /// if it does. Descriptors 0, 1 and 2 named by the command are overruled.
     public nonisolated(nonsending) static func run(
         _ command: Command, input: [UInt8] = [], timeout: Duration = .seconds(60),
-        outputLimit: Int = ChildProcess.outputLimit, loop: EventLoop
+        outputLimit: Int = ChildProcess.outputLimit, loop: EventLoop, onStart: (ChildProcess) -> Void = { _ in }
     ) async throws -> Output {
         let stdin = try Pipe()
         let stdout = try Pipe()
@@ -44,6 +44,7 @@ extension ChildProcess {
             feeder.finish()
         }
         let child = try spawn(command, loop: loop)
+        onStart(child)
         let leadsSession = command.isSessionLeader
         let end: @Sendable () -> Void = {
             if leadsSession { child.killSession() } else { try? child.signal(SIGKILL) }

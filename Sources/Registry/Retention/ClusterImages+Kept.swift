@@ -35,7 +35,13 @@ extension ClusterImages {
 
     private func hold(_ image: ServiceImage) async throws {
         guard let digest = ContentDigest(image.digest), await !engine.images.holdsAlone(digest) else { return }
-        let (name, nodes, time) = (try ImageReference(image.name), nodes, time)
+        try await copyFromNodes(digest, of: image.name)
+    }
+
+    /// Has this node hold a manifest with all that it names.
+    @discardableResult
+    func copyFromNodes(_ digest: ContentDigest, of image: String) async throws -> HeldManifest {
+        let (name, nodes, time) = (try ImageReference(image), nodes, time)
         // Each remembers which node has sent damaged content, and asks others.
         let sources = Mutex<[ContentDigest: NodeImageSource]>([:])
         let copy = ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, manifest in
@@ -49,11 +55,12 @@ extension ClusterImages {
         var repairs = 0
         while true {
             do {
-                try await copy.hold(digest)
-                return changed()
+                let held = try await copy.hold(digest)
+                changed()
+                return held
             } catch let error as ImageError where error.code == .corrupt && repairs < Self.repairs {
                 repairs += 1
-                log.warning("image content arrived damaged", ["image": image.name, "error": "\(error)"])
+                log.warning("image content arrived damaged", ["image": image, "error": "\(error)"])
             }
         }
     }

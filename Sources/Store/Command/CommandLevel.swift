@@ -43,7 +43,7 @@ public enum CommandLevel {
     public static let heldTasks = 13
     /// The level from which managers start only one run of a job for each key.
     public static let runKeys = 13
-    /// The level from which managers keep records of volumes, and move and copy volumes.
+    /// The level from which managers keep records of volumes, and move, copy and back up volumes.
     public static let volumes = 13
     /// The level from which managers plan routes and keep their certificates.
     public static let routes = 13

@@ -23,12 +23,20 @@ struct OperationStep: Sendable {
     let receiver: VolumeReceiver?
     let memory: Memory
     let fetchImage: @Sendable (String) async throws -> Void
+    /// Nil unless this node is restoring a backup.
+    var backups: BackupRepository?
+    var meter: Restic.Meter = { _ in }
 
+    private var recovery: RecoveryStep { RecoveryStep(operation: operation, parts: parts) }
     private var volumes: ContainerVolumes { parts.volumes }
     private var incoming: String { "\(volumes.incomingDirectory)/\(operation.id)" }
 
     func run() async throws {
         switch (operation.phase, operation.kind) {
+        case (.copying, .recovery(let snapshots)):
+            guard let backups else { throw EngineError(.conflict, "the target of the backups is not known") }
+            try await recovery.fetch(snapshots, with: parts.restic(backups), meter: meter)
+        case (.finishing, .recovery): try await recovery.install()
         case (.copying, _): try await copyWhileTasksRun()
         case (.finishing, .restore(let snapshotID)): try await restore(snapshotID)
         case (.finishing, _): try await takeOver()
@@ -56,7 +64,7 @@ struct OperationStep: Sendable {
     private func takeOver() async throws {
         for source in operation.volumes where volumes.store.volume(source.name)?.arrivedBy != operation.id {
             try refuseOther(named: source.name)
-            try await discardPreparedData(of: source)
+            try await parts.discardData(of: source.lineage, preparedBy: operation.id)
             let labels = operation.isMove ? try await copy(source, isFinal: true) : nil
             var volume = Volume(arriving(source), labels: labels ?? [:], at: parts.loop.time.wall)
             volume.arrivedBy = operation.id
@@ -88,14 +96,6 @@ struct OperationStep: Sendable {
             volume.index.bases = [operation.sourceID: [current.snapshotID]]
             return volume.index.volume.labels ?? [:]
         }
-    }
-
-    /// Undoes `makeWritable` for a volume that could not be installed. The node keeps its standby copy.
-    private func discardPreparedData(of volume: NodeVolume) async throws {
-        guard let lineage = volume.lineage, try await parts.pool.indexes()[lineage]?.preparedBy == operation.id,
-            !volumes.store.all.contains(where: { $0.lineage == lineage })
-        else { return }
-        try await parts.pool.change(lineage) { try await $0.deletePreparedData() }
     }
 
     /// - Returns: the labels of a plain volume.
@@ -143,7 +143,7 @@ struct OperationStep: Sendable {
                 try await $0.takeSnapshot(.restore)
             }
             try await parts.pool.change(lineage) {
-                try await $0.replaceData(by: snapshotID)
+                try await $0.replaceData(by: $0.path(of: snapshotID))
                 $0.index.prune()
             }
             // The tasks may start before this node hears that the operation is done.
@@ -160,17 +160,19 @@ struct OperationStep: Sendable {
             let own = volumes.store.volume(source.name)
             if isDone && !isTarget, own != nil, own?.lineage == source.lineage {
                 try await volumes.hold(source.name, by: operation.id)
-                try await parts.setAside(
-                    source.name, as: operation.isMove ? .moved : .diverged, keepsCopy: operation.isMove)
+                let reason: NodeVolume.SetAside =
+                    operation.isMove ? .moved : operation.isRecovery ? .replaced : .diverged
+                try await parts.setAside(source.name, as: reason, keepsCopy: operation.isMove)
             } else if !isDone, own?.arrivedBy == operation.id {
                 try await parts.setAside(source.name, as: .moved, keepsCopy: source.lineage != nil)
             } else if !isDone && isTarget, source.lineage == nil, let converted = arriving(source).lineage {
                 try await parts.pool.delete(converted)
             } else if !isDone {
-                try await discardPreparedData(of: source)
+                try await parts.discardData(of: source.lineage, preparedBy: operation.id)
             }
             try await volumes.release(source.name, from: operation.id)
         }
+        if operation.isRecovery { try await recovery.cleanUp() }
         try await runOnThread(named: "volume") { [incoming] in try Files.remove(incoming) }
     }
 }

@@ -8,7 +8,21 @@ struct VolumeParts: Sendable {
     let pool: PoolVolumes
     let leases: VolumeLeases
     let rsync: Rsync
+    let containers: ContainerEngine
+    let host: VolumeHost
     let loop: EventLoop
+
+    var pause: BackupPause { BackupPause(containers: containers, host: host, time: loop.time) }
+
+    func restic(_ repository: BackupRepository) -> Restic { Restic(repository: repository, host: host, loop: loop) }
+
+    /// Deletes the data that an operation has made for a volume which it could not install. The node keeps its standby copy.
+    func discardData(of lineage: String?, preparedBy operationID: String) async throws {
+        guard let lineage, try await pool.indexes()[lineage]?.preparedBy == operationID,
+            !volumes.store.all.contains(where: { $0.lineage == lineage })
+        else { return }
+        try await pool.change(lineage) { try await $0.deletePreparedData() }
+    }
 
     /// Gives a volume another name, and a lineage of its own without copies.
     ///

@@ -1,4 +1,3 @@
-import CLinux
 import Engine
 import Glibc
 import Model
@@ -49,13 +48,20 @@ struct PoolVolume: Sendable {
         index.preparedBy = nil
     }
 
-    /// Replaces `data` by the content of a snapshot, in one step.
-    func replaceData(by snapshotID: String) async throws {
+    /// Takes the snapshot that a backup reads. The index does not list it, and it replaces one that a crash has left.
+    func takeBackupSnapshot() async throws {
+        try await deleteBackupSnapshot()
+        try await Tool.btrfs.run("-q", "subvolume", "snapshot", "-r", data, folder + "/backup", loop: loop)
+    }
+
+    func deleteBackupSnapshot() async throws { try await delete([folder + "/backup"]) }
+
+    /// Replaces `data` by the content of another subvolume, in one step.
+    func replaceData(by subvolume: String) async throws {
         let next = folder + "/next"
         try await delete([next])
-        try await Tool.btrfs.run("-q", "subvolume", "snapshot", path(of: snapshotID), next, loop: loop)
-        // 2 is RENAME_EXCHANGE.
-        try checked(cl_renameat2(AT_FDCWD, next, AT_FDCWD, data, 2), "renameat2", data)
+        try await Tool.btrfs.run("-q", "subvolume", "snapshot", subvolume, next, loop: loop)
+        try FileSystem.exchange(next, data)
         try await delete([next])
         try await FileSystem(path: folder).sync()
     }
@@ -70,7 +76,7 @@ struct PoolVolume: Sendable {
     static func delete(_ folder: String, loop: EventLoop) async throws {
         let volume = PoolVolume(folder: folder, loop: loop, index: SnapshotIndex(volume: NodeVolume(name: "")))
         await volume.deleteUnlisted()
-        try await volume.delete([volume.snapshots, folder + "/next"])
+        try await volume.delete([volume.snapshots, folder + "/next", folder + "/backup"])
         do { try await volume.delete([volume.data]) } catch {
             // A container has created subvolumes of its own in it.
             try await Tool.find.run(volume.data, "-delete", loop: loop)

@@ -23,6 +23,9 @@ final class PoolVolumes: Sendable {
     /// The subvolume that containers use.
     func data(of lineage: String) -> String { folder(of: lineage) + "/data" }
 
+    /// See `PoolVolume.takeBackupSnapshot`.
+    func backupSnapshot(of lineage: String) -> String { folder(of: lineage) + "/backup" }
+
     /// The indexes of all lineages. It creates no pool.
     func indexes() async throws -> [String: SnapshotIndex] {
         if pool.exists { try await open() }

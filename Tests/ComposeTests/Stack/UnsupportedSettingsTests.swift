@@ -98,7 +98,7 @@ struct UnsupportedSettingsTests {
         ("provider: {type: cloud}", "services.web.provider: clusters cannot run a service by another program"),
         (
             "volumes: [{type: image, source: a, target: /b}]",
-            "services.web.volumes: clusters have no mounts of type image. Use volume, bind or tmpfs"
+            "services.web.volumes: clusters have no mounts of type image. Use volume, bind, tmpfs or cluster"
         ), ("env_file: {path: a.env, format: json}", "the format of a.env must be raw, or left out, not 'json'"),
         (
             "blkio_config: {device_read_bps: [{path: /dev/sda}]}",

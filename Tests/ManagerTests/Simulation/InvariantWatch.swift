@@ -102,6 +102,11 @@ struct InvariantWatch {
         }) == true {
             return true
         }
+        if before.csiVolumes(claimedBy: task.nodeID ?? "").contains(where: {
+            $0.spec.availability == .drain && task.csiUses[$0.volumeName] != nil
+        }) {
+            return true
+        }
         // Another node has copied its volume.
         if before.operations.contains(where: {
             $0.sourceID == task.nodeID && !$0.phase.isOver && $0.steps[$0.targetID] != nil && task.boundVolumes != nil

@@ -30,7 +30,6 @@ struct World {
     var finite: Set<String> = []
     /// False while a manager of an earlier version is taken to be left.
     var storesVolumes = true
-    private var index: UInt64 = 0
     private var watch: InvariantWatch
 
     static let start = Timestamp(seconds: 1_800_000_000)
@@ -66,7 +65,7 @@ struct World {
     /// Applies at most `batches` of the transaction's commands; nil means all.
     mutating func apply(_ transaction: Transaction, batches: Int? = nil, size: Int = Command.writesLimit) throws {
         for command in try transaction.commands(limit: size).prefix(batches ?? .max) {
-            index += 1
+            let index = store.standing.position.index + 1
             let result = try CommandResult(decoding: try store.apply(index: index, term: 1, command: command.encoded))
             guard case .applied = result else {
                 Issue.record("a command without a rival was rejected: \(result)")

@@ -23,7 +23,8 @@ import Testing
 
     @Test(
         arguments: [nil, ["copies": "2"], automatic, ["copies": "3", "failover": "auto"]], [1, 2] as [UInt64])
-    func randomMovesAndFaultsLoseNoWriteAndNeverHaveTwoWriters(options: [String: String]?, seed: UInt64) throws {
+    func randomMovesRestoresAndFaultsLoseNoWriteAndNeverHaveTwoWriters(options: [String: String]?, seed: UInt64) throws
+    {
         var cluster = try VolumeSimulation(seed: seed, options: options)
         for _ in 0..<800 {
             try cluster.disturb()
@@ -40,7 +41,7 @@ import Testing
         #expect(
             copies(cluster)?.standbys.map(\.state)
                 == options.map { Array(repeating: .complete, count: Int($0["copies"]!)! - 1) })
-        #expect(cluster.outcomes.values.contains("move done"))
+        #expect(cluster.outcomes.values.contains("move done") && cluster.outcomes.values.contains("recovery done"))
     }
 
     @Test func copyIsPromotedOnceTheLeaseOfACutOffNodeHasEnded() throws {

@@ -36,7 +36,7 @@ struct VolumeSimulation {
     private(set) var failover = Failover(termBegin: .zero)
     /// The writes that the writer's volume must have.
     private(set) var acknowledged: [Int] = []
-    /// Writes that a promotion has left behind.
+    /// Writes that a promotion or a restore has left behind.
     private(set) var leftBehind: Set<Int> = []
     private(set) var outcomes: [String: String] = [:]
     private var started: Set<String> = []
@@ -79,6 +79,16 @@ struct VolumeSimulation {
         try world.commit { try $0.put(promotion) }
     }
 
+    /// Restores an empty backup. Without leases, only a user can know that a node which does not answer is off, so it stays there.
+    mutating func restore(on node: String) throws {
+        let record = try rules.record(named: "data", on: nil, for: .write)
+        let saved = SavedVolume(snapshotID: "", size: 0, labels: [:], method: .idle)
+        let backup = VolumeBackup(id: "snapshot", of: record, saved, in: ClusterBackup(id: "backup", at: world.now))
+        let target = VolumeSettings(stored: record.volume.options).failsOver ? node : record.nodeID
+        let recovery = try rules.recovery(of: backup, OperationRequest(target: target))
+        try world.commit { try $0.put(recovery) }
+    }
+
     mutating func changeLeader() throws {
         try world.changeLeader()
         failover = Failover(termBegin: world.elapsed)
@@ -102,7 +112,7 @@ struct VolumeSimulation {
         } else if world.random.chance(1) {
             try changeLeader()
         } else if world.random.chance(6) {
-            try? move(to: node)
+            if world.random.chance(70) { try? move(to: node) } else { try? restore(on: node) }
         } else if world.random.chance(5), let id = world.snapshot.get(VolumeCopies.self, Self.lineage)?.primaryID,
             machines[id]?.isPowered == false
         {
@@ -125,8 +135,10 @@ struct VolumeSimulation {
             try world.reconcile()
         }
         for operation in world.snapshot.operations where operation.phase.isOver && outcomes[operation.id] == nil {
-            outcomes[operation.id] = "\(operation.isMove ? "move" : "promotion") \(operation.phase)"
-            guard operation.isPromotion, operation.phase == .done, let data = machines[operation.targetID]?.data else {
+            outcomes[operation.id] = "\(OperationSummary(operation, source: "", target: "").kind) \(operation.phase)"
+            guard !operation.isMove, operation.sourceID != operation.targetID, operation.phase == .done,
+                let data = machines[operation.targetID]?.data
+            else {
                 continue
             }
             leftBehind.formUnion(Set(acknowledged).subtracting(data))
@@ -236,6 +248,11 @@ struct VolumeSimulation {
         let own = machines[node]?.volume
         guard operation.phase.isOver else {
             if own?.arrivedBy == operation.id { return true }
+            if operation.isRecovery {
+                guard operation.phase == .finishing else { return true }
+                if own != nil { return operation.sourceID == node && replaceData(on: node) }
+                machines[node]?.standby = ([], world.elapsed)
+            }
             guard own == nil, !operation.isMove || fetch(on: node, from: operation.sourceID, for: operation) else {
                 return false
             }
@@ -254,6 +271,14 @@ struct VolumeSimulation {
         }
         if machines[node]?.hold == operation.id { machines[node]?.hold = nil }
         if operation.volumes[0].lineage == nil { machines[node]?.standby = nil }
+        return true
+    }
+
+    private mutating func replaceData(on node: String) -> Bool {
+        guard let machine = machines[node], machine.container == nil else { return false }
+        machines[node]?.setAside.append(machine.data)
+        leftBehind.formUnion(acknowledged)
+        (machines[node]!.data, acknowledged) = ([], [])
         return true
     }
 

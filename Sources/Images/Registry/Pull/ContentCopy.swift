@@ -111,19 +111,23 @@ public struct ContentCopy: Sendable {
     }
 }
 
-/// Content that this node holds, as a source: its images are unpacked from there.
+/// Content in a folder of this node, as a source. The store's own images are unpacked from there.
 public struct HeldContent: ImageSource {
-    private let content: ContentStore
+    /// Nil for content that is missing.
+    private let path: @Sendable (ContentDigest) -> String?
 
-    public init(of store: ImageStore) { content = store.content }
+    public init(of store: ImageStore) {
+        path = { [content = store.content] in content.contains($0) ? content.path($0) : nil }
+    }
+
+    /// - Parameter folder: has each blob under the hexadecimal digits of its digest.
+    public init(folder: String) { path = { ["\(folder)/\($0.hex)"].first(where: Files.exists) } }
 
     /// See `ImageSource`. Finds manifests by their digest alone.
     public func manifest(_ reference: ImageReference) async throws -> FetchedManifest {
         guard let digest = reference.digest else { throw ImageError(.notFound, "\(reference) has no digest") }
-        let content = content
-        let bytes = try await runOnThread(named: "manifest") {
-            try content.read(digest, limit: StoredManifest.byteLimit)
-        }
+        let file = try file(digest)
+        let bytes = try await runOnThread(named: "manifest") { try Files.read(file, limit: StoredManifest.byteLimit) }
         return FetchedManifest(bytes: bytes, mediaType: nil)
     }
 
@@ -132,14 +136,18 @@ public struct HeldContent: ImageSource {
         _ digest: ContentDigest, size: Int64, from offset: Int64,
         into sink: @escaping @Sendable (UnsafeRawBufferPointer) throws -> Void
     ) async throws {
-        let content = content
+        let path = try file(digest)
         try await runOnThread(named: "blob") {
-            guard content.contains(digest) else { throw ImageError(.notFound, "no blob \(digest)") }
-            let file = try Files.open(content.path(digest), O_RDONLY)
+            let file = try Files.open(path, O_RDONLY)
             try checked(lseek(file.rawValue, off_t(offset), SEEK_SET), "lseek")
             while case let bytes = try Files.read(file.rawValue, upTo: 1 << 20), !bytes.isEmpty {
                 try bytes.withUnsafeBytes(sink)
             }
         }
+    }
+
+    private func file(_ digest: ContentDigest) throws(ImageError) -> String {
+        guard let path = path(digest) else { throw ImageError(.notFound, "no blob \(digest)") }
+        return path
     }
 }

@@ -6,7 +6,8 @@ internal import Store
 /// Takes tasks away from nodes that they may not be on any more: drained, down (replicated services only, unless they are to wait for
 /// it), down for a day, removed from the cluster or gone from it, or no longer what the service's constraints ask for.
 ///
-/// A task that is bound to its volumes has no other place, so it stays on a node that is drained or down.
+/// A task that is bound to its volumes has no other place, so it stays on a node that is drained or down. A CSI plugin stays on a
+/// drained node until its volumes are detached.
 enum ConstraintEnforcer {
     /// What becomes of a service's tasks on a node.
     private enum Verdict {
@@ -44,6 +45,9 @@ enum ConstraintEnforcer {
     private static func judge(_ nodeID: String, _ service: Service, isBound: Bool, _ draft: Draft) -> Verdict {
         let verdict = draft.snapshot.read(Node.self, nodeID) { node -> Verdict in
             if node.status.hasLeft { return .lost }
+            if node.isDrained, node.status.state != .down, draft.snapshot.isNeededToUnmount(service, on: nodeID) {
+                return .stay
+            }
             if isBound { return node.keepsBoundTasks && fits(service, on: node) ? .stay : .go }
             if node.isLost(at: draft.now), !service.spec.waitsForLostNode { return .lost }
             return mayStay(service, on: node) ? .stay : .go
@@ -74,6 +78,8 @@ enum ConstraintEnforcer {
     private static func mayWaitForUpdate(_ task: ClusterTask, in service: Service, on node: Node) -> Bool {
         let mayRun = task.boundVolumes == nil ? !node.isDrained && node.status.state != .down : node.keepsBoundTasks
         guard !service.spec.isGlobal, !service.spec.isJob, mayRun else { return false }
+        // Its successor gets a node only when the volume is detached.
+        guard task.spec.clusterMounts.isEmpty || service.spec.exclusiveVolume == nil else { return false }
         var former = service
         former.spec.taskTemplate.placement = task.spec.placement
         return fits(former, on: node)

@@ -168,7 +168,11 @@ struct SchedulingPass {
             explain(group.wait ?? "", to: group.tasks, &draft)
             if let retry = group.retry { draft.wake(group.tasks[0].serviceID, at: retry) }
         }
-        let groups = groups.filter(\.isPlaceable)
+        let hasClusterMounts = { (group: Group) in !group.tasks[0].spec.clusterMounts.isEmpty }
+        for group in groups where group.isPlaceable && hasClusterMounts(group) {
+            for task in group.tasks { placeWithCSIVolumes(task, of: group, &draft) }
+        }
+        let groups = groups.filter { $0.isPlaceable && !hasClusterMounts($0) }
         // The scheduler would look at every node all the same.
         guard !groups.isEmpty else { return [] }
         let placements = Scheduler.place(
@@ -190,6 +194,28 @@ struct SchedulingPass {
             unplaced.append(rest)
         }
         return unplaced
+    }
+
+    /// Such tasks are placed one at a time, because the claims of each decide on the next one.
+    private mutating func placeWithCSIVolumes(_ task: ClusterTask, of group: Group, _ draft: inout Draft) {
+        let volumes = CSIPlacement(task: task, snapshot: draft.snapshot)
+        let nodes: Set<String>
+        do { nodes = try volumes.nodes() } catch { return explain(error.description, to: [task], &draft) }
+        let allowed = nodes.sorted().compactMap { indices[$0].map { loads[$0] } }
+        let placement = Scheduler.place(
+            [PendingGroup(group.pending, count: 1)], on: allowed, seed: Self.seed(for: [task]))[0]
+        let chosen =
+            placement.nodeIDs.first
+            ?? Succession.inheritedNode(of: task, asking: group.pending, context, draft.snapshot)
+        guard let nodeID = chosen, nodes.contains(nodeID) else {
+            return explain(
+                group.wait ?? "among the nodes that can mount its volumes: \(placement.explanation ?? "")", to: [task],
+                &draft)
+        }
+        volumes.claim(on: nodeID, &draft)
+        assign(task, to: nodeID, note: group.note, &draft)
+        // `placeMembers` counts members itself.
+        if task.mainTask == nil, let index = indices[nodeID] { loads[index].add(group.pending) }
     }
 
     /// Spreads the new tasks of updates as if the tasks that they replace were gone.

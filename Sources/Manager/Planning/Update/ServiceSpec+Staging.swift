@@ -42,9 +42,10 @@ extension ServiceSpec {
 
     /// - Throws: `Refusal` that names the label.
     func checkUpdateLabels() throws(Refusal) {
-        if let text = labels?[VolumeLabel.allowsOverlap], !["true", "false"].contains(text) {
-            throw Refusal(
-                .invalid, "the label \(VolumeLabel.allowsOverlap) must be true or false, not '\(text.prefix(60))'")
+        for label in [VolumeLabel.allowsOverlap, BackupLabel.include, BackupLabel.pause] {
+            if let text = labels?[label], Bool(text) == nil {
+                throw Refusal(.invalid, "the label \(label) must be true or false, not '\(text.prefix(60))'")
+            }
         }
         if let text = labels?[UpdateLabel.maxErrors], maxErrorShare == nil {
             throw Refusal(

@@ -19,7 +19,8 @@ extension ServiceSpec {
     var exclusiveVolume: String? {
         guard !allowsSharedVolumes else { return nil }
         return taskTemplate.containerSpec?.mounts?.first { mount in
-            mount.volumeName != nil && mount.readOnly != true && !mount.uses(".Task.ID") && !mount.uses(".Task.Name")
+            (mount.volumeName != nil || mount.type == .cluster) && mount.readOnly != true && !mount.uses(".Task.ID")
+                && !mount.uses(".Task.Name")
                 && (replicas == 1 || replicas != nil && mount.uses(".Task.Slot"))
         }?.source
     }

@@ -13,6 +13,7 @@ struct VolumePlacement {
     private let context: PlacementContext
     /// Those during which no task may start with their volumes.
     private let operations: [VolumeOperation]
+    private let awaited: [ClusterVolume]
     /// The slot that is placed first, by stack and new shared volume. The others follow it in the next round.
     private var creators: [String: String] = [:]
     /// The time at which the youngest service of each stack was created.
@@ -23,12 +24,16 @@ struct VolumePlacement {
         self.snapshot = snapshot
         self.context = context
         operations = snapshot.operations.filter(\.holdsTasks)
+        awaited = snapshot.awaitedVolumes
     }
 
     /// - Parameters:
     ///   - group: a single task.
     ///   - load: the present load of a node, by its ID.
     mutating func direct(_ group: inout SchedulingPass.Group, load: (String) -> NodeLoad?) {
+        if case let records = awaitedVolumes(of: group.tasks[0]), !records.isEmpty {
+            return group.hold(VolumeWait.text(for: group.tasks[0].slotName, at: records, snapshot))
+        }
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
         let home = VolumeHome(volumes, snapshot)
         let operation = operations.first { operation in
@@ -47,6 +52,18 @@ struct VolumePlacement {
                 return
             }
             direct(&group, to: node, load: load, volumes, records)
+        }
+    }
+
+    /// The volumes of a restored cluster that the task waits for. That includes tasks which would otherwise start without their data.
+    private func awaitedVolumes(of task: ClusterTask) -> [ClusterVolume] {
+        guard !awaited.isEmpty else { return [] }
+        guard let node = task.nodeID.flatMap({ snapshot.get(Node.self, $0) }) else {
+            return awaited.filter { $0.slots.contains(task.slotName) }
+        }
+        let names = task.localVolumeNames(nodeID: node.id, node.description)
+        return awaited.filter {
+            $0.slots.isEmpty && $0.hostname == node.description.hostname && names.contains($0.volume.name)
         }
     }
 

@@ -11,6 +11,9 @@ enum VolumeWait {
         for slot: String, at records: [ClusterVolume], objection: String? = nil, _ snapshot: Snapshot
     ) -> String {
         let host = records[0].hostname
+        if records.contains(where: { $0.awaitedBackup != nil }) {
+            return "\(prefix)\(names(records)): it is not restored yet"
+        }
         let begin = "\(prefix)\(names(records)) on node \(host)"
         let copied = records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }.first {
             copies in
@@ -18,6 +21,9 @@ enum VolumeWait {
         }
         let otherWay =
             copied.map { "use a standby copy with 'clusterctl volume promote \($0.volume.name)'" }
+            ?? records.first { !snapshot.backups(of: $0).isEmpty }.map {
+                "use a backup with 'clusterctl backup restore \($0.volume.shortName)'"
+            }
             ?? "give the data up with 'clusterctl volume release \(slot)'"
         let advise = { (cause: String, remedy: String) in "\(begin): \(cause). \(remedy), or \(otherWay)" }
         guard let node = snapshot.get(Node.self, records[0].nodeID), !node.status.hasLeft else {
@@ -41,7 +47,7 @@ enum VolumeWait {
         let reason =
             operation.isMove
             ? "it is moving to \(target)"
-            : operation.isPromotion ? "its copy on \(target) is being promoted" : "a snapshot is being restored"
+            : operation.isPromotion ? "its copy on \(target) is being promoted" : "it is being restored"
         return "\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)"
     }
 

@@ -38,7 +38,15 @@ enum OperationPlanner {
             let isTurn = !snapshot.operations.contains {
                 $0.isMove && $0.sourceID == operation.sourceID && $0.isUnderWay
             }
-            if !operation.isMove { operation.phase = .stopping } else if isTurn { operation.phase = .copying }
+            if operation.isRecovery || operation.isMove && isTurn {
+                operation.phase = .copying
+            } else if !operation.isMove {
+                operation.phase = .stopping
+            }
+        } else if operation.isRecovery {
+            if operation.phase == .copying, operation.steps[operation.targetID]?.phase == .copying {
+                operation.phase = .stopping
+            }
         } else if operation.phase == .copying, operation.steps[operation.targetID]?.phase == .copying,
             [operation.sourceID, operation.targetID].allSatisfy({
                 snapshot.read(Node.self, $0, \.status.state) == .ready
@@ -51,7 +59,17 @@ enum OperationPlanner {
         guard operation.phase == .stopping else { return }
         let tasks = VolumeGroup(of: operation, snapshot).tasks
         for task in tasks where task.mainTask == nil { draft.desire(.shutdown, of: task) }
-        if tasks.isEmpty { operation.phase = .finishing }
+        if tasks.isEmpty || operation.isRecovery && hasLostSource(operation, snapshot, at: draft.now) {
+            operation.phase = .finishing
+        }
+    }
+
+    /// Whether the source will not report the end of its tasks, and has no lease left on the volumes.
+    private static func hasLostSource(_ operation: VolumeOperation, _ snapshot: Snapshot, at now: Timestamp) -> Bool {
+        guard let source = snapshot.get(Node.self, operation.sourceID) else { return true }
+        let hasLeases = operation.volumes.contains { VolumeSettings(stored: $0.options).failsOver }
+        return source.status.state == .down
+            && (!hasLeases || now - source.updatedAt > VolumeSettings.lease + Failover.margin)
     }
 
     private static func objection(to move: VolumeOperation, _ snapshot: Snapshot) -> String? {
@@ -74,6 +92,7 @@ enum OperationPlanner {
             if step.phase == .finishing { return "\(target) has lost the volume again" }
         }
         guard snapshot.isUp(operation.targetID) else { return "\(target) is down" }
+        guard !operation.isRecovery else { return nil }
         let (source, records) = (
             snapshot.hostname(of: operation.sourceID),
             operation.volumes.map { snapshot.volume($0.name, on: operation.sourceID) }

@@ -13,7 +13,8 @@ struct OperationRules {
     ///
     /// - Parameter node: the node that has it, if the caller has named one.
     func record(named name: String, on node: String?, for access: AccessPolicy.Access) throws -> ClusterVolume {
-        let nodeID = try node.map { try view.findNode($0).id }
+        let former = snapshot.awaitedVolumes.first { $0.volume.shortName == name && $0.hostname == node }?.nodeID
+        let nodeID = try former ?? node.map { try view.findNode($0).id }
         // Messages show the beginning of the name of an anonymous volume.
         let named = snapshot.volumes(named: name)
         let all = (named.isEmpty ? snapshot.all(ClusterVolume.self) { $0.volume.shortName == name } : named).filter {
@@ -81,7 +82,7 @@ struct OperationRules {
     }
 
     /// A node with copies of the volumes, or else the one with the fewest volumes.
-    private func bestTarget(for group: VolumeGroup) throws -> Node {
+    func bestTarget(for group: VolumeGroup) throws -> Node {
         guard !view.all(Node.self).isEmpty else {
             throw Refusal(
                 .forbidden,
@@ -236,19 +237,19 @@ struct OperationRules {
         VolumeOperation(id: Identifier.random(), kind, volumes, from: source, to: target, at: now)
     }
 
-    private func refuseBusy(_ names: [String], on nodeID: String) throws(Refusal) {
+    func refuseBusy(_ names: [String], on nodeID: String) throws(Refusal) {
         for operation in snapshot.operations where snapshot.awaits(nodeID, in: operation) {
             if let name = names.first(where: { operation.concerns($0, on: nodeID) }) { throw Self.busy(name) }
         }
     }
 
-    private static func busy(_ name: String) -> Refusal {
+    static func busy(_ name: String) -> Refusal {
         Refusal(
             .invalid, "another operation on the volume \(name) has not ended. 'clusterctl volume ls --cluster' shows it"
         )
     }
 
-    private func checkRights(for group: VolumeGroup) throws(Refusal) {
+    func checkRights(for group: VolumeGroup) throws(Refusal) {
         guard view.policy?.allows(.write, .volume) == false else { return }
         guard group.records.allSatisfy({ view.allows(.write, $0) }),
             group.services.allSatisfy({ view.allows(.write, $0) })

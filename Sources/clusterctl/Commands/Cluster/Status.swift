@@ -42,12 +42,14 @@ enum Status: Command {
         let volumes =
             nodes.isEmpty ? [] : (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         let routes = services.contains { RouteSet.mayBeIn($0.value.spec) } ? try? await session.routes().value : nil
-        session.console.write(text(info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes))
+        let backups = nodes.isEmpty ? nil : try? await session.backups()
+        session.console.write(
+            text(info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes, backups: backups))
     }
 
     static func text(
         _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary],
-        routes: RouteListing? = nil
+        routes: RouteListing? = nil, backups: BackupListing? = nil
     ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
@@ -66,6 +68,10 @@ enum Status: Command {
         if let all = routes?.routes, !all.isEmpty {
             let served = all.count { $0.problem == nil && ($0.redirect != nil || !$0.tasks.isEmpty) }
             rows.append(["routes", "\(served) of \(all.count) served"])
+        }
+        if let backups, backups.settings != nil {
+            let last = backups.backups.last { $0.phase == .done }.map { "\(Timestamp(seconds: $0.createdAt.seconds))" }
+            rows.append(["backups", "last: \(last ?? "none"), next: \(backups.nextAt.map { "\($0)" } ?? "none")"])
         }
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
@@ -91,7 +97,7 @@ enum Status: Command {
         let warnings =
             warnings(info).filter { !reported.contains($0) }
             + ClusterWarnings(nodes: nodes, services: services, volumes: volumes).lines
-            + (routes?.warnings ?? []).map { Terminal.harmless($0) }
+            + ((routes?.warnings ?? []) + (backups?.warnings ?? [])).map { Terminal.harmless($0) }
         if !warnings.isEmpty { text += "\n" + warnings.map { "Warning: \($0)\n" }.joined() }
         return text
     }

@@ -38,8 +38,8 @@ enum MountArgument {
             let value = pair.count == 2 ? pair[1] : ""
             switch pair[0] {
             case "type":
-                guard let kind = Mount.Kind(rawValue: value), [.volume, .bind, .tmpfs].contains(kind) else {
-                    throw invalid(text, "type must be volume, bind or tmpfs, not '\(value)'")
+                guard let kind = Mount.Kind(rawValue: value), [.volume, .bind, .tmpfs, .cluster].contains(kind) else {
+                    throw invalid(text, "type must be volume, bind, tmpfs or cluster, not '\(value)'")
                 }
                 mount.type = kind
             case "source", "src": mount.source = value

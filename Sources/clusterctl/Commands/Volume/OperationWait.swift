@@ -44,6 +44,17 @@ enum OperationWait {
         guard failures.isEmpty else { throw Failure(failures.joined(separator: "\n")) }
     }
 
+    /// Ends the operations of a kind on a volume, and returns them.
+    static func cancel(_ kind: String, of volume: String, in session: Session) async throws -> [OperationSummary] {
+        let open = try await list(in: session).filter {
+            $0.kind == kind && !$0.phase.isOver && $0.volumes.contains(volume)
+        }
+        for operation in open {
+            try await session.engine.call(.delete, ["cluster", "volume-operations", operation.id])
+        }
+        return open
+    }
+
     static func list(in session: Session) async throws -> [OperationSummary] {
         try await session.engine.fetch([OperationSummary].self, ["cluster", "volume-operations"])
     }
@@ -62,6 +73,8 @@ extension OperationSummary {
         case "promotion":
             let age = age.map { ", which is \(DurationText.human(.seconds($0)).firstLowercased) old" } ?? ""
             return "use the copy of \(subject) on \(target)\(age)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
+        case "recovery" where source != target:
+            return "restore \(subject) on \(target)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
         default: return "replace the data of \(subject) on \(target)" + (slots.isEmpty ? "" : ", and restart \(tasks)")
         }
     }
@@ -83,13 +96,16 @@ extension OperationSummary {
 
     var outcome: String {
         if let error {
-            return Terminal.harmless("the \(kind) of \(subject) has failed: \(error)")
+            return Terminal.harmless("the \(kind == "recovery" ? "restore" : kind) of \(subject) has failed: \(error)")
                 + (kind == "move" ? "\nThe data stays on \(source)." : "")
         }
         return switch kind {
         case "move":
             "\(subject) moved to \(target). The old copy on \(source) is set aside until 'clusterctl volume rm' removes it"
         case "promotion": "\(subject) promoted on \(target)"
+        case "recovery":
+            "\(subject) restored on \(target)"
+                + (source == target ? ". Its former data is set aside, or kept as a snapshot" : "")
         default: "\(subject) is restored. Its state before that is kept as a snapshot"
         }
     }

@@ -1,7 +1,18 @@
 import HTTP
+import Model
 
 /// Creates a volume.
 enum VolumeCreate: Command {
+    private static let csiOptions: [Syntax.Option] = [
+        .value("scope", "single|multi", "CSI: whether one node or several use it at a time (default single)"),
+        .value("sharing", "none|readonly|onewriter|all", "CSI: which tasks use it at a time (default none: one task)"),
+        .value("size", "SIZE", "CSI: the least size, such as 20G"),
+        .value("fs-type", "TYPE", "CSI: its file system, such as xfs"),
+        .repeated("mount-flag", "FLAG", "CSI: option for its mounts, such as noatime"),
+        .repeated("secret", "KEY=SECRET", "CSI: a secret of the cluster that the plugin gets under this key"),
+        .repeated("topology", "KEY=VALUE", "CSI: where it is created, such as a zone"),
+    ]
+
     static let syntax = Syntax(
         path: ["volume", "create"], summary: "Create a volume on this node",
         positionals: [.init("NAME", "Volume name (default a random one)", .optional)],
@@ -9,6 +20,9 @@ enum VolumeCreate: Command {
             .value("driver", short: "d", "DRIVER", "local (the default), martlet, glusterfs or a plugin"),
             .repeated("opt", short: "o", "KEY=VALUE", "Driver option, such as type=nfs"),
             .repeated("label", short: "l", "KEY=VALUE", "Volume label"),
+        ] + csiOptions,
+        notes: [
+            "With any of the options for CSI, the volume belongs to the cluster, and DRIVER is the name of a CSI plugin."
         ],
         examples: [
             .init(
@@ -20,12 +34,28 @@ enum VolumeCreate: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        var request: [String: JSONValue] = ["Driver": .string(arguments.value("driver") ?? "local")]
-        if let name = arguments.positionals.first { request["Name"] = .string(name) }
-        if let options = try arguments.pairs("opt") { request["DriverOpts"] = .map(options) }
-        if let labels = try arguments.pairs("label") { request["Labels"] = .map(labels) }
+        var request = CSIVolumeRequest(
+            name: arguments.positionals.first, driver: arguments.value("driver") ?? "local",
+            spec: try csiSpec(arguments))
+        (request.options, request.labels) = (try arguments.pairs("opt"), try arguments.pairs("label"))
         let volume = try await session.engine.fetch(
-            JSONValue.self, ["volumes", "create"], method: .post, json: JSONValue.object(request))
+            JSONValue.self, ["volumes", "create"], method: .post, json: request)
         session.console.line(volume["Name"]?.text ?? "")
+    }
+
+    /// Nil for a volume of this node.
+    private static func csiSpec(_ arguments: Arguments) throws -> CSIVolumeSpec? {
+        guard csiOptions.contains(where: { arguments.flag($0.name) }) else { return nil }
+        var spec = CSIVolumeSpec()
+        spec.accessMode = .init(
+            scope: try arguments.choice("scope", of: CSIVolumeSpec.Scope.self),
+            sharing: try arguments.choice("sharing", of: CSIVolumeSpec.Sharing.self),
+            fileSystem: .init(type: arguments.value("fs-type"), mountFlags: arguments.values["mount-flag"]))
+        spec.capacity = try arguments.bytes("size").map { .init(required: $0) }
+        spec.secrets = try arguments.pairs("secret")?.sorted { $0.key < $1.key }.map {
+            .init(key: $0.key, secret: $0.value)
+        }
+        spec.accessibility = try arguments.pairs("topology").map { .init(requisite: [.init($0)], preferred: nil) }
+        return spec
     }
 }

@@ -43,13 +43,8 @@ enum VolumeMove: Command {
     }
 
     private static func cancel(_ name: String, in session: Session) async throws {
-        let moves = try await OperationWait.list(in: session).filter {
-            $0.kind == "move" && !$0.phase.isOver && $0.volumes.contains(name)
-        }
+        let moves = try await OperationWait.cancel("move", of: name, in: session)
         guard !moves.isEmpty else { throw Failure("the volume \(name) is not moving") }
-        for move in moves {
-            try await session.engine.call(.delete, ["cluster", "volume-operations", move.id])
-            session.console.line("\(name) stays on \(move.source)")
-        }
+        for move in moves { session.console.line("\(name) stays on \(move.source)") }
     }
 }

@@ -4,14 +4,17 @@ public import HTTP
 import Model
 import Platform
 
-/// The leader's requests about single volumes of this node. The leader has checked the caller's rights.
-public struct SnapshotRoutes: Sendable {
-    /// The paths of all of them begin with this.
-    public static let prefix = "/volumes/"
+/// The leader's requests about the volumes of this node. The leader has checked the caller's rights.
+public struct NodeVolumeRoutes: Sendable {
+    private let work: NodeVolumeWork
+    private var parts: VolumeParts { work.parts }
 
-    private let parts: VolumeParts
+    public init(_ work: NodeVolumeWork) { self.work = work }
 
-    public init(_ work: NodeVolumeWork) { parts = work.parts }
+    /// Whether a path is one of these routes.
+    public static func serves(_ path: String) -> Bool {
+        path.hasPrefix("/volumes/") || [VolumeBackupRequest.path, ControllerCall.path].contains(path)
+    }
 
     public var router: Router {
         var router = Router()
@@ -31,6 +34,13 @@ public struct SnapshotRoutes: Sendable {
         router.change(.delete, "/volumes/{name}") { request in
             try await parts.volumes.remove(try request.capture("name"))
             return HTTPResponse(.noContent)
+        }
+        // These end when the leader closes the connection.
+        router.post(ControllerCall.path) {
+            try .json(await work.csi.plugins.perform(try await $0.decode(ControllerCall.self)))
+        }
+        router.post(VolumeBackupRequest.path) {
+            try .json(try await work.backUp(try await $0.decode(VolumeBackupRequest.self)))
         }
         return router
     }

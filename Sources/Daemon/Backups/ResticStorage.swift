@@ -1,0 +1,86 @@
+import Engine
+import HTTP
+import Manager
+import Model
+import Platform
+import Registry
+import Volumes
+
+/// Carries out the leader's backups with restic: volumes on their nodes, the state and the images on this one.
+struct ResticStorage: BackupStorage {
+    /// restic tries a target that does not answer for many minutes.
+    private static let firstAnswer: Duration = .seconds(60)
+
+    let nodeID: String
+    let volumes: NodeVolumeWork
+    let images: ClusterImages
+    let time: any TimeSource
+    let client: ClusterAPI.NodeClient
+    let state: @Sendable () async throws -> ThreadedPieces
+
+    /// Runs the first request to a target.
+    static func reach<Value: Sendable>(
+        _ repository: BackupRepository, on time: any TimeSource, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        let late = HTTPError(
+            .serviceUnavailable, "\(repository.url) has not answered for \(Int(firstAnswer.seconds)) s")
+        return try await withTimeLimit(firstAnswer, on: time, orThrow: late, body)
+    }
+
+    func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key {
+        try await Self.reach(cluster, on: time) { try await volumes.restic(cluster).openOrCreate() }
+        if let other = try await snapshots(in: cluster).first(where: {
+            $0.backupID != nil && $0.hostname != cluster.clusterID
+        }) {
+            throw HTTPError(
+                .conflict,
+                "\(cluster.url) has the backups of the cluster \(other.hostname ?? ""). Choose another target, or restore that "
+                    + "cluster with 'clusterctl backup recover'")
+        }
+        var repository = cluster
+        repository.name = .volumes
+        let owner = volumes.restic(repository)
+        try await owner.openOrCreate()
+        repository.key = nodeKey ?? .init(password: Identifier.randomHex(bytes: 32))
+        if try await volumes.restic(repository).keyID() == nil { try await owner.addKey(repository.key.password) }
+        repository.key.id = try await volumes.restic(repository).keyID()
+        return repository.key
+    }
+
+    func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot] {
+        try await volumes.restic(repository).snapshots()
+    }
+
+    func removeStaleLocks(in repository: BackupRepository) async throws {
+        try await Self.reach(repository, on: time) { try await volumes.restic(repository).removeStaleLocks() }
+    }
+
+    func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume] {
+        try await client(node.id, node.description.hostname).callNode(.post, VolumeBackupRequest.path, json: request)
+            .decode([SavedVolume].self)
+    }
+
+    func save(_ all: [BackupImage], to repository: BackupRepository, tag: String) async throws -> [String] {
+        let folder = volumes.backupDirectory + "/images"
+        try Files.remove(folder)
+        defer { try? Files.remove(folder) }
+        let failures = try await images.export(all, to: folder)
+        // A new link changes the time of an inode, and the name of a blob is the digest of its content.
+        try await volumes.restic(repository).save(folder, tags: [tag, BackupTag.images], options: ["--ignore-inode"])
+        return failures
+    }
+
+    func saveState(to repository: BackupRepository, tag: String) async throws {
+        var bytes: [UInt8] = []
+        for try await piece in try await state() { bytes += piece }
+        try await volumes.restic(repository).save(bytes, as: BackupTag.state, tags: [tag, BackupTag.state])
+    }
+
+    func verify(_ snapshotID: String, in repository: BackupRepository) async throws {
+        try await volumes.restic(repository).verify(snapshotID)
+    }
+
+    func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws {
+        try await volumes.restic(repository).remove(snapshotIDs)
+    }
+}

@@ -1,0 +1,58 @@
+import HTTP
+import Model
+import Platform
+import Registry
+import Store
+import Volumes
+
+/// The backups of a cluster in their target, as a node outside of any cluster reads them.
+struct StoredCluster: Sendable {
+    private let request: RecoveryRequest
+    private let repository: BackupRepository
+    private let volumes: NodeVolumeWork
+
+    init(_ request: RecoveryRequest, volumes: NodeVolumeWork) throws(HTTPError) {
+        do { _ = try request.target.checkedPlace() } catch { throw HTTPError(.badRequest, error.description) }
+        (self.request, self.volumes) = (request, volumes)
+        repository = BackupRepository(
+            .cluster, of: request.target, key: .init(password: request.passphrase), clusterID: "")
+    }
+
+    /// Reads the state of the wanted backup, and stores its images on this node.
+    func fetch(into images: ClusterImages, time: any TimeSource) async throws -> (id: String, state: Backup) {
+        let restic = volumes.restic(repository)
+        _ = try await ResticStorage.reach(repository, on: time) { try await restic.keyID() }
+        let stored = try await restic.snapshots()
+        let states = stored.filter { $0.has(BackupTag.state) }
+        let choices = states.suffix(20).map { "\n    \($0.backupID ?? "") of \(Timestamp(seconds: $0.time.seconds))" }
+            .joined()
+        guard let chosen = states.last(where: { $0.backupID == request.backupID ?? $0.backupID }),
+            let id = chosen.backupID
+        else {
+            throw HTTPError(
+                .notFound,
+                "\(repository.url) has no "
+                    + (request.backupID.map { "backup \($0.prefix(40)). It has:\(choices)" } ?? "backups"))
+        }
+        let state: Backup
+        do {
+            state = try await ThreadFeed.run(
+                named: "restore", over: HTTPBody(try await restic.read(BackupTag.state, in: chosen.id))
+            ) {
+                try BackupReader.read(ManagerRole.schema, from: $0)
+            }
+        } catch let error where !(error is CancellationError) {
+            throw HTTPError(
+                .badRequest, "\(error). Nothing was changed. Choose another backup with --backup:\(choices)")
+        }
+        if let snapshot = stored.last(where: { $0.has(BackupTag.images) && $0.backupID == id }) {
+            let folder = volumes.backupDirectory + "/images"
+            try Files.remove(folder)
+            try Files.createDirectories(folder, mode: 0o700)
+            defer { try? Files.remove(folder) }
+            try await restic.restore(snapshot.id, into: folder)
+            try await images.importImages(from: folder)
+        }
+        return (id, state)
+    }
+}

@@ -1,0 +1,246 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// The leader's loop that begins backups by the schedule, runs them one at a time, and removes old ones.
+public actor BackupLoop {
+    /// The leader's knowledge of the nodes.
+    struct Nodes: Sendable {
+        let isConnected: @Sendable (_ nodeID: String) async -> Bool
+        let lookUpImages: @Sendable (_ name: String, _ digests: Set<String>) async -> ImageLookup
+    }
+
+    private enum Limits {
+        static let interval: Duration = .seconds(1)
+        static let nodesAtOnce = 4
+        /// How long a backup waits for a node that is not down to connect, as after a change of the leader.
+        static let connection: Duration = .seconds(60)
+        static let failures = 100
+        /// Failed backups that stay in the list.
+        static let failedBackups = 20
+    }
+
+    private typealias Saved = (record: ClusterVolume, volume: SavedVolume)
+
+    nonisolated let storage: any BackupStorage
+    private let store: Store
+    private let proposer: any Proposer
+    private let clock: any TimeSource
+    private let nodes: Nodes
+    private let log = Logger("backups")
+    /// What is being saved, by the ID of the node that does it. The leader's own work has an empty key.
+    private(set) var subjects: [String: String] = [:]
+    private var saved: [Saved] = []
+    private var failures: [ClusterBackup.Failure] = []
+
+    init(_ storage: any BackupStorage, store: Store, proposer: any Proposer, clock: any TimeSource, nodes: Nodes) {
+        (self.storage, self.store, self.proposer, self.clock, self.nodes) = (storage, store, proposer, clock, nodes)
+    }
+
+    /// Runs until the term ends.
+    func run() async {
+        while (try? await clock.pause(for: Limits.interval)) != nil {
+            do { try await runNext() } catch {
+                if !Task.isCancelled { log.warning("cannot record a backup yet", ["error": "\(error)"]) }
+            }
+        }
+    }
+
+    /// Runs the backup that was asked for, that a former leader has left, or that is due.
+    func runNext() async throws {
+        let (snapshot, now) = (store.snapshot, clock.wall)
+        // A restore adds this node to the state only after it has turned backups off.
+        guard snapshot.backupConfiguration != nil, snapshot.has(Node.self, storage.nodeID) else { return }
+        guard let backup = snapshot.backups.first(where: { $0.phase == .running }) else {
+            guard let next = BackupTimetable(snapshot, at: now)?.next, next <= now else { return }
+            try await store.update(through: proposer, at: now) { try Self.begin(in: &$0, volumeID: nil) }
+            return
+        }
+        (saved, failures) = ([], [])
+        defer { subjects = [:] }
+        do { try await save(backup) } catch {
+            try Task.checkCancellation()
+            log.error("a backup has failed", ["backup": backup.id, "error": "\(error)"])
+            return try await change(backup) { ($0.phase, $0.failures) = (.failed, [.init("\(error)")]) }
+        }
+        log.info("backup made", ["backup": backup.id, "volumes": saved.count, "failures": failures.count])
+        subjects = [:]
+        do { try await removeOld() } catch {
+            try Task.checkCancellation()
+            try await change(backup) { $0.removalError = "\(error)" }
+        }
+    }
+
+    /// Writes a backup for the loop to run.
+    @discardableResult
+    static func begin(in transaction: inout Transaction, volumeID: String?) throws -> ClusterBackup {
+        let (snapshot, all) = (transaction.snapshot, transaction.snapshot.backups)
+        _ = try snapshot.backupRepository(.cluster)
+        guard snapshot.backupConfiguration?.settings.isEnabled == true else {
+            throw Refusal(.invalid, "backups are off. Turn them on with 'clusterctl backup configure --enable'")
+        }
+        if let running = all.first(where: { $0.phase == .running }) {
+            throw Refusal(
+                .invalid, "the backup \(running.id) is running. 'clusterctl backup ls' shows when it has ended")
+        }
+        for old in all.filter({ $0.phase == .failed }).dropLast(Limits.failedBackups) {
+            transaction.delete(ClusterBackup.self, old.id)
+        }
+        var backup = ClusterBackup(id: Identifier.randomHex(bytes: 5), at: transaction.now)
+        backup.volumeID = volumeID
+        try transaction.put(backup)
+        return backup
+    }
+
+    private func change(_ backup: ClusterBackup, _ body: (inout ClusterBackup) -> Void) async throws {
+        guard var backup = store.snapshot.get(ClusterBackup.self, backup.id) else { return }
+        body(&backup)
+        try await write { try $0.put(backup) }
+    }
+
+    /// Writes that may take several commands. Each is right without those after it.
+    private func write(_ body: (inout Transaction) throws -> Void) async throws {
+        var transaction = Transaction(store.snapshot, at: clock.wall)
+        try body(&transaction)
+        try await store.commit(transaction, through: proposer)
+    }
+
+    // MARK: Saving
+
+    /// The state comes last, because it lists all the rest.
+    private func save(_ backup: ClusterBackup) async throws {
+        let (cluster, volumes) = (
+            try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
+        )
+        subjects[""] = "opening \(cluster.target.url ?? "")"
+        for repository in [cluster, volumes] { try await storage.removeStaleLocks(in: repository) }
+        let before = Set(try await storage.snapshots(in: volumes).map(\.id))
+        subjects[""] = nil
+        await saveVolumes(of: backup, stored: before)
+        let after = saved.isEmpty ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
+        let rows = saved.compactMap { row(for: $0, in: backup, among: after) }
+        try await write { for row in rows { try $0.put(row) } }
+
+        subjects[""] = "images"
+        let images = await BackupSelection(store.snapshot).images(lookUp: nodes.lookUpImages)
+        if !images.isEmpty {
+            failures += try await storage.save(images, to: cluster, tag: backup.tag).map { .init($0) }
+        }
+
+        subjects[""] = "the state of the managers"
+        let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
+        let earlier = BackupSelection(snapshot).volumes.filter { record in !rows.contains { $0.isOf(record) } }
+            .compactMap { snapshot.backups(of: $0).last { stored.contains($0.id) } }
+        try await change(backup) {
+            ($0.volumeBackups, $0.failures) = (
+                Set((rows + earlier).map(\.id)).sorted(), Array(failures.prefix(Limits.failures))
+            )
+        }
+        try await storage.saveState(to: cluster, tag: backup.tag)
+        try await change(backup) { $0.phase = .done }
+    }
+
+    /// Nil if the leader does not find the snapshot that a node has made.
+    private func row(for saved: Saved, in backup: ClusterBackup, among stored: [StoredSnapshot]) -> VolumeBackup? {
+        let tag = BackupTag.volume + saved.record.volume.name
+        guard let found = stored.first(where: { $0.id.hasPrefix(saved.volume.snapshotID) && $0.has(tag) }) else {
+            fail(
+                [saved.record],
+                "the leader does not find its snapshot. A folder as the target must be shared by all nodes")
+            return nil
+        }
+        return VolumeBackup(id: found.id, of: saved.record, saved.volume, in: backup)
+    }
+
+    private func fail(_ group: [ClusterVolume], _ reason: String) {
+        failures.append(
+            .init("\(VolumeWait.names(group)) on \(group.first?.hostname ?? ""): \(reason)", volumeIDs: group.map(\.id))
+        )
+    }
+
+    private func saveVolumes(of backup: ClusterBackup, stored: Set<String>) async {
+        let groups = BackupSelection(store.snapshot).groups(only: backup.volumeID)
+        if backup.volumeID == nil {
+            for node in store.snapshot.all(Node.self) where !node.takesVolumeOrders && node.status.state == .ready {
+                failures.append(
+                    .init("the volumes of \(node.description.hostname): it runs an earlier version of clusterd"))
+            }
+        }
+        let queues = Dictionary(grouping: groups) { $0.first?.nodeID ?? "" }.sorted { $0.key < $1.key }
+        await withTaskGroup(of: Void.self) { tasks in
+            for (number, queue) in queues.enumerated() {
+                if number >= Limits.nodesAtOnce { await tasks.next() }
+                tasks.addTask {
+                    for group in queue.value { await self.save(group, on: queue.key, of: backup, stored: stored) }
+                }
+            }
+        }
+    }
+
+    private func save(_ group: [ClusterVolume], on nodeID: String, of backup: ClusterBackup, stored: Set<String>) async
+    {
+        subjects[nodeID] = "\(VolumeWait.names(group)) on \(group.first?.hostname ?? "")"
+        defer { subjects[nodeID] = nil }
+        let (store, storage, clock, nodes) = (store, storage, clock, nodes)
+        let down = Refusal(.invalid, "the node is down")
+        do {
+            try await clock.poll(every: Limits.interval, within: Limits.connection) {
+                await nodes.isConnected(nodeID) || !store.snapshot.isUp(nodeID)
+            }
+            guard let node = store.snapshot.get(Node.self, nodeID), store.snapshot.isUp(nodeID) else { throw down }
+            guard node.takesVolumeOrders else { return }
+            // A volume may have been removed while earlier ones were saved.
+            let group = group.filter { store.snapshot.has(ClusterVolume.self, $0.id) }
+            guard !group.isEmpty else { return }
+            let request = try BackupSelection(store.snapshot).request(for: group, in: backup, stored: stored)
+            let volumes = try await withThrowingTaskGroup(of: [SavedVolume].self) { tasks in
+                tasks.addTask { try await storage.backUp(request, on: node) }
+                // The connection of a host that has lost power stays open.
+                tasks.addTask {
+                    while store.snapshot.isUp(nodeID) { try await clock.pause(for: Limits.interval) }
+                    throw down
+                }
+                defer { tasks.cancelAll() }
+                return try await tasks.next() ?? []
+            }
+            guard volumes.count == group.count else { throw Refusal(.invalid, "the node's answer is not complete") }
+            saved += zip(group, volumes).map { ($0, $1) }
+        } catch { fail(group, "\(error)") }
+    }
+
+    // MARK: Removing
+
+    /// The state changes first, which a deposed leader cannot do. The rows go last, so that a crash leaves no unknown snapshots.
+    private func removeOld() async throws {
+        // A restore takes no lock, and the next backup catches up.
+        guard !store.snapshot.operations.contains(where: { $0.isRecovery && !$0.phase.isOver }) else { return }
+        let (cluster, volumes) = (
+            try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
+        )
+        let stored = (
+            cluster: try await storage.snapshots(in: cluster), volumes: try await storage.snapshots(in: volumes)
+        )
+        // The target was changed meanwhile, and these lists say nothing about the new one.
+        guard try store.snapshot.backupRepository(.cluster) == cluster else { return }
+        let retention = {
+            BackupRetention(snapshot: self.store.snapshot, cluster: stored.cluster, volumes: stored.volumes)
+        }
+        try await write { transaction in
+            for var backup in retention().expired {
+                backup.phase = .expired
+                try transaction.put(backup)
+            }
+        }
+        let plan = retention()
+        for repository in [cluster, volumes] {
+            let ids = plan.snapshotIDs(in: repository.name)
+            if !ids.isEmpty { try await storage.remove(ids, from: repository) }
+        }
+        try await write { transaction in
+            for row in plan.unneeded { transaction.delete(VolumeBackup.self, row.id) }
+            for backup in plan.snapshot.backups where backup.phase == .expired {
+                transaction.delete(ClusterBackup.self, backup.id)
+            }
+        }
+    }
+}

@@ -1,0 +1,24 @@
+public import Model
+
+/// The work that backups need from restic, on the leader and on other nodes.
+public protocol BackupStorage: Sendable {
+    /// The node that it runs on.
+    var nodeID: String { get }
+
+    /// Opens the target's repositories, and creates those that are missing.
+    ///
+    /// - Parameter nodeKey: the present key of the nodes, which stays if it opens this target.
+    /// - Returns: the key of the nodes.
+    func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key
+
+    func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot]
+    func removeStaleLocks(in repository: BackupRepository) async throws
+    func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume]
+
+    /// - Returns: a message for each image that could not be fetched. The others are saved.
+    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) async throws -> [String]
+
+    func saveState(to repository: BackupRepository, tag: String) async throws
+    func verify(_ snapshotID: String, in repository: BackupRepository) async throws
+    func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws
+}

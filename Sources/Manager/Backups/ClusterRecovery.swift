@@ -1,0 +1,90 @@
+public import Model
+public import Platform
+public import Store
+
+/// Changes the state of a backup into that of a new cluster. Each change can be made again after a part of it was written.
+public struct ClusterRecovery: Sendable {
+    private static let attempts = 20
+
+    private let backupID: String
+    private let request: RecoveryRequest
+
+    public init(of backupID: String, _ request: RecoveryRequest) { (self.backupID, self.request) = (backupID, request) }
+
+    /// Writes the changes.
+    ///
+    /// - Parameter recovery: nil for a state without its volumes, whose workers may come back.
+    public static func write(
+        _ recovery: ClusterRecovery?, to store: Store, through proposer: any Proposer, at now: Timestamp
+    )
+        async throws
+    {
+        for attempt in 1...attempts {
+            var transaction = Transaction(store.snapshot, at: now)
+            try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
+            try recovery?.forgetNodes(in: &transaction)
+            do {
+                try await store.commit(transaction, through: proposer)
+                return
+            } catch let error as StoreError where error.code == .conflict && attempt < attempts { continue }
+        }
+    }
+
+    /// The cluster that has made the backup may still be running, and would share its target with this one.
+    ///
+    /// - Parameter backupID: the backup that the state is a part of. It is complete, although the state cannot say so.
+    static func turnBackupsOff(in transaction: inout Transaction, restored backupID: String?) throws {
+        guard var configuration = transaction.snapshot.backupConfiguration else { return }
+        configuration.settings.isEnabled = false
+        try transaction.put(configuration)
+        for var backup in transaction.snapshot.backups where backup.phase == .running {
+            backup.phase = .done
+            if backup.id == backupID {
+                try transaction.put(backup)
+            } else {
+                transaction.delete(ClusterBackup.self, backup.id)
+            }
+        }
+    }
+
+    /// Removes all former nodes, and has their volumes wait to be restored. The leader would otherwise call the nodes of the cluster
+    /// that has made the backup.
+    func forgetNodes(in transaction: inout Transaction) throws {
+        let (snapshot, selection) = (transaction.snapshot, BackupSelection(transaction.snapshot))
+        var configuration = snapshot.backupConfiguration ?? BackupConfiguration(createdAt: transaction.now)
+        let bandwidth = configuration.settings.target?.bandwidth
+        (configuration.settings.target, configuration.settings.passphrase) = (request.target, request.passphrase)
+        configuration.settings.target?.bandwidth = bandwidth
+        configuration.restoresToSameHosts = request.restoresToSameHosts == true
+        for node in snapshot.all(Node.self) {
+            if let labels = node.spec.labels, !labels.isEmpty {
+                configuration.formerNodeLabels[node.description.hostname] = labels
+            }
+        }
+        try transaction.put(configuration)
+        for node in snapshot.all(Node.self) { try CertificatePolicy.remove(node.id, in: &transaction) }
+        for copies in snapshot.all(VolumeCopies.self) { transaction.delete(VolumeCopies.self, copies.id) }
+        for var volume in snapshot.all(CSIVolume.self) {
+            // Only a user can know that the former nodes are off.
+            for place in volume.claims.indices {
+                (volume.claims[place].state, volume.claims[place].tasks) = (.unmounting, [:])
+            }
+            try transaction.put(volume)
+        }
+        for operation in snapshot.operations { transaction.delete(VolumeOperation.self, operation.id) }
+        let saved = Set(snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? [])
+        let used = Set(selection.volumes.map(\.id))
+        for var record in snapshot.all(ClusterVolume.self) {
+            record.awaitedBackup = snapshot.backups(of: record).last { saved.contains($0.id) }?.id
+            (record.state, record.volume.containers) = (.missing, nil)
+            // A task whose volume should have a backup and has none waits for a decision. It must not start empty.
+            if used.contains(record.id),
+                record.awaitedBackup != nil || !record.slots.isEmpty && selection.includes(record)
+            {
+                try transaction.put(record)
+            } else {
+                transaction.delete(ClusterVolume.self, record.id)
+            }
+        }
+    }
+}

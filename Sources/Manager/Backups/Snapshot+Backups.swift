@@ -1,0 +1,37 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Questions about backups.
+extension Snapshot {
+    var backupConfiguration: BackupConfiguration? { self.get(BackupConfiguration.self, BackupConfiguration.onlyID) }
+
+    /// - Throws: `Refusal` if backups are not set up.
+    func backupRepository(_ name: BackupRepository.Name) throws(Refusal) -> BackupRepository {
+        guard let configuration = backupConfiguration, let target = configuration.settings.target,
+            let key = name == .volumes
+                ? configuration.nodeKey : configuration.settings.passphrase.map({ .init(password: $0) })
+        else { throw Refusal(.invalid, "backups are not set up. Run 'clusterctl backup configure'") }
+        return BackupRepository(name, of: target, key: key, clusterID: all(Cluster.self).first?.id ?? "")
+    }
+
+    /// Oldest first.
+    var backups: [ClusterBackup] { all(ClusterBackup.self).sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) } }
+
+    /// The backups of a volume, oldest first.
+    func backups(of record: ClusterVolume) -> [VolumeBackup] {
+        indexed(VolumeBackup.self, by: VolumeIndex.name, record.volume.name).filter { $0.isOf(record) }
+            .sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+    }
+
+    /// The volumes that wait to be restored after the restore of the cluster.
+    var awaitedVolumes: [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.awaited, VolumeIndex.awaited) }
+}
+
+extension BackupSettings {
+    func timetable() throws(Refusal) -> JobSchedule {
+        do { return try JobSchedule(schedule ?? Self.defaultSchedule, in: .named(timeZone ?? "UTC")) } catch {
+            throw Refusal(.invalid, "the schedule: \(error)")
+        }
+    }
+}

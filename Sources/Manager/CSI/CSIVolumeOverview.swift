@@ -1,0 +1,133 @@
+internal import DockerAPI
+package import HTTP
+internal import Model
+internal import Platform
+package import Store
+
+/// CSI volumes as one caller sees them. Any manager can answer from its own state, so `docker volume ls` needs no leader.
+package struct CSIVolumeOverview {
+    /// Engine API `Volume`.
+    package struct Shown: Encodable, Sendable {
+        struct Details: Encodable {
+            let volume: CSIVolume
+
+            enum CodingKeys: String, CodingKey {
+                case id = "ID"
+                case version = "Version"
+                case createdAt = "CreatedAt"
+                case updatedAt = "UpdatedAt"
+                case spec = "Spec"
+                case info = "Info"
+                case status = "PublishStatus"
+            }
+
+            func encode(to encoder: any Encoder) throws {
+                var members = encoder.container(keyedBy: CodingKeys.self)
+                try members.encode(volume.id, forKey: .id)
+                try members.encode(volume.version, forKey: .version)
+                try members.encode(volume.createdAt, forKey: .createdAt)
+                try members.encode(volume.updatedAt, forKey: .updatedAt)
+                try members.encode(volume.spec, forKey: .spec)
+                try members.encodeIfPresent(volume.info, forKey: .info)
+                try members.encode(
+                    volume.claims.map { ["NodeID": $0.nodeID, "State": $0.state.rawValue] }, forKey: .status)
+            }
+        }
+
+        let name: String
+        let driver: String
+        let mountpoint = ""
+        let createdAt: Timestamp
+        let labels: [String: String]
+        let options: [String: String]
+        let scope = "global"
+        let details: Details
+
+        init(_ volume: CSIVolume) {
+            (name, driver, createdAt, details) = (
+                volume.volumeName, volume.plugin, volume.createdAt, Details(volume: volume)
+            )
+            (labels, options) = (volume.labels, volume.options)
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case name = "Name"
+            case driver = "Driver"
+            case mountpoint = "Mountpoint"
+            case createdAt = "CreatedAt"
+            case labels = "Labels"
+            case options = "Options"
+            case scope = "Scope"
+            case details = "ClusterVolume"
+        }
+    }
+
+    private let view: AccessView
+    private var snapshot: Snapshot { view.snapshot }
+
+    package init(_ snapshot: Snapshot, for request: HTTPRequest) throws {
+        view = try AccessView(snapshot, for: request)
+    }
+
+    /// By its ID or its whole name.
+    func volume(_ reference: String) -> CSIVolume? {
+        ([snapshot.get(CSIVolume.self, reference)].compactMap(\.self) + snapshot.named(CSIVolume.self, reference))
+            .first(where: view.shows)
+    }
+
+    package func shown(_ reference: String) -> Shown? { volume(reference).map(Shown.init) }
+
+    /// Those that match the filters of `GET /volumes`.
+    package func list(for request: HTTPRequest) throws -> [Shown] {
+        let filters = try QueryFilters(request, known: ["dangling", "driver", "label", "name"])
+        // They are never pruned.
+        guard (try? filters.flag("dangling")) != true else { return [] }
+        return view.all(CSIVolume.self).filter { volume in
+            filters["driver"]?.contains(volume.plugin) ?? true && filters.matchLabels(volume.labels)
+                && filters.patterns("name")?.contains { $0.matches(volume.volumeName) } ?? true
+        }.map(Shown.init)
+    }
+
+    /// For `volume ls --cluster` and the warnings of `status`.
+    var summaries: [VolumeSummary] {
+        view.all(CSIVolume.self).map { volume in
+            let tasks = volume.claims.flatMap(\.tasks.keys).compactMap {
+                snapshot.get(ClusterTask.self, $0)?.placeName(in: snapshot)
+            }
+            var summary = VolumeSummary(volume, status: status(of: volume), users: Set(tasks).sorted())
+            summary.warning = problem(of: volume).map { "the volume \(volume.volumeName): \($0)" }
+            return summary
+        }
+    }
+
+    private func status(of volume: CSIVolume) -> String {
+        if volume.isRemoved { return "removing" }
+        guard let info = volume.info else { return volume.isRefused ? "refused" : "creating" }
+        if volume.claims.contains(where: { !snapshot.isUp($0.nodeID) }) { return "node down" }
+        if let claim = volume.claims.first(where: { $0.state != .attached }) {
+            return claim.state == .attaching ? "attaching" : "detaching"
+        }
+        if volume.spec.requiredBytes > info.capacity { return "growing" }
+        return volume.spec.availability == .pause ? "paused" : volume.spec.availability == .drain ? "drained" : "ok"
+    }
+
+    private func problem(of volume: CSIVolume) -> String? {
+        if let claim = volume.claims.first(where: { $0.state != .detaching && !snapshot.isUp($0.nodeID) }) {
+            return Self.lostNode(claim, of: volume)
+        }
+        if !volume.neededActions.isEmpty,
+            !snapshot.nodes(withPlugin: volume.plugin).contains(where: \.plugin.isController)
+        {
+            return "no node runs a controller of the plugin \(volume.plugin)"
+        }
+        let ofNodes = volume.claims.compactMap { claim in
+            snapshot.get(CSINode.self, claim.nodeID)?.problems[volume.id].map { "\(claim.hostname): \($0)" }
+        }
+        return volume.neededActions.lazy.compactMap { volume.problems[$0.name] }.first ?? ofNodes.first
+    }
+
+    static func lostNode(_ claim: CSIVolume.Claim, of volume: CSIVolume) -> String {
+        "\(claim.hostname) is down, and may still write to it. Bring it back, or turn it off and run "
+            + "'clusterctl volume detach \(volume.volumeName) \(claim.hostname)'"
+    }
+}

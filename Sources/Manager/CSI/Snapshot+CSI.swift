@@ -1,0 +1,86 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Questions about CSI volumes and their plugins.
+extension Snapshot {
+    func csiVolumes(claimedBy nodeID: String) -> [CSIVolume] { indexed(CSIVolume.self, by: VolumeIndex.node, nodeID) }
+
+    /// The nodes that are ready and run a plugin of this name, sorted.
+    func nodes(withPlugin name: String) -> [(nodeID: String, plugin: CSINode.Plugin)] {
+        all(CSINode.self).filter { read(Node.self, $0.id, \.status.state) == .ready }.flatMap { node in
+            node.plugins.filter { $0.name == name }.map { (node.id, $0) }
+        }
+    }
+
+    /// A secret by its ID or its whole name.
+    func secret(for reference: CSIVolumeSpec.SecretReference) -> Secret? {
+        self.get(Secret.self, reference.secret) ?? named(Secret.self, reference.secret).first
+    }
+
+    /// The volume with its secrets. A secret that was removed is left out, and the plugin says what it lacks.
+    func order(for volume: CSIVolume) -> CSIOrder {
+        var secrets: [String: String] = [:]
+        for reference in volume.spec.secrets ?? [] {
+            secrets[reference.key] = secret(for: reference)?.spec.data.map { String(decoding: $0.bytes, as: UTF8.self) }
+        }
+        return CSIOrder(volume, secrets: secrets)
+    }
+
+    /// The volumes that a node claims, each with that claim and with those of its tasks that are still to run.
+    func csiOrders(for nodeID: String) -> [CSIOrder] {
+        csiVolumes(claimedBy: nodeID).map { volume in
+            var volume = volume
+            volume.claims = volume.claims.filter { $0.nodeID == nodeID }
+            let tasks = volume.claims[0].tasks.filter {
+                read(ClusterTask.self, $0.key, \.desiredState) ?? .remove <= .running
+            }
+            volume.claims[0].tasks = tasks
+            return order(for: volume)
+        }
+    }
+
+    /// Whether the service is a plugin that a node still needs to unmount volumes.
+    func isNeededToUnmount(_ service: Service, on nodeID: String) -> Bool {
+        guard let plugin = service.spec.labels?[CSILabel.plugin], service.spec.labels?[CSILabel.type] != "controller"
+        else { return false }
+        return csiVolumes(claimedBy: nodeID).contains { $0.plugin == plugin }
+    }
+}
+
+extension ClusterTask {
+    /// Whether it writes to each of its CSI volumes, by name. Placeholders are filled in.
+    var csiUses: [String: Bool] {
+        let placeholders = TaskPlaceholders(self, nodeID: nodeID ?? "", node: nil)
+        let uses = spec.clusterMounts.map { ((try? placeholders.expand($0.source ?? "")) ?? "", $0.readOnly != true) }
+        return Dictionary(uses) { $0 || $1 }
+    }
+}
+
+extension VolumeInventory {
+    /// Notes the node's plugins, and the volumes that it has unmounted.
+    func noteCSI(in transaction: inout Transaction) throws -> Bool {
+        let csi = report.csi ?? CSIReport()
+        var node = transaction.get(CSINode.self, nodeID) ?? CSINode(id: nodeID, at: transaction.now)
+        let claimed = transaction.snapshot.csiVolumes(claimedBy: nodeID)
+        node.plugins = Array(csi.plugins.prefix(CSIReport.limit))
+        node.problems = csi.problems.filter { id, _ in claimed.contains { $0.id == id } }.mapValues {
+            String($0.prefix(Limits.errorCharacters))
+        }
+        guard transaction.count < Limits.writes else { return false }
+        if !node.plugins.isEmpty || !node.problems.isEmpty {
+            try transaction.put(node)
+        } else if transaction.snapshot.has(CSINode.self, nodeID) {
+            transaction.delete(CSINode.self, nodeID)
+        }
+        for var volume in claimed {
+            guard let place = volume.claims.firstIndex(where: { $0.nodeID == nodeID && $0.state == .unmounting }),
+                csi.unmounted[volume.id] == volume.claims[place].id
+            else { continue }
+            guard transaction.count < Limits.writes else { return false }
+            volume.claims[place].state = .detaching
+            try transaction.put(volume)
+        }
+        return true
+    }
+}

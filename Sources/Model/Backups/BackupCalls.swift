@@ -1,0 +1,142 @@
+public import Platform
+
+/// The leader's request that a node back up volumes as of one moment. The answer has a `SavedVolume` for each.
+public struct VolumeBackupRequest: Codable, Sendable, Equatable {
+    /// One of the volumes.
+    public struct Item: Codable, Sendable, Equatable {
+        public var name: String
+        public var tags: [String]
+        /// The snapshot of its last backup. Files that have not changed since are not read.
+        public var parent: String?
+        /// Whether its containers may be paused.
+        public var mayPause: Bool
+
+        public init(name: String, tags: [String], parent: String?, mayPause: Bool) {
+            (self.name, self.tags, self.parent, self.mayPause) = (name, tags, parent, mayPause)
+        }
+    }
+
+    public static let path = "/backups"
+
+    public var repository: BackupRepository
+    public var items: [Item]
+    /// The shell commands that run first, by the ID of the container.
+    public var commands: [String: String]
+
+    public init(_ items: [Item], commands: [String: String], to repository: BackupRepository) {
+        (self.items, self.commands, self.repository) = (items, commands, repository)
+    }
+}
+
+/// A node's report on a volume that it has backed up.
+public struct SavedVolume: Codable, Sendable, Equatable {
+    /// The ID of the snapshot, or its beginning.
+    public var snapshotID: String
+    public var size: Int64
+    public var labels: [String: String]
+    public var method: VolumeBackup.Method
+
+    public init(snapshotID: String, size: Int64, labels: [String: String], method: VolumeBackup.Method) {
+        (self.snapshotID, self.size, self.labels, self.method) = (snapshotID, size, labels, method)
+    }
+}
+
+/// An image in a backup.
+public struct BackupImage: Codable, Sendable, Hashable {
+    public var name: String
+    public var digest: String
+    /// Whether the name means this image, and is to do so after a restore.
+    public var isNamed: Bool
+
+    public init(name: String, digest: String, isNamed: Bool) {
+        (self.name, self.digest, self.isNamed) = (name, digest, isNamed)
+    }
+}
+
+/// The answer of `GET /cluster/backups`.
+public struct BackupListing: Codable, Sendable, Equatable {
+    /// A `ClusterBackup`.
+    public struct Entry: Codable, Sendable, Equatable {
+        public var id: String
+        public var createdAt: Timestamp
+        public var phase: ClusterBackup.Phase
+        /// The number of volumes that it can restore, and the bytes of their files.
+        public var volumes: Int
+        public var size: Int64
+        public var failures: [String]
+
+        public init(_ backup: ClusterBackup, size: Int64) {
+            (id, createdAt, phase, failures) = (
+                backup.id, backup.createdAt, backup.phase, backup.failures.map(\.message)
+            )
+            (volumes, self.size) = (backup.volumeBackups.count, size)
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case id = "ID"
+            case createdAt = "CreatedAt"
+            case phase = "Phase"
+            case volumes = "Volumes"
+            case size = "Size"
+            case failures = "Failures"
+        }
+    }
+
+    /// A part of the running backup that is being saved.
+    public struct Step: Codable, Sendable, Equatable {
+        public var subject: String
+        /// The bytes that were read so far.
+        public var bytes: Int64?
+
+        public init(_ subject: String, bytes: Int64? = nil) { (self.subject, self.bytes) = (subject, bytes) }
+
+        enum CodingKeys: String, CodingKey {
+            case subject = "Subject"
+            case bytes = "Bytes"
+        }
+    }
+
+    /// With the defaults, and without secrets. Nil if backups were never set up.
+    public var settings: BackupSettings?
+    public var nextAt: Timestamp?
+    /// Oldest first.
+    public var backups: [Entry] = []
+    public var steps: [Step] = []
+    public var warnings: [String] = []
+    /// After the restore of a cluster: the number of volumes that are being restored, or are about to be.
+    public var restoring = 0
+
+    public init() {}
+
+    enum CodingKeys: String, CodingKey {
+        case settings = "Settings"
+        case nextAt = "NextAt"
+        case backups = "Backups"
+        case steps = "Steps"
+        case warnings = "Warnings"
+        case restoring = "Restoring"
+    }
+}
+
+/// The body of `POST /swarm/recover`.
+public struct RecoveryRequest: Codable, Sendable, Equatable {
+    public var target: BackupTarget
+    public var passphrase: String
+    /// Nil for the newest backup.
+    public var backupID: String?
+    /// See `BackupConfiguration.restoresToSameHosts`.
+    public var restoresToSameHosts: Bool?
+    public var advertiseAddress: String?
+    public var dataPathAddress: String?
+
+    public init(_ target: BackupTarget, passphrase: String) { (self.target, self.passphrase) = (target, passphrase) }
+
+    enum CodingKeys: String, CodingKey {
+        case target = "Target"
+        case passphrase = "Passphrase"
+        case backupID = "BackupID"
+        case restoresToSameHosts = "SameHosts"
+        case advertiseAddress = "AdvertiseAddr"
+        case dataPathAddress = "DataPathAddr"
+    }
+}

@@ -1,0 +1,76 @@
+public import Platform
+
+/// The users' settings of backups. An absent member means the default; in an update, it means no change.
+public struct BackupSettings: Codable, Sendable, Equatable {
+    /// The periods of which the newest backup is kept. Each backup is a period of its own for `last`.
+    public enum Period: String, Codable, Sendable, CaseIterable {
+        case last, hourly, daily, weekly, monthly, yearly
+
+        public var defaultCount: Int { [.last: 3, .daily: 7, .weekly: 4, .monthly: 6][self] ?? 0 }
+    }
+
+    public static let defaultSchedule = "0 3 * * *"
+
+    public var target: BackupTarget?
+    /// It is never shown.
+    public var passphrase: String?
+    /// In the words of cron.
+    public var schedule: String?
+    public var timeZone: String?
+    /// How many periods keep a backup, by the name of a `Period`.
+    public var keep: [String: Int]?
+    /// Whether only the volumes with the label `martlet.backup=true` are backed up.
+    public var needsLabel: Bool?
+    public var isEnabled: Bool?
+
+    public init() {}
+
+    /// The number of such periods that keep a backup.
+    public func count(of period: Period) -> Int { keep?[period.rawValue] ?? period.defaultCount }
+
+    enum CodingKeys: String, CodingKey {
+        case target = "Target"
+        case passphrase = "Passphrase"
+        case schedule = "Schedule"
+        case timeZone = "TimeZone"
+        case keep = "Keep"
+        case needsLabel = "OnlyLabelled"
+        case isEnabled = "Enabled"
+    }
+}
+
+/// The settings and the keys of backups. A cluster has at most one.
+public struct BackupConfiguration: ClusterObject {
+    public static let table = "backup-configuration"
+    public static let onlyID = "backups"
+
+    public var id = Self.onlyID
+    public var version = ObjectVersion()
+    public var createdAt: Timestamp
+    public var updatedAt: Timestamp
+    public var settings = BackupSettings()
+    /// Opens the repository of volumes. A node gets it with each backup and restore.
+    public var nodeKey: BackupRepository.Key?
+    /// When backups were last turned on, or got another schedule or target.
+    public var scheduledSince: Timestamp
+    /// After the restore of a cluster: whether each volume waits for a node with the host name that it had.
+    public var restoresToSameHosts = false
+    /// After the restore of a cluster: the labels of the former nodes that have not joined again, by host name.
+    public var formerNodeLabels: [String: [String: String]] = [:]
+
+    public var name: String? { nil }
+
+    public init(createdAt: Timestamp) {
+        (self.createdAt, updatedAt, scheduledSince) = (createdAt, createdAt, createdAt)
+    }
+}
+
+/// Labels of services and volumes that decide on their backups.
+public enum BackupLabel {
+    /// `true` or `false`. That of a volume wins over those of its services.
+    public static let include = "martlet.backup"
+    /// `false` reads the files while the tasks run.
+    public static let pause = "martlet.backup.pause"
+    /// On a service: a shell command that runs in its container before the files are read.
+    public static let command = "martlet.backup.command"
+}

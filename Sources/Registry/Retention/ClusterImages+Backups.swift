@@ -1,0 +1,47 @@
+import Engine
+import Glibc
+import Images
+package import Model
+import Platform
+
+/// Images on their way to and from a backup. The folder has each blob under its digest, and a list of the images.
+extension ClusterImages {
+    private static let listName = "images.json"
+
+    /// Fetches the images from other nodes, and links their content into a new folder on the disk of the data directory.
+    ///
+    /// - Returns: a message for each image that could not be fetched.
+    package func export(_ images: [BackupImage], to folder: String) async throws -> [String] {
+        try Files.createDirectories(folder, mode: 0o700)
+        var (exported, failures) = ([BackupImage](), [String]())
+        for image in images {
+            do {
+                guard let digest = ContentDigest(image.digest) else { continue }
+                let held = try await copyFromNodes(digest, of: image.name)
+                for blob in held.content where !Files.exists("\(folder)/\(blob.hex)") {
+                    try checked(link(engine.images.content.path(blob), "\(folder)/\(blob.hex)"), "link", folder)
+                }
+                exported.append(image)
+            } catch {
+                try Task.checkCancellation()
+                failures.append("the image \(image.name): \(error)")
+            }
+        }
+        try Files.write("\(folder)/\(Self.listName)", try QuickJSON.encode(exported))
+        return failures
+    }
+
+    /// Stores the images of such a folder on this node. It needs no cluster.
+    package func importImages(from folder: String) async throws {
+        let source = HeldContent(folder: folder)
+        for image in try QuickJSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
+            guard let digest = ContentDigest(image.digest) else { continue }
+            let name = try ImageReference(image.name)
+            try await ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, _ in source }
+                .hold(digest)
+            guard image.isNamed, try await unpackHeld(name.with(digest: digest)) else { continue }
+            try await engine.images.tag(name.with(digest: digest).description, as: name.withDefaultTag)
+        }
+        changed()
+    }
+}

@@ -1,0 +1,124 @@
+import CLinux
+import Engine
+import Glibc
+import Model
+import Platform
+
+/// The target's part in an operation that restores volumes from their backups. Each step can be repeated after a crash.
+struct RecoveryStep: Sendable {
+    let operation: VolumeOperation
+    let parts: VolumeParts
+
+    private var volumes: ContainerVolumes { parts.volumes }
+
+    /// The folder for the restored data of a plain volume.
+    private func incoming(_ volume: NodeVolume) -> String {
+        "\(volumes.incomingDirectory)/\(operation.id)/\(volume.name)"
+    }
+
+    /// The lineage for the restored data of a volume of the driver `martlet`.
+    private func staging(_ volume: NodeVolume) -> String { VolumeParts.lineage(from: "\(operation.id) \(volume.name)") }
+
+    /// Restores the files beside the volumes, while their tasks run.
+    func fetch(_ snapshots: [String: String], with restic: Restic, meter: @escaping Restic.Meter) async throws {
+        var before: Int64 = 0
+        for volume in operation.volumes {
+            guard let snapshotID = snapshots[volume.name] else { continue }
+            let folder = try await emptyFolder(for: volume)
+            try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
+            if volume.lineage == nil { try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder)) }
+            try await FileSystem(path: folder).sync()
+            before += volume.size ?? 0
+        }
+    }
+
+    private func emptyFolder(for volume: NodeVolume) async throws -> String {
+        try Volume.check(name: volume.name)
+        guard volume.lineage != nil else {
+            let folder = incoming(volume) + "/_data"
+            try await runOnThread(named: "volume") { try Files.remove(folder) }
+            try Files.createDirectories(Files.parent(of: incoming(volume)), mode: 0o700)
+            try Files.createDirectories(folder, mode: 0o711)
+            try FileSystem(path: folder).requireRoom(for: volume.size ?? 0)
+            return folder
+        }
+        var staged = volume
+        (staged.lineage, staged.options) = (staging(volume), ["size": "1M"])
+        try await parts.pool.delete(staging(volume))
+        try await parts.pool.change(staging(volume), describedAs: staged) { try await $0.createData() }
+        try await parts.pool.grow(adding: volume.size ?? 0)
+        return parts.pool.data(of: staging(volume))
+    }
+
+    /// Makes the restored files the data of the volumes. No container uses these.
+    func install() async throws {
+        for wanted in operation.volumes {
+            guard let own = volumes.store.volume(wanted.name) else {
+                try await create(wanted)
+                continue
+            }
+            if own.arrivedBy == operation.id { continue }
+            guard operation.sourceID == operation.targetID, own.lineage == wanted.lineage,
+                let folder = volumes.store.folder(of: own)
+            else { throw EngineError(.invalid, "it has another volume \(wanted.name)") }
+            try await volumes.hold(own.name, by: operation.id)
+            if let lineage = own.lineage {
+                try await replaceSubvolume(of: own, lineage, by: parts.pool.data(of: staging(wanted)))
+            } else {
+                try await replace(folder, of: own, by: incoming(wanted))
+            }
+            // The tasks may start before this node hears that the operation is done.
+            try await volumes.release(own.name, from: operation.id)
+        }
+    }
+
+    private func create(_ wanted: NodeVolume) async throws {
+        var volume = Volume(wanted, labels: wanted.labels ?? [:], at: parts.loop.time.wall)
+        volume.arrivedBy = operation.id
+        guard let lineage = wanted.lineage else { return try await volumes.install(volume, from: incoming(wanted)) }
+        try await parts.discardData(of: lineage, preparedBy: operation.id)
+        try await parts.rescueData(of: lineage)
+        try await parts.pool.change(lineage, describedAs: NodeVolume(volume)) {
+            try await $0.createData(from: parts.pool.data(of: staging(wanted)))
+            $0.index.preparedBy = operation.id
+        }
+        if volume.settings.failsOver { try await parts.leases.begin(lineage) }
+        try await volumes.install(volume, from: nil)
+    }
+
+    /// The former data stays as a snapshot.
+    private func replaceSubvolume(of own: Volume, _ lineage: String, by staged: String) async throws {
+        try await parts.pool.change(lineage, describedAs: NodeVolume(own)) {
+            if Files.exists($0.data) { try await $0.takeSnapshot(.restore) } else { try await $0.createData() }
+        }
+        try await parts.pool.change(lineage) { try await $0.replaceData(by: staged) }
+    }
+
+    /// The restored files become a volume that is set aside, and the two volumes then exchange their data. So both states belong to a
+    /// volume at any moment, and the name never disappears from the node's reports.
+    private func replace(_ folder: String, of own: Volume, by staged: String) async throws {
+        guard try Self.inode(of: folder) != Files.read(staged + ".inode") else { return }
+        let mark = "\(operation.id) \(own.name)"
+        if !volumes.store.all.contains(where: { $0.arrivedBy == mark }) {
+            var aside = volumes.store.aside(own, as: .replaced, at: parts.loop.time.wall)
+            aside.arrivedBy = mark
+            try await volumes.install(aside, from: staged)
+        }
+        guard let other = volumes.store.all.first(where: { $0.arrivedBy == mark }).flatMap(volumes.store.folder) else {
+            throw EngineError(.notFound, "the restored files of \(own.name) were removed")
+        }
+        try FileSystem.exchange(other, folder)
+        try await FileSystem(path: folder).sync()
+    }
+
+    /// Deletes the restored files that are left in the pool.
+    func cleanUp() async throws {
+        for volume in operation.volumes where volume.lineage != nil { try await parts.pool.delete(staging(volume)) }
+    }
+
+    private static func inode(of path: String) throws(SystemError) -> [UInt8] {
+        var status = stat()
+        try checked(stat(path, &status), "stat", path)
+        return Array("\(status.st_ino)".utf8)
+    }
+}

@@ -1,0 +1,260 @@
+import Engine
+import Glibc
+package import Model
+import Platform
+
+/// Runs restic on one repository.
+package struct Restic: Sendable {
+    /// Takes the bytes that restic has read or written so far.
+    package typealias Meter = @Sendable (Int64) -> Void
+
+    /// The result of a backup.
+    package struct Summary: Decodable, Sendable {
+        /// Older versions of restic give only the beginning of the ID.
+        let snapshotID: String
+        let size: Int64
+
+        enum CodingKeys: String, CodingKey {
+            case snapshotID = "snapshot_id"
+            case size = "total_bytes_processed"
+        }
+    }
+
+    /// The name of the folder in each snapshot. Its own owner and mode are saved this way.
+    private static let root = "_data"
+    /// The exit status of a backup that could not read all files.
+    private static let incomplete = ExitStatus.exited(3)
+    private static let outputBytes = 4 << 30
+    private static let meterInterval: Duration = .milliseconds(500)
+    private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
+
+    let repository: BackupRepository
+    let host: VolumeHost
+    let loop: EventLoop
+
+    // MARK: Repositories
+
+    /// Creates the repository if there is none.
+    ///
+    /// - Throws: `EngineError` if the password does not open the one that exists.
+    package func openOrCreate() async throws {
+        let output = try await attempt(["cat", "config", "--no-lock"])
+        guard !output.status.isSuccess else { return }
+        guard !Self.isWrongPassword(output) else { throw failure(output) }
+        try await run(["init"])
+    }
+
+    /// Lets another password open the repository.
+    package func addKey(_ password: String) async throws {
+        try await run(["key", "add", "--new-password-file=/dev/stdin"], input: Array(password.utf8))
+    }
+
+    /// The ID of the key that the password opens; nil if it opens none.
+    package func keyID() async throws -> String? {
+        struct Key: Decodable {
+            let id: String
+            let current: Bool
+        }
+        let output = try await attempt(["key", "list", "--json", "--no-lock"])
+        if Self.isWrongPassword(output) { return nil }
+        return try decode([Key].self, from: output).first(where: \.current)?.id
+    }
+
+    /// Oldest first.
+    package func snapshots() async throws -> [StoredSnapshot] {
+        let output = try await attempt(["snapshots", "--json", "--no-lock"])
+        return try decode([StoredSnapshot]?.self, from: output)?.sorted { $0.time < $1.time } ?? []
+    }
+
+    /// Removes the locks of processes that have ended on this host, or have been silent for 30 minutes.
+    package func removeStaleLocks() async throws { try await run(["unlock"]) }
+
+    /// Removes snapshots, and the data that only they have.
+    package func remove(_ snapshotIDs: [String]) async throws {
+        let batch = 1_000
+        for start in stride(from: 0, to: snapshotIDs.count, by: batch) {
+            try await run(["forget", "--quiet", "--"] + snapshotIDs.dropFirst(start).prefix(batch))
+        }
+        try await run(["prune", "--quiet"])
+    }
+
+    // MARK: Snapshots
+
+    /// Backs a folder up.
+    ///
+    /// - Parameter isChanging: whether files may be deleted while it is read.
+    @discardableResult
+    package func save(
+        _ folder: String, tags: [String], options: [String], isChanging: Bool = false, meter: Meter? = nil
+    ) async throws -> Summary {
+        // Without nosymfollow, a running container could lead restic to the host's files with a link.
+        let output = try await attempt(
+            backup(tags: tags) + options + ["--", Self.root], through: Self.mounting(folder, "ro,nosymfollow"),
+            meter: meter.map { ("rchar", $0) })
+        let isAccepted = isChanging && output.status == Self.incomplete && Self.lacksOnlyDeletedFiles(output.stderrText)
+        return try decode(Summary.self, from: output, isAccepted: isAccepted)
+    }
+
+    /// Backs bytes up as one file. They never touch this node's disk.
+    package func save(_ bytes: [UInt8], as name: String, tags: [String]) async throws {
+        try await run(backup(tags: tags) + ["--stdin", "--stdin-filename=\(name)"], input: bytes)
+    }
+
+    private func backup(tags: [String]) -> [String] {
+        ["backup", "--json", "--quiet", "--host=\(repository.clusterID)"] + tags.map { "--tag=\($0)" }
+    }
+
+    /// Restores what `save` has read from a folder, into an empty one.
+    package func restore(_ snapshotID: String, into folder: String, meter: Meter? = nil) async throws {
+        // Since restic 0.15.
+        let keepsHoles = try await run(["help", "restore"]).stdoutText.cut(bytes: "--sparse").after != nil
+        try await run(
+            ["restore", "--quiet", "--no-lock", "--target=."] + (keepsHoles ? ["--sparse"] : []) + ["--", snapshotID],
+            through: Self.mounting(folder, "rw"), meter: meter.map { ("wchar", $0) })
+    }
+
+    /// The content of one file of a snapshot.
+    package func read(_ name: String, in snapshotID: String) async throws -> [UInt8] {
+        try await run(["dump", "--no-lock", "--", snapshotID, name]).stdout
+    }
+
+    /// Fetches all data of a snapshot from the target. restic checks each piece against its digest.
+    package func verify(_ snapshotID: String) async throws {
+        try await run(
+            ["dump", "--no-lock", "--no-cache", "--", snapshotID, "/"],
+            through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
+    }
+
+    // MARK: The process
+
+    /// A command that shows a folder as `root` to the program after it. The mount ends with that program.
+    private static func mounting(_ folder: String, _ options: String) -> [String] {
+        let script = #"mount --bind -o \#(options) -- "$0" \#(root) && exec "$@""#
+        return ["unshare", "--mount", "--propagation=slave", "sh", "-c", script, folder]
+    }
+
+    @discardableResult
+    private func run(
+        _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
+    ) async throws -> ChildProcess.Output {
+        let output = try await attempt(arguments, through: wrapper, input: input, meter: meter)
+        guard output.status.isSuccess, !output.isTruncated else { throw failure(output) }
+        return output
+    }
+
+    /// - Parameter meter: with the field of `/proc/PID/io` that it gets.
+    private func attempt(
+        _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
+    ) async throws -> ChildProcess.Output {
+        let secrets = Identifier.randomHex(bytes: 8)
+        defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
+        var command = try self.command(arguments, secretsIn: secrets)
+        if let program = wrapper.first {
+            command.arguments = ["--", program] + wrapper.dropFirst() + [command.executable] + command.arguments
+            command.executable = "/usr/bin/env"
+        }
+        // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
+        return try await withTaskExecutorPreference(loop) { [command] in
+            var measuring: Task<Void, Never>?
+            defer { measuring?.cancel() }
+            return try await ChildProcess.run(
+                command, input: input, timeout: Tool.longestRun, outputLimit: Self.outputBytes, loop: loop
+            ) { child in
+                // Cancelled when restic has ended.
+                measuring = meter.map { meter in Task { await measure(meter, of: child.pid) } }
+            }
+        }
+    }
+
+    private func measure(_ meter: (field: String, take: Meter), of pid: Int32) async {
+        while (try? await loop.time.pause(for: Self.meterInterval)) != nil {
+            let text = try? Files.readText("/proc/\(pid)/io")
+            if let bytes = text?.cut(bytes: "\(meter.field): ").after?.words.first.flatMap({ Int64($0) }) {
+                meter.take(bytes)
+            }
+        }
+    }
+
+    /// - Parameter secrets: the name of a new folder in the working directory, for the files of the target.
+    private func command(_ arguments: [String], secretsIn secrets: String) throws -> ChildProcess.Command {
+        let (target, work, cache) = (repository.target, host.resticDirectory, host.backupDirectory + "/cache")
+        for folder in [work, "\(work)/\(Self.root)", "\(work)/\(secrets)", host.backupDirectory, cache] {
+            try Files.createDirectories(folder, mode: 0o700)
+        }
+        func file(_ name: String, _ text: String?) throws -> String {
+            try Files.write("\(work)/\(secrets)/\(name)", Array("\(text ?? "")\n".utf8), mode: 0o600)
+            return "\(secrets)/\(name)"
+        }
+        var options = target.bandwidth.map { ["--limit-upload=\($0 >> 10)"] } ?? []
+        if target.rootCertificate != nil { options.append("--cacert=\(try file("ca", target.rootCertificate))") }
+        if case .sftp(let login, let port) = try target.checkedPlace() {
+            _ = try Tool.ssh.command([])
+            let settings = [
+                "BatchMode=yes", "IdentitiesOnly=yes", "StrictHostKeyChecking=yes", "ConnectTimeout=20",
+                "ServerAliveInterval=15", "UserKnownHostsFile=\(try file("hosts", target.knownHosts))",
+                "IdentityFile=\(try file("key", target.sshKey))", "Port=\(port)",
+            ].map { "-o \($0)" }.joined(separator: " ")
+            options.append("--option=sftp.command=ssh -F none \(settings) \(login) -s sftp")
+        }
+        var command = try Tool.restic.command(options + arguments)
+        var variables = target.credentials ?? [:]
+        for name in Self.proxyVariables { variables[name] = getenv(name).map { String(cString: $0) } }
+        (variables["RESTIC_REPOSITORY"], variables["RESTIC_CACHE_DIR"]) = (repository.url, cache)
+        (variables["RESTIC_PASSWORD"], variables["RESTIC_KEY_HINT"]) = (repository.key.password, repository.key.id)
+        variables["TMPDIR"] = cache
+        command.environment?.merge(variables) { $1 }
+        // restic removes its lock on this signal.
+        (command.workingDirectory, command.deathSignal) = (work, SIGINT)
+        return command
+    }
+
+    // MARK: Its output
+
+    /// Decodes the last line.
+    private func decode<Value: Decodable>(
+        _ type: Value.Type, from output: ChildProcess.Output, isAccepted: Bool = false
+    ) throws -> Value {
+        guard output.status.isSuccess || isAccepted else { throw failure(output) }
+        do { return try QuickJSON.decode(type, from: Array(output.stdout.split(separator: 10).last ?? [])) } catch {
+            throw EngineError(.runtime, "restic has given an answer that this version cannot read", cause: error)
+        }
+    }
+
+    private static func isWrongPassword(_ output: ChildProcess.Output) -> Bool {
+        output.stderrText.cut(bytes: "wrong password or no key found").after != nil
+    }
+
+    /// Whether each file that a backup has reported as unreadable was gone.
+    static func lacksOnlyDeletedFiles(_ errors: String) -> Bool {
+        let reports = errors.lines.filter { $0.cut(bytes: #""message_type":"error""#).after != nil }
+        return !reports.isEmpty
+            && reports.allSatisfy { line in
+                [#""Err":2}"#, "no such file or directory"].contains { line.cut(bytes: $0).after != nil }
+            }
+    }
+
+    private func failure(_ output: ChildProcess.Output) -> EngineError {
+        guard !Self.isWrongPassword(output) else {
+            return EngineError(.invalid, "the passphrase does not open the backups in \(repository.url)")
+        }
+        let reason = Self.reason(in: output.stderrText) ?? "\(output.status)"
+        return EngineError(.runtime, "restic has failed on \(repository.url): \(reason)")
+    }
+
+    /// The first message of ssh or about a file, which names the cause, and restic's conclusion.
+    static func reason(in errors: String) -> String? {
+        let lines = errors.lines.map { String($0.cut(bytes: #""message":""#).after?.cut(bytes: #""}"#).before ?? $0) }
+            .map(\.trimmed).filter { !$0.isEmpty }
+        guard let first = lines.first else { return nil }
+        let fatal = lines.first { $0.hasPrefix(bytes: "Fatal: ") }
+        let parts = fatal == nil || fatal == first ? [first] : [first, fatal ?? ""]
+        return parts.map { ($0.after(bytes: "Fatal: ") ?? $0[...]).prefix(240) }.joined(separator: "; ")
+    }
+}
+
+extension VolumeHost {
+    /// restic's working directory. It has the keys of the target while restic runs, so it is not on a disk.
+    var resticDirectory: String { runDirectory + "/restic" }
+    /// restic's cache, and images on their way to or from a backup.
+    var backupDirectory: String { dataDirectory + "/backups" }
+}

@@ -1,0 +1,163 @@
+import Engine
+import Model
+import Platform
+
+/// Backs up volumes of this node as of one moment.
+///
+/// A volume of the driver `martlet` is read from a snapshot. A plain one is read while its tasks run. If it has changed meanwhile, the
+/// changed files are read again while they are paused.
+struct VolumeSaver: Sendable {
+    private struct Part: Sendable {
+        let item: VolumeBackupRequest.Item
+        let volume: Volume
+        let folder: String
+        var summary: Restic.Summary?
+        var method = VolumeBackup.Method.snapshot
+    }
+
+    private enum Limits {
+        static let command: Duration = .seconds(6 * 3_600)
+        static let commandOutput = 300
+    }
+
+    let request: VolumeBackupRequest
+    let parts: VolumeParts
+    let meter: Restic.Meter
+
+    private var restic: Restic { parts.restic(request.repository) }
+
+    func run() async throws -> [SavedVolume] {
+        _ = try Tool.restic.command([])
+        var all = try request.items.map(find)
+        for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
+            try await run(command, in: container)
+        }
+        // From here on, each write changes the time of its file, also one to a mapped page.
+        let begin = parts.loop.time.wall
+        for part in all where part.volume.lineage == nil { try await FileSystem(path: part.folder).sync() }
+        for place in all.indices where all[place].volume.lineage == nil {
+            let part = all[place]
+            all[place].summary = try await save(part, from: part.folder, parent: part.item.parent, isChanging: true)
+            all[place].method = part.item.mayPause ? .idle : request.commands.isEmpty ? .live : .command
+        }
+        do {
+            all = try await settle(all, readSince: begin)
+            for place in all.indices {
+                guard let lineage = all[place].volume.lineage else { continue }
+                all[place].summary = try await save(
+                    all[place], from: parts.pool.backupSnapshot(of: lineage), parent: all[place].item.parent)
+            }
+        } catch {
+            await deleteSnapshots(of: all)
+            throw error
+        }
+        await deleteSnapshots(of: all)
+        return try all.map(result)
+    }
+
+    private func find(_ item: VolumeBackupRequest.Item) throws -> Part {
+        guard let volume = parts.volumes.store.volume(item.name), let folder = parts.volumes.store.folder(of: volume),
+            Files.exists(folder)
+        else { throw EngineError(.notFound, "the node no longer has the volume \(item.name)") }
+        guard parts.volumes.holds[item.name] == nil else {
+            throw EngineError(.conflict, "the volume \(item.name) is being moved or replaced")
+        }
+        return Part(item: item, volume: volume, folder: folder)
+    }
+
+    private func run(_ command: String, in container: String) async throws {
+        let result = try await parts.containers.run(
+            ["/bin/sh", "-c", command], in: container, timeout: Limits.command, outputLimit: Limits.commandOutput)
+        guard result.exitCode != 0 else { return }
+        let how = result.isTimedOut ? "took too long" : "exited with code \(result.exitCode)"
+        let output = String(decoding: result.output, as: UTF8.self).words.joined(separator: " ")
+        throw EngineError(.runtime, "\(BackupLabel.command) \(how)" + (output.isEmpty ? "" : ": \(output)"))
+    }
+
+    /// Takes the snapshots, and brings the backups of the plain volumes to the same moment.
+    private func settle(_ all: [Part], readSince begin: Timestamp) async throws -> [Part] {
+        let snapshots = all.filter { $0.volume.lineage != nil }
+        // Two snapshots are not from one moment. One is, and it is taken before the other volumes are found unchanged.
+        var needsPause = snapshots.count(where: \.item.mayPause) > 1
+        if !needsPause { try await takeSnapshots(of: snapshots) }
+        for part in all where part.method == .idle && !needsPause {
+            needsPause = try await ChangedFiles(in: part.folder, since: begin, loop: parts.loop).exist()
+        }
+        guard needsPause else { return all }
+        return try await parts.pause.during(volumes: all.filter(\.item.mayPause).map(\.volume.name)) {
+            try await takeSnapshots(of: snapshots)
+            var all = all
+            for (place, part) in all.enumerated() where part.method == .idle {
+                try await ChangedFiles(in: part.folder, since: begin, loop: parts.loop).mark()
+                all[place].summary = try await save(part, from: part.folder, parent: part.summary?.snapshotID)
+                all[place].method = .paused
+            }
+            return all
+        }
+    }
+
+    private func save(_ part: Part, from folder: String, parent: String?, isChanging: Bool = false) async throws
+        -> Restic.Summary
+    {
+        // restic's own choice of a parent could be the first pass of a backup that has failed.
+        try await restic.save(
+            folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"],
+            isChanging: isChanging, meter: meter)
+    }
+
+    private func takeSnapshots(of all: [Part]) async throws {
+        for lineage in all.compactMap(\.volume.lineage) {
+            try await parts.pool.change(lineage) { try await $0.takeBackupSnapshot() }
+        }
+    }
+
+    private func deleteSnapshots(of all: [Part]) async {
+        // Unstructured, because a cancelled backup must delete them too.
+        await Task {
+            for lineage in all.compactMap(\.volume.lineage) {
+                try? await parts.pool.change(lineage) { try await $0.deleteBackupSnapshot() }
+            }
+        }.value
+    }
+
+    private func result(of part: Part) throws -> SavedVolume {
+        // restic does not notice that a folder was emptied before it got there.
+        guard let summary = part.summary, try find(part.item).volume.createdAt == part.volume.createdAt else {
+            throw EngineError(.conflict, "the volume \(part.item.name) was replaced during the backup")
+        }
+        let labels = part.volume.labels
+        return SavedVolume(
+            snapshotID: summary.snapshotID, size: summary.size,
+            labels: VolumeLabel.reported(labels, with: labels.filter { VolumeLabel.isReserved($0.key) }),
+            method: part.method)
+    }
+}
+
+/// The files of a folder that have changed since its file system was synced.
+struct ChangedFiles {
+    /// File systems take times from a clock that is some milliseconds behind, and some keep only seconds.
+    private static let slackSeconds: Int64 = 2
+
+    private let search: [String]
+    private let loop: EventLoop
+
+    init(in folder: String, since sync: Timestamp, loop: EventLoop) {
+        search = [folder, "-newerct", "@\(sync.seconds - Self.slackSeconds)"]
+        self.loop = loop
+    }
+
+    /// True also if the search has failed, as it does when files are deleted meanwhile.
+    func exist() async throws -> Bool {
+        let found = try? await Tool.find.run(search + ["-print", "-quit"], loop: loop)
+        try Task.checkCancellation()
+        return found != ""
+    }
+
+    /// Has restic read them again, and notice their next change. A write to a mapped page that is dirty already changes no time of
+    /// its file. So this renews the time of the inode by an empty `chmod`, and writes the pages out.
+    func mark() async throws {
+        try await Tool.find.run(
+            search + ["-type", "f", "-exec", "chmod", "u+", "--", "{}", "+", "-exec", "sync", "--", "{}", "+"],
+            loop: loop)
+    }
+}

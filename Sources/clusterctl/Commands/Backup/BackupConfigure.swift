@@ -1,0 +1,78 @@
+import HTTP
+import Model
+import Platform
+
+/// Sets the target, the schedule and the retention of the cluster's backups.
+enum BackupConfigure: Command {
+    static let syntax = Syntax(
+        path: ["backup", "configure"], summary: "Set the target, the schedule and the retention of backups",
+        options: BackupArguments.target + [
+            .value("schedule", "CRON", "When backups begin (default '\(BackupSettings.defaultSchedule)')"),
+            .value("timezone", "ZONE", "Time zone of the schedule (default UTC)"),
+            .repeated(
+                "keep", "PERIOD=N",
+                "Backups to keep: last, hourly, daily, weekly, monthly or yearly (default last=3, daily=7, weekly=4, monthly=6)"
+            ),
+            .value("volumes", "all|labelled", "labelled saves only volumes with martlet.backup=true (default all)"),
+            .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
+            .flag("enable", "Turn backups on again, as after a restore of the cluster"),
+            .flag("disable", "Turn backups off. Restores still work"),
+        ],
+        notes: [
+            "Settings that you leave out stay. Without options, it shows them.",
+            "Keep the passphrase and the credentials outside of the cluster. Without them, the backups are lost.",
+        ],
+        examples: [
+            .init(
+                "clusterctl backup configure --target s3:https://s3.example.com/shop --credentials s3.env",
+                "Back up each night. It asks for a passphrase")
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        var changes = try settings(from: arguments)
+        var listing = try await session.backups()
+        changes.passphrase = try BackupArguments.passphrase(
+            from: arguments, in: session, isNeeded: listing.settings == nil && changes.target?.url != nil, isNew: true)
+        if changes != BackupSettings() {
+            listing = try await session.showing("opening the target") { [changes] in
+                try await session.engine.fetch(
+                    BackupListing.self, ["cluster", "backups", "update"], method: .post, json: changes)
+            }
+        }
+        guard let settings = listing.settings else { throw arguments.usage("backups are not set up. Give --target") }
+        let kept = BackupSettings.Period.allCases.filter { settings.count(of: $0) > 0 }.map {
+            "\($0)=\(settings.count(of: $0))"
+        }
+        let rows = [
+            ["target", settings.target?.url ?? ""],
+            ["schedule", "\(settings.schedule ?? "") (\(settings.timeZone ?? ""))"],
+            ["keep", kept.joined(separator: ", ")], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
+            ["bandwidth", settings.target?.bandwidth.map { "\(ByteSize.decimal($0))/s" } ?? "no limit"],
+            ["next", listing.nextAt.map { "\($0)" } ?? "none, backups are off"],
+        ]
+        session.console.write(FieldList.text(rows))
+    }
+
+    static func settings(from arguments: Arguments) throws -> BackupSettings {
+        guard !(arguments.flag("enable") && arguments.flag("disable")) else {
+            throw arguments.usage("give --enable or --disable")
+        }
+        var settings = BackupSettings()
+        settings.target = try BackupArguments.target(from: arguments)
+        if let bandwidth = arguments.value("bandwidth") == "0" ? 0 : try arguments.bytes("bandwidth") {
+            settings.target = settings.target ?? BackupTarget()
+            settings.target?.bandwidth = bandwidth
+        }
+        (settings.schedule, settings.timeZone) = (arguments.value("schedule"), arguments.value("timezone"))
+        for pair in arguments.values("keep").flatMap({ $0.split(byte: ",") }) {
+            let (period, count) = String(pair).trimmed.cut(byte: "=")
+            guard let count = count.flatMap({ Int($0) }) else {
+                throw arguments.invalid("keep", String(pair), "such as daily=14")
+            }
+            settings.keep = (settings.keep ?? [:]).merging([String(period): count]) { $1 }
+        }
+        settings.needsLabel = try arguments.choice("volumes", of: ["all", "labelled"]).map { $0 == "labelled" }
+        settings.isEnabled = arguments.flag("enable") ? true : arguments.flag("disable") ? false : nil
+        return settings
+    }
+}

@@ -1,0 +1,61 @@
+import HTTP
+import Model
+import Platform
+
+/// Lists the backups of the cluster, or of volumes.
+enum BackupList: Command {
+    static let syntax = Syntax(
+        path: ["backup", "ls"], summary: "List the backups of the cluster, or those of a volume",
+        positionals: [.init("VOLUME", "Volume name", .optional)],
+        options: [
+            .value("backup", "ID", "List the volumes that this backup can restore"),
+            .flag("quiet", short: "q", "Print only the IDs of the backups"),
+        ],
+        notes: ["A token with labels gets the backups of its volumes."])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let (name, backupID) = (arguments.positionals.first, arguments.value("backup"))
+        if name == nil, backupID == nil {
+            do { return try await listCluster(arguments, in: session) } catch let error as EngineError
+                where error.status == 403
+            {}
+        }
+        let rows = try await session.volumeBackups(named: name, in: backupID).map { row in
+            let backup = row.value
+            let cells = [
+                backup.backupID, "\(Timestamp(seconds: backup.createdAt.seconds))", backup.volume.shortName,
+                backup.hostname,
+                backup.volume.size.map(ByteSize.decimal) ?? "", backup.method.rawValue, String(backup.id.prefix(8)),
+            ]
+            return Listing.Row(cells: cells, object: row.raw, id: backup.backupID)
+        }
+        let columns: KeyValuePairs = [
+            "BACKUP": "BackupID", "CREATED": "CreatedAt", "VOLUME": "Volume", "NODE": "Hostname", "SIZE": "Size",
+            "METHOD": "Method", "SNAPSHOT": "ID",
+        ]
+        try show(Listing(columns, rows: rows), arguments, in: session)
+    }
+
+    private static func listCluster(_ arguments: Arguments, in session: Session) async throws {
+        let listing = try await session.backups()
+        guard listing.settings != nil else {
+            throw Failure("backups are not set up. Run 'clusterctl backup configure'")
+        }
+        let rows = try listing.backups.map { backup in
+            let status = backup.phase != .done ? backup.phase.rawValue : backup.failures.isEmpty ? "ok" : "incomplete"
+            let counts = backup.phase == .done ? ["\(backup.volumes)", ByteSize.decimal(backup.size)] : ["", ""]
+            return Listing.Row(
+                cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts,
+                object: try HTTPJSON.decode(JSONValue.self, from: HTTPJSON.encode(backup)), id: backup.id)
+        }
+        let columns: KeyValuePairs = [
+            "BACKUP": "ID", "CREATED": "CreatedAt", "STATUS": "Status", "VOLUMES": "Volumes", "SIZE": "Size",
+        ]
+        try show(Listing(columns, rows: rows), arguments, in: session)
+        if !arguments.flag("quiet") { session.console.warn(of: listing.warnings) }
+    }
+
+    private static func show(_ listing: Listing, _ arguments: Arguments, in session: Session) throws {
+        if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
+    }
+}

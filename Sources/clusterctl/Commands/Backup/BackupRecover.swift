@@ -1,0 +1,74 @@
+import HTTP
+import Model
+import Platform
+
+/// Restores a whole cluster from its backups.
+enum BackupRecover: Command {
+    private static let interval: Duration = .milliseconds(500)
+
+    static let syntax = Syntax(
+        path: ["backup", "recover"],
+        summary: "Restore a whole cluster from its backups, on a node that is in no cluster",
+        options: BackupArguments.target + [
+            BackupArguments.backup, .flag("same-hosts", "Each volume waits for a node with the host name that it had"),
+            .value(
+                "advertise-addr", "IP[:PORT]",
+                "Address at which other nodes reach this one (default: the only address of this host)"),
+            .value("data-path-addr", "IP", "Address for overlay network traffic (default: the advertised address)"),
+        ],
+        notes: [
+            "This node becomes the only manager, and gets all volumes whose tasks it can run. Tasks start when their volumes are back.",
+            "The restored cluster makes no backups until 'clusterctl backup configure --enable'.",
+        ],
+        examples: [
+            .init(
+                "clusterctl backup recover --target s3:https://s3.example.com/shop --credentials s3.env",
+                "It asks for the passphrase")
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        guard let target = try BackupArguments.target(from: arguments), target.url != nil else {
+            throw arguments.usage("give --target")
+        }
+        var request = RecoveryRequest(
+            target,
+            passphrase: try BackupArguments.passphrase(from: arguments, in: session, isNeeded: true, isNew: false) ?? ""
+        )
+        (request.backupID, request.restoresToSameHosts) = (arguments.value("backup"), arguments.flag("same-hosts"))
+        (request.advertiseAddress, request.dataPathAddress) = (
+            arguments.value("advertise-addr"), arguments.value("data-path-addr")
+        )
+        let answer = try await session.showing("fetching the state and the images") { [request] in
+            try await session.engine.fetch(RestoreAnswer.self, ["swarm", "recover"], method: .post, json: request)
+        }
+        let join = try await JoinCommand.load(session.engine)
+        session.console.line(
+            """
+            Cluster \(answer.clusterID) restored to its state of \(Timestamp(seconds: answer.takenAt.seconds)). This node is its only manager.
+            Add workers and managers with these commands:
+
+                \(join.command(.worker))
+                \(join.command(.manager))
+
+            """)
+        session.console.warn(of: try await waitForVolumes(in: session).warnings)
+    }
+
+    /// Returns when each volume is back, or waits for a node or a decision.
+    private static func waitForVolumes(in session: Session) async throws -> BackupListing {
+        let progress = session.console.progress()
+        defer { progress?.clear() }
+        var shown = Set<String>()
+        while true {
+            let (listing, operations) = (try await session.backups(), try await OperationWait.list(in: session))
+            for operation in operations where operation.phase == .done && shown.insert(operation.id).inserted {
+                progress?.clear()
+                session.console.line(operation.outcome)
+            }
+            guard listing.restoring > 0 else { return listing }
+            progress?.show(
+                operations.filter { !$0.phase.isOver }.map(\.progress) + ["volumes left: \(listing.restoring)"])
+            try await Task.sleep(for: interval)
+        }
+    }
+}

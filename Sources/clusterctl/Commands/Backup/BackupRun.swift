@@ -1,0 +1,49 @@
+import HTTP
+import Model
+import Platform
+
+/// Makes a backup now.
+enum BackupRun: Command {
+    private static let interval: Duration = .milliseconds(250)
+
+    static let syntax = Syntax(
+        path: ["backup", "run"], summary: "Make a backup now",
+        positionals: [.init("VOLUME", "Save only this volume and the others of its tasks", .optional)],
+        options: [OperationWait.nodeOption, .flag("detach", short: "d", "Do not wait")],
+        notes: [
+            "Each backup includes the state of the managers and the images that no registry has.",
+            "The backup goes on if this command is interrupted.",
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        var backup = try await session.engine.fetch(
+            BackupListing.Entry.self, ["cluster", "backups"],
+            query: arguments.nodeQuery + arguments.positionals.map { ("volume", $0) }, method: .post)
+        guard !arguments.flag("detach") else { return session.console.line(backup.id) }
+        let progress = session.console.progress()
+        defer { progress?.clear() }
+        while backup.phase == .running {
+            try await Task.sleep(for: interval)
+            do {
+                let listing = try await session.backups()
+                guard let now = listing.backups.first(where: { $0.id == backup.id }) else {
+                    throw Failure("the backup \(backup.id) is gone")
+                }
+                backup = now
+                let steps = listing.steps.map {
+                    "\($0.subject)" + ($0.bytes.map { ", \(ByteSize.decimal($0)) read" } ?? "")
+                }
+                if !steps.isEmpty { progress?.show(steps) }
+            } catch let error as EngineError where error.isTransient {
+                progress?.show(["no manager responds. The next leader goes on"])
+            }
+        }
+        progress?.clear()
+        let failures = backup.failures.map { "\n  " + Terminal.harmless($0) }.joined()
+        guard backup.phase == .done else { throw Failure("the backup \(backup.id) has failed:\(failures)") }
+        guard failures.isEmpty else { throw Failure("the backup \(backup.id) has saved all but these:\(failures)") }
+        session.console.line(
+            "backup \(backup.id) made: \(backup.volumes) volume\(backup.volumes == 1 ? "" : "s"), \(ByteSize.decimal(backup.size))"
+        )
+    }
+}

@@ -1,0 +1,149 @@
+import Model
+import Platform
+import Store
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Manager
+
+/// A target in memory. Each call can fail, before or after it has had its effect.
+final class MemoryStorage: BackupStorage {
+    struct State {
+        var stored: [BackupRepository.Name: [StoredSnapshot]] = [:]
+        var requests: [VolumeBackupRequest] = []
+        /// The state of each backup, by its tag.
+        var states: [String: Snapshot] = [:]
+        var random = SeededRandom(seed: 1)
+        var failurePercent = 0
+        var number = 0
+    }
+
+    let nodeID = "node1"
+    let state = Mutex(State())
+    private let store: Store
+
+    init(of store: Store) { self.store = store }
+
+    func ids(in name: BackupRepository.Name) -> Set<String> {
+        state.withLock { Set(($0.stored[name] ?? []).map(\.id)) }
+    }
+
+    /// A failure is an error of the target, or the end of the leader's term.
+    private func call<Value: Sendable>(_ body: (inout State) -> Value) throws -> Value {
+        let (fails, isLate, endsTerm) = state.withLock {
+            ($0.random.chance($0.failurePercent), $0.random.chance(50), $0.random.chance(50))
+        }
+        guard fails else { return state.withLock { body(&$0) } }
+        if isLate { _ = state.withLock { body(&$0) } }
+        if endsTerm { withUnsafeCurrentTask { $0?.cancel() } }
+        throw Refusal(.invalid, "the target does not answer")
+    }
+
+    func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) -> BackupRepository.Key {
+        .init(password: "node")
+    }
+    func snapshots(in repository: BackupRepository) throws -> [StoredSnapshot] {
+        try call { $0.stored[repository.name] ?? [] }
+    }
+    func removeStaleLocks(in repository: BackupRepository) throws { try call { _ in } }
+    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) -> [String] { [] }
+    func verify(_ snapshotID: String, in repository: BackupRepository) {}
+
+    func backUp(_ request: VolumeBackupRequest, on node: Node) throws -> [SavedVolume] {
+        try call { state in
+            state.requests.append(request)
+            return request.items.map { item in
+                // The first pass.
+                _ = state.add(item.tags, to: .volumes)
+                let id = state.add(item.tags, to: .volumes)
+                return SavedVolume(snapshotID: String(id.prefix(8)), size: 100, labels: [:], method: .paused)
+            }
+        }
+    }
+
+    func saveState(to repository: BackupRepository, tag: String) throws {
+        try call { state in
+            state.states[tag] = store.snapshot
+            _ = state.add([tag, BackupTag.state], to: .cluster)
+        }
+    }
+
+    func remove(_ snapshotIDs: [String], from repository: BackupRepository) throws {
+        try call { $0.stored[repository.name]?.removeAll { snapshotIDs.contains($0.id) } }
+    }
+}
+
+extension MemoryStorage.State {
+    mutating func add(_ tags: [String], to name: BackupRepository.Name) -> String {
+        number += 1
+        let id = Digest.hex(Digest.sha256("\(number)"))
+        stored[name, default: []].append(StoredSnapshot(id: id, time: .zero, tags: tags))
+        return id
+    }
+}
+
+/// The service `db` with the volume `data` on `node2`, backed up each night at three.
+struct BackedUpCluster {
+    var world: World
+    let storage: MemoryStorage
+
+    init(labels: [String: String]? = nil) throws {
+        world = try World.withDatabase(labels: labels)
+        storage = MemoryStorage(of: world.store)
+        try world.report([NodeVolume(name: "data")], from: "node2")
+        var (configuration, settings) = (BackupConfiguration(createdAt: world.now), BackupSettings())
+        (settings.target, settings.passphrase) = (BackupTarget(url: "/backups"), "correct horse battery")
+        (configuration.settings, configuration.nodeKey) = (
+            try BackupSettings().updated(by: settings), .init(password: "node")
+        )
+        try world.commit { try $0.put(configuration) }
+    }
+
+    var listing: BackupListing { BackupOverview(snapshot: world.snapshot, now: world.now).listing }
+
+    /// Lets time pass, and has a new leader do what is due.
+    mutating func pass(_ duration: Duration) async {
+        world.elapsed += duration
+        let loop = BackupLoop(
+            storage, store: world.store, proposer: LocalProposer(world.store), clock: HandClock(world.now),
+            nodes: .init(isConnected: { _ in true }, lookUpImages: { _, _ in ImageLookup() }))
+        _ = await Task {
+            try await loop.runNext()
+            try await loop.runNext()
+        }.result
+    }
+
+    /// Makes a backup, and changes the state as its restore on a new node does.
+    mutating func recover(on node: String, sameHosts: Bool = false) async throws {
+        await pass(.seconds(86_400))
+        var request = RecoveryRequest(BackupTarget(url: "/backups"), passphrase: "correct horse battery")
+        request.restoresToSameHosts = sameHosts
+        let recovery = ClusterRecovery(of: try #require(world.snapshot.backups.last).id, request)
+        try await ClusterRecovery.write(recovery, to: world.store, through: LocalProposer(world.store), at: world.now)
+        world.machines = [:]
+        try join(node)
+    }
+
+    /// A new node with a host name.
+    mutating func join(_ hostname: String) throws {
+        try world.addNode("new-\(hostname)")
+        try world.change(Node.self, "new-\(hostname)") { $0.description.hostname = hostname }
+        try world.settle()
+    }
+
+    /// The target of the open operation does its part, or fails at it.
+    mutating func finishOperation(error: String? = nil) throws {
+        for _ in 0..<(error == nil ? 2 : 1) {
+            let operation = try #require(world.snapshot.operations.first { !$0.phase.isOver })
+            let own = world.snapshot.volumes(onNode: operation.targetID).filter { $0.state == .present }.map(\.volume)
+            var report = VolumeReport(
+                engineID: operation.targetID, volumes: own + (operation.phase == .finishing ? operation.volumes : []))
+            report.steps = [operation.id: .init(operation.phase, error: error)]
+            try world.commit {
+                _ = try VolumeInventory(report: report, nodeID: operation.targetID, isFirst: false).write(to: &$0)
+            }
+            try world.settle()
+        }
+    }
+}

@@ -1,0 +1,84 @@
+import Model
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct RecoveryTests {
+    @Test(arguments: [nil, [PlacementLabels.lostNode: "replace"]])
+    func taskOfARestoredClusterWaitsForItsVolume(labels: [String: String]?) async throws {
+        var cluster = try BackedUpCluster(labels: labels)
+        try await cluster.recover(on: "other")
+        #expect(
+            cluster.world.waits("db") == ["waiting for volume data: it is not restored yet"]
+                && cluster.listing.restoring == 1)
+        #expect(cluster.world.snapshot.volumeOrders(for: "new-other").backups?.key.password == "node")
+        try cluster.finishOperation()
+        #expect(
+            cluster.world.nodes("db") == ["new-other"]
+                && cluster.world.snapshot.volumeOrders(for: "new-other").backups == nil)
+        await cluster.pass(.seconds(2 * 86_400))
+        #expect(cluster.listing.backups.count == 1 && cluster.listing.nextAt == nil)
+    }
+
+    @Test func failedRestoreIsTriedAgainOnAnotherNode() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.recover(on: "node2")
+        try cluster.finishOperation(error: "the disk is full")
+        #expect(
+            cluster.listing.warnings.last?.hasSuffix("node2: the disk is full. It is tried again in a minute") == true)
+        try cluster.join("other")
+        cluster.world.elapsed += RecoveryPlanner.Limits.retry
+        try cluster.world.settle()
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("db") == ["new-other"])
+    }
+
+    @Test func volumeWaitsForItsHostNameIfAsked() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.recover(on: "node1", sameHosts: true)
+        #expect(cluster.listing.restoring == 0 && cluster.world.snapshot.operations.isEmpty)
+        try cluster.join("node2")
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("db") == ["new-node2"])
+    }
+
+    @Test func taskOfAGlobalServiceWaitsForTheVolumeOfItsHost() async throws {
+        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        try cluster.world.deploy("agent", volumes: ["spool"]) { $0.mode = .global }
+        try cluster.world.report([NodeVolume(name: "spool")], from: "node3")
+        try await cluster.recover(on: "node1")
+        try cluster.join("node3")
+        #expect(cluster.world.nodes("agent") == ["new-node1"] && cluster.world.nodes("db") == ["new-node1"])
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("agent").sorted() == ["new-node1", "new-node3"])
+    }
+
+    @Test func taskWhoseVolumeHasNoBackupDoesNotStartEmpty() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
+        try await cluster.recover(on: "node2")
+        #expect(
+            cluster.world.nodes("db") == []
+                && cluster.world.waits("db").first?.hasSuffix("volume release db.1'") == true)
+    }
+
+    @Test func teamRestoresOnlyOverItsOwnVolumes() async throws {
+        var cluster = try BackedUpCluster()
+        await cluster.pass(.seconds(86_400))
+        let policy = AccessPolicy(rules: [.init(kind: .any, access: .write, labels: ["team=red"])])
+        let token = AccessToken(id: "red", createdAt: cluster.world.now, name: "red", hash: "red", policy: policy)
+        try cluster.world.commit { try $0.put(token) }
+        var backup = try #require(cluster.world.snapshot.all(VolumeBackup.self).first)
+        let view = try AccessView(cluster.world.snapshot, tokenID: "red")
+        #expect(!view.shows(backup))
+        backup.volume.labels = ["team": "red"]
+        let rules = OperationRules(view: view, now: cluster.world.now)
+        #expect(throws: Refusal.self) { try rules.recovery(of: backup, OperationRequest()) }
+        var request = OperationRequest()
+        request.name = "own"
+        #expect(try rules.recovery(of: backup, request).volumes.map(\.labels) == [["team": "red"]])
+    }
+}

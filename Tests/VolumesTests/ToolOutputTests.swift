@@ -1,0 +1,42 @@
+import GRPC
+import Platform
+import TestSupport
+import Testing
+
+@testable import Volumes
+
+@Suite struct ToolOutputTests {
+    private static let deleted =
+        #"{"message_type":"error","error":{"Op":"lstat","Path":"_data/a","Err":2},"during":"archival"}"#
+    private static let unreadable =
+        #"{"message_type":"error","error":{"message":"read _data/b: input/output error"},"during":"archival"}"#
+
+    @Test func backupMayLackDeletedFilesAndNoOthers() {
+        #expect(Restic.lacksOnlyDeletedFiles("\(Self.deleted)\nWarning: at least one source file could not be read\n"))
+        #expect(
+            !Restic.lacksOnlyDeletedFiles("\(Self.deleted)\n\(Self.unreadable)\n") && !Restic.lacksOnlyDeletedFiles(""))
+    }
+
+    @Test func reasonOfAFailureHasItsCause() {
+        let text =
+            "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"
+        #expect(Restic.reason(in: text) == "subprocess ssh: Host key verification failed.; unable to open repository")
+        #expect(Restic.reason(in: Self.unreadable) == "read _data/b: input/output error")
+    }
+
+    @Test func damagedAnswersOfResticAndOfPluginsAreHarmless() async throws {
+        let answer = ProtobufWriter.message {
+            $0.message(1) { $0.message(1) { $0.integer(1, 9) } }
+            $0.map(3, ["zone": "a"])
+        }
+        #expect(try CSIClient.Message(ProtobufReader(answer)).capabilities() == [9])
+        let corpus = [answer, Array(Self.deleted.utf8), Array(Self.unreadable.utf8)]
+        try await Mutator(corpus, spice: [[0xFF, 0xFF, 0xFF], Array("\nFatal: ".utf8)], seed: 31).feed { bytes, _ in
+            let message = try? CSIClient.Message(ProtobufReader(bytes))
+            #expect(
+                (try? message?.capabilities().count) ?? 0 <= bytes.count
+                    && (try? message?.map(3).count) ?? 0 <= bytes.count)
+            #expect(Restic.reason(in: String(decoding: bytes, as: UTF8.self))?.count ?? 0 < 500)
+        }
+    }
+}
