@@ -21,7 +21,7 @@ struct RecoveryPlanner {
     }
 
     private(set) var plans: [(records: [ClusterVolume], step: Step)] = []
-    /// With the operations of the plans so far.
+    /// The state, including the operations that are planned so far.
     private var trial: Transaction
 
     init(_ snapshot: Snapshot, at now: Timestamp) {

@@ -5,7 +5,7 @@ internal import Store
 /// Decides on which nodes a task can have its CSI volumes, and claims them. Pure.
 struct CSIPlacement {
     let task: ClusterTask
-    /// With the claims of the tasks that were placed before it.
+    /// The state, including the claims of the tasks that were placed before this one.
     let snapshot: Snapshot
 
     /// The nodes that can give the task all its volumes.

@@ -69,7 +69,7 @@ package struct CSIVolumeOverview {
         view = try AccessView(snapshot, for: request)
     }
 
-    /// By its ID or its whole name.
+    /// Finds a volume by its ID or its whole name.
     func volume(_ reference: String) -> CSIVolume? {
         ([snapshot.get(CSIVolume.self, reference)].compactMap(\.self) + snapshot.named(CSIVolume.self, reference))
             .first(where: view.shows)

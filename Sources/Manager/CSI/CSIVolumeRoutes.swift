@@ -143,7 +143,7 @@ struct CSIVolumeRoutes: Sendable {
         (volume.claims[place].state, volume.claims[place].tasks) = (.detaching, [:])
     }
 
-    /// With `force`, a volume that the plugin does not delete is forgotten.
+    /// Marks the volume for deletion. A second request with `force` forgets a volume that the plugin does not delete.
     private func remove() async throws -> HTTPResponse {
         try await change { volume, transaction in
             if volume.isRefused || volume.isRemoved && request.query.flag("force") { return false }

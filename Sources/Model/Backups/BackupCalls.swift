@@ -96,7 +96,7 @@ public struct BackupListing: Codable, Sendable, Equatable {
         }
     }
 
-    /// With the defaults, and without secrets. Nil if backups were never set up.
+    /// The settings, with defaults filled in and without secrets. Nil if backups were never set up.
     public var settings: BackupSettings?
     public var nextAt: Timestamp?
     /// Oldest first.

@@ -70,7 +70,7 @@ public struct VolumeBackup: ClusterObject {
     public var updatedAt: Timestamp
     /// The `ClusterBackup` that made it.
     public var backupID: String
-    /// With the size of the saved files, and the labels that only nodes may set.
+    /// The volume, with the size of the saved files and the labels that only nodes may set.
     public var volume: NodeVolume
     /// The host name of the volume's node.
     public var hostname: String

@@ -29,7 +29,7 @@ actor CSIDriver: VolumeDriver {
     nonisolated let plugins: CSIPlugins
     private let host: VolumeHost
     private let loop: EventLoop
-    /// By the name of the volume. Nil until a leader has sent them.
+    /// The leader's orders, by the name of the volume. Nil until a leader has sent them.
     private var orders: [String: CSIOrder]?
     private lazy var records: [String: Record] = readRecords()
     /// The bytes to which each mounted volume was grown.

@@ -6,7 +6,7 @@ import Platform
 actor CSIPlugins {
     private let loop: EventLoop
     private let log = Logger("csi")
-    /// By the ID of the container.
+    /// The plugins that have answered, by the ID of the container.
     private var ready: [String: CSIPlugin] = [:]
     private var asked: Set<String> = []
     private var problems: [String: String] = [:]
