@@ -30,12 +30,14 @@ actor LocalNode {
     private let identityFile: IdentityFile
     private let log = Logger("node")
     private nonisolated let failures = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingOldest(1))
-    private var membership: Membership?
+    private(set) var membership: Membership?
     /// The node's identity while its keys are sealed and nobody has unlocked them.
-    private var locked: LockedIdentity?
+    private(set) var locked: LockedIdentity?
     private var transition: String?
-    /// Before that nobody knows what the node is.
+    /// The node's part in a cluster is unknown until this is set.
     private var hasStarted = false
+    /// Whether the node is starting, joining or leaving.
+    var isChanging: Bool { transition != nil || !hasStarted }
     /// The whole API, for calls that other managers forward here.
     private var api: HTTPServer?
 
@@ -244,20 +246,6 @@ actor LocalNode {
         }
     }
 
-    /// The manager that this node is.
-    ///
-    /// - Throws: `HTTPError` 503 where it is none.
-    func managerRole() async throws -> ManagerRole {
-        try refuseLocked()
-        guard let manager = await membership?.manager else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "This node is not a swarm manager. Backups can only be made on a manager.",
-                reason: ErrorReason.notAManager)
-        }
-        return manager
-    }
-
     /// Leaves the cluster: tasks end, state and identity are removed (Engine API `POST /swarm/leave`).
     func leave(force: Bool) async throws {
         try await changing("leave") {
@@ -322,8 +310,13 @@ actor LocalNode {
         discovery.setLocked(false)
     }
 
-    private func refuseLocked() throws {
+    func refuseLocked() throws {
         if locked != nil { throw HTTPError.locked }
+    }
+
+    /// Waits until a node that has just started has resumed its former part in the cluster.
+    func waitUntilStarted() async {
+        _ = try? await time.poll(every: Limits.startPoll, within: Limits.startWait) { hasStarted }
     }
 
     private func changing<T>(_ what: String, _ body: () async throws -> T) async throws -> T {
@@ -354,73 +347,5 @@ actor LocalNode {
                 "ForceNewCluster is not supported by this call. Start clusterd with --force-new-cluster on the manager "
                     + "that is left")
         }
-    }
-
-    // MARK: For the API's routes
-
-    /// The manager that answers for the cluster's state.
-    ///
-    /// - Throws: `HTTPError` 503 on a node that is no manager, as Docker words it.
-    func clusterAuthority() async throws -> ClusterAuthority {
-        await waitUntilStarted()
-        try refuseLocked()
-        guard let membership else {
-            throw HTTPError(
-                .serviceUnavailable,
-                transition == nil && hasStarted
-                    ? "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
-                        + "this node to swarm and try again."
-                    : "This node is still joining its swarm. Try again in a moment.", reason: ErrorReason.notAManager)
-        }
-        guard let manager = await membership.manager else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please "
-                    + "run this command on a manager node or promote the current node to a manager.",
-                reason: ErrorReason.notAManager)
-        }
-        return await manager.authority()
-    }
-
-    /// Whether this node is a manager that can answer.
-    var isManager: Bool {
-        get async {
-            await waitUntilStarted()
-            return await membership?.manager != nil
-        }
-    }
-
-    /// A node that has just started is asked too early, not wrongly: it first resumes the part that it had.
-    func waitUntilStarted() async {
-        _ = try? await time.poll(every: Limits.startPoll, within: Limits.startWait) { hasStarted }
-    }
-
-    /// Whether services may have digests in their images: all managers have to know them. True outside a cluster.
-    var takesImageDigests: Bool {
-        get async {
-            guard let role = await membership?.manager else { return true }
-            return role.members.level().level >= CommandLevel.imageDigests
-        }
-    }
-
-    /// The `Swarm` header of `/_ping`.
-    func swarmHeader() async -> String {
-        if locked != nil { return "locked" }
-        guard let membership else { return "inactive" }
-        return await membership.manager != nil ? "active/manager" : "active/worker"
-    }
-
-    /// The `Swarm` object of `/info`.
-    func swarmInfo() async -> SystemInfo.Swarm {
-        if let membership { return await membership.info() }
-        var info = SystemInfo.Swarm()
-        if let locked {
-            info.localNodeState = .locked
-            info.nodeID = locked.identity.nodeID
-            info.error = "Swarm is encrypted and needs to be unlocked before it can be used."
-            return info
-        }
-        info.localNodeState = transition == nil && hasStarted ? .inactive : .pending
-        return info
     }
 }

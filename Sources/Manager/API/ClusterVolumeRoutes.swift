@@ -65,3 +65,15 @@ struct ClusterVolumeRoutes: Sendable {
         }
     }
 }
+
+/// Routes that are refused until all managers keep records of volumes.
+protocol VolumeRecordRoutes: Sendable {
+    init(api: ClusterAPI, request: HTTPRequest)
+}
+
+extension VolumeRecordRoutes {
+    init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
+        try ClusterVolumeRoutes(api: api).checkLevel()
+        self.init(api: api, request: request)
+    }
+}

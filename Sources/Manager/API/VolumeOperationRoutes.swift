@@ -5,14 +5,9 @@ internal import Platform
 internal import Store
 
 /// Moves, promotions and snapshots of volumes. The query's `node` chooses among volumes of one name. Docker has no such routes.
-struct VolumeOperationRoutes: Sendable {
+struct VolumeOperationRoutes: VolumeRecordRoutes {
     let api: ClusterAPI
     let request: HTTPRequest
-
-    private init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
-        try ClusterVolumeRoutes(api: api).checkLevel()
-        (self.api, self.request) = (api, request)
-    }
 
     static func register(in leader: inout LeaderRoutes) {
         let (read, write) = (RouteRights.read(.volume, .byLabels), RouteRights.write(.volume, .byLabels, reach: .never))

@@ -5,14 +5,9 @@ internal import Platform
 internal import Store
 
 /// `/cluster/backups` and `/cluster/volume-backups`. Docker has no such routes.
-struct BackupRoutes: Sendable {
+struct BackupRoutes: VolumeRecordRoutes {
     let api: ClusterAPI
     let request: HTTPRequest
-
-    private init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
-        try ClusterVolumeRoutes(api: api).checkLevel()
-        (self.api, self.request) = (api, request)
-    }
 
     static func register(in leader: inout LeaderRoutes) {
         let all = RouteRights.write(.volume, .all, reach: .never)

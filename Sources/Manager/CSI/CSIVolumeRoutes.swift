@@ -6,7 +6,7 @@ internal import Platform
 internal import Store
 
 /// `/cluster/csi-volumes`: the changes that managers forward here from Docker's `/volumes`, and the release of a lost node's claim.
-struct CSIVolumeRoutes: Sendable {
+struct CSIVolumeRoutes: VolumeRecordRoutes {
     /// The body of `PUT /volumes/{name}`.
     private struct Update: Decodable {
         let spec: CSIVolumeSpec?
@@ -18,11 +18,6 @@ struct CSIVolumeRoutes: Sendable {
 
     let api: ClusterAPI
     let request: HTTPRequest
-
-    private init(_ api: ClusterAPI, _ request: HTTPRequest) throws {
-        try ClusterVolumeRoutes(api: api).checkLevel()
-        (self.api, self.request) = (api, request)
-    }
 
     static func register(in leader: inout LeaderRoutes) {
         let (admin, write) = (RouteRights.admin(.volume, .all), RouteRights.write(.volume, .all, reach: .never))

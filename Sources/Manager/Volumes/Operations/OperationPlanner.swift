@@ -31,36 +31,36 @@ enum OperationPlanner {
     }
 
     private static func advance(_ operation: inout VolumeOperation, _ draft: inout Draft) {
-        let snapshot = draft.snapshot
         // `Failover` lets a promotion go on.
         guard !operation.isPromotion else { return }
-        if operation.phase == .waiting {
-            let isTurn = !snapshot.operations.contains {
-                $0.isMove && $0.sourceID == operation.sourceID && $0.isUnderWay
-            }
-            if operation.isRecovery || operation.isMove && isTurn {
-                operation.phase = .copying
-            } else if !operation.isMove {
-                operation.phase = .stopping
-            }
-        } else if operation.isRecovery {
-            if operation.phase == .copying, operation.steps[operation.targetID]?.phase == .copying {
-                operation.phase = .stopping
-            }
-        } else if operation.phase == .copying, operation.steps[operation.targetID]?.phase == .copying,
-            [operation.sourceID, operation.targetID].allSatisfy({
-                snapshot.read(Node.self, $0, \.status.state) == .ready
-            })
-        {
-            // The copy may have taken hours.
-            operation.error = objection(to: operation, snapshot)
-            operation.phase = operation.error == nil ? .stopping : .failed
+        let snapshot = draft.snapshot
+        if operation.isMove {
+            prepare(move: &operation, snapshot)
+        } else if operation.phase == .waiting {
+            operation.phase = operation.isRecovery ? .copying : .stopping
+        } else if operation.hasCopied {
+            operation.phase = .stopping
         }
         guard operation.phase == .stopping else { return }
         let tasks = VolumeGroup(of: operation, snapshot).tasks
         for task in tasks where task.mainTask == nil { draft.desire(.shutdown, of: task) }
         if tasks.isEmpty || operation.isRecovery && hasLostSource(operation, snapshot, at: draft.now) {
             operation.phase = .finishing
+        }
+    }
+
+    /// Takes a move through the phases in which its tasks still run. A node sends one move at a time.
+    private static func prepare(move: inout VolumeOperation, _ snapshot: Snapshot) {
+        let (sourceID, targetID) = (move.sourceID, move.targetID)
+        if move.phase == .waiting {
+            let isBusy = snapshot.operations.contains { $0.isMove && $0.sourceID == sourceID && $0.isUnderWay }
+            if !isBusy { move.phase = .copying }
+        } else if move.hasCopied,
+            [sourceID, targetID].allSatisfy({ snapshot.read(Node.self, $0, \.status.state) == .ready })
+        {
+            // The copy may have taken hours.
+            move.error = objection(to: move, snapshot)
+            move.phase = move.error == nil ? .stopping : .failed
         }
     }
 
@@ -137,6 +137,9 @@ enum OperationPlanner {
 
 extension VolumeOperation {
     fileprivate var isUnderWay: Bool { phase != .waiting && !phase.isOver }
+
+    /// Whether the target has reported the end of the phase `copying`, which is still the present one.
+    fileprivate var hasCopied: Bool { phase == .copying && steps[targetID]?.phase == .copying }
 
     /// Whether no task may start with its volumes.
     var holdsTasks: Bool { phase == .stopping || phase == .finishing || phase == .waiting && isPromotion }

@@ -1,0 +1,82 @@
+import DockerAPI
+import HTTP
+import Manager
+import Model
+
+/// The node's part in its cluster, as the routes of the API ask for it.
+extension LocalNode {
+    /// The manager that this node is.
+    ///
+    /// - Throws: `HTTPError` 503 on a node that is no manager.
+    func managerRole() async throws -> ManagerRole {
+        try refuseLocked()
+        guard let manager = await membership?.manager else {
+            throw HTTPError(
+                .serviceUnavailable,
+                "This node is not a swarm manager. Backups can only be made on a manager.",
+                reason: ErrorReason.notAManager)
+        }
+        return manager
+    }
+
+    /// The manager that answers for the cluster's state.
+    ///
+    /// - Throws: `HTTPError` 503 on a node that is no manager, as Docker words it.
+    func clusterAuthority() async throws -> ClusterAuthority {
+        await waitUntilStarted()
+        try refuseLocked()
+        guard let membership else {
+            throw HTTPError(
+                .serviceUnavailable,
+                !isChanging
+                    ? "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
+                        + "this node to swarm and try again."
+                    : "This node is still joining its swarm. Try again in a moment.", reason: ErrorReason.notAManager)
+        }
+        guard let manager = await membership.manager else {
+            throw HTTPError(
+                .serviceUnavailable,
+                "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please "
+                    + "run this command on a manager node or promote the current node to a manager.",
+                reason: ErrorReason.notAManager)
+        }
+        return await manager.authority()
+    }
+
+    /// Whether this node is a manager that can answer.
+    var isManager: Bool {
+        get async {
+            await waitUntilStarted()
+            return await membership?.manager != nil
+        }
+    }
+
+    /// Whether services may have digests in their images: all managers have to know them. True outside a cluster.
+    var takesImageDigests: Bool {
+        get async {
+            guard let role = await membership?.manager else { return true }
+            return role.members.level().level >= CommandLevel.imageDigests
+        }
+    }
+
+    /// The `Swarm` header of `/_ping`.
+    func swarmHeader() async -> String {
+        if locked != nil { return "locked" }
+        guard let membership else { return "inactive" }
+        return await membership.manager != nil ? "active/manager" : "active/worker"
+    }
+
+    /// The `Swarm` object of `/info`.
+    func swarmInfo() async -> SystemInfo.Swarm {
+        if let membership { return await membership.info() }
+        var info = SystemInfo.Swarm()
+        if let locked {
+            info.localNodeState = .locked
+            info.nodeID = locked.identity.nodeID
+            info.error = "Swarm is encrypted and needs to be unlocked before it can be used."
+            return info
+        }
+        info.localNodeState = isChanging ? .pending : .inactive
+        return info
+    }
+}
