@@ -13,7 +13,8 @@ public struct NodeVolumeRoutes: Sendable {
 
     /// Whether a path is one of these routes.
     public static func serves(_ path: String) -> Bool {
-        path.hasPrefix("/volumes/") || [VolumeBackupRequest.path, ControllerCall.path].contains(path)
+        path.hasPrefix("/volumes/")
+            || [VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path].contains(path)
     }
 
     public var router: Router {
@@ -41,6 +42,10 @@ public struct NodeVolumeRoutes: Sendable {
         }
         router.post(VolumeBackupRequest.path) {
             try .json(try await work.backUp(try await $0.decode(VolumeBackupRequest.self)))
+        }
+        router.post(BackupRepository.unlockPath) {
+            try await parts.restic(try await $0.decode(BackupRepository.self)).removeStaleLocks()
+            return HTTPResponse(.noContent)
         }
         return router
     }

@@ -29,6 +29,39 @@ struct PauseTests {
         await node.close()
     }
 
+    @Test func guardResumesAContainerWhenItsInputEnds() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let id = try await node.run(node.specification("sleep 600"))
+        try await node.engine.pause(id)
+        _ = try await node.engine.guardPause(of: id)
+        while try await node.engine.runtimes.maker(of: id).status(id)?.status != "running" {
+            try await Task.sleep(for: .milliseconds(100))
+        }
+        try await node.engine.unpause(id)
+        #expect(try await node.engine.record(id).state == .running)
+        #expect(try await node.engine.stop(id, grace: .zero) != nil)
+        await node.close()
+    }
+
+    @Test(arguments: [ContainerRecord.State.paused, .running])
+    func adoptionFindsAPauseThatHasBegunOrEndedWithoutARecord(actual: ContainerRecord.State) async throws {
+        let folder = try TestFolder()
+        let first = try await TestNode.open(folder)
+        let id = try await first.run(first.specification("sleep 600"))
+        let runtime = first.engine.runtimes.maker(of: id)
+        if actual == .paused {
+            try await runtime.pause(id)
+        } else {
+            try await first.engine.pause(id)
+            try await runtime.resume(id)
+        }
+        first.loop.stop()
+        let second = try await TestNode.open(folder, loading: false)
+        #expect(try await second.engine.record(id).state == actual)
+        #expect(try await second.engine.stop(id, grace: .zero) != nil)
+        await second.close()
+    }
+
     @Test func aPauseOfWhatEndsMeanwhileIsNotRepeated() async throws {
         let folder = try TestFolder()
         let runtime = try await ScriptedRuntime.install(

@@ -1,3 +1,4 @@
+import Engine
 import GRPC
 import Platform
 import TestSupport
@@ -21,7 +22,23 @@ import Testing
         let text =
             "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"
         #expect(Restic.reason(in: text) == "subprocess ssh: Host key verification failed.; unable to open repository")
+        let retry = "Stat(<config/>) returned error, retrying after 1.2s: Stat: Access Denied.\n"
+        #expect(
+            Restic.failure(on: "s3:x", errors: retry, status: .exited(124)).message.hasSuffix("x: Stat: Access Denied.")
+        )
+        #expect(
+            Restic.failure(on: "s3:x", errors: "", status: .exited(124)).message == "s3:x has not answered for 45 s")
+        #expect(Restic.reason(in: #"{"message":"Fatal: no config\nIs there a repository?"}"#) == "no config")
         #expect(Restic.reason(in: Self.unreadable) == "read _data/b: input/output error")
+    }
+
+    @Test func damageIsFinalAndALockIsNot() {
+        let finals = [
+            "decrypting blob 58 failed: ciphertext verification failed", "Fatal: repository is already locked",
+        ].map {
+            isFinal(Restic.failure(on: "/backups", errors: $0, status: .exited(1)))
+        }
+        #expect(finals == [true, false])
     }
 
     @Test func damagedAnswersOfResticAndOfPluginsAreHarmless() async throws {

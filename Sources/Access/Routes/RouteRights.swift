@@ -55,6 +55,9 @@ public struct RouteRights: Sendable, Equatable {
         admitsReadOnly = isReading
     }
 
+    /// The header in which a handler tells the audit log what a call was about, if its path does not say so.
+    public static let auditedObjectHeader = "Martlet-Object"
+
     /// For a route that every caller with a valid token or certificate may use.
     public static let open = RouteRights(nil, .all, .never)
 

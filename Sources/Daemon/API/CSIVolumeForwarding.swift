@@ -20,7 +20,11 @@ struct CSIVolumeForwarding: Sendable {
             var request = request
             let body = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
             request.body = HTTPBody(body)
-            guard (try? RequestJSON.peek(Wish.self, into: body))?.spec != nil else { return try await create(request) }
+            guard let wish = try? RequestJSON.peek(Wish.self, into: body) else { return try await create(request) }
+            guard wish.spec != nil else {
+                try await overview(for: request)?.checkVolumeOfNode(named: wish.name ?? "", driver: wish.driver ?? "")
+                return try await create(request)
+            }
             return try await forward(request, .post, [])
         }
         routes.intercept(.get, "/volumes/{name...}") { request in
@@ -41,9 +45,15 @@ struct CSIVolumeForwarding: Sendable {
 
     private struct Wish: Decodable {
         struct Present: Decodable {}
+        let name: String?
+        let driver: String?
         let spec: Present?
 
-        enum CodingKeys: String, CodingKey { case spec = "ClusterVolumeSpec" }
+        enum CodingKeys: String, CodingKey {
+            case name = "Name"
+            case driver = "Driver"
+            case spec = "ClusterVolumeSpec"
+        }
     }
 
     private func overview(for request: HTTPRequest) async throws -> CSIVolumeOverview? {

@@ -42,7 +42,9 @@ struct AccessGate: Sendable {
             result = .failure(error)
         }
         switch result {
-        case .success(let response): entry.end(response.status)
+        case .success(let response):
+            entry.object = entry.object ?? response.headers[RouteRights.auditedObjectHeader]
+            entry.end(response.status)
         case .failure(let error): entry.end(HTTPError(describing: error).status)
         }
         await audit.write(entry)

@@ -17,7 +17,7 @@ struct AuditEntry: Sendable {
     var from: String
     var method: String
     var path: String
-    /// The name of what was to be made, or what a transaction was to write, where only the body says it.
+    /// The name of what was to be made, or what a transaction was to write, where only the body or the handler says it.
     var object: String?
     private(set) var status = 0
     private(set) var duration = Duration.zero

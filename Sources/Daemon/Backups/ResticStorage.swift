@@ -8,8 +8,8 @@ import Volumes
 
 /// Carries out the leader's backups with restic: volumes on their nodes, the state and the images on this one.
 struct ResticStorage: BackupStorage {
-    /// restic tries a target that does not answer for many minutes.
-    private static let firstAnswer: Duration = .seconds(60)
+    /// Longer than the node waits for the target.
+    private static let unlocking: Duration = .seconds(60)
 
     let nodeID: String
     let volumes: NodeVolumeWork
@@ -18,17 +18,8 @@ struct ResticStorage: BackupStorage {
     let client: ClusterAPI.NodeClient
     let state: @Sendable () async throws -> ThreadedPieces
 
-    /// Runs the first request to a target.
-    static func reach<Value: Sendable>(
-        _ repository: BackupRepository, on time: any TimeSource, _ body: @escaping @Sendable () async throws -> Value
-    ) async throws -> Value {
-        let late = HTTPError(
-            .serviceUnavailable, "\(repository.url) has not answered for \(Int(firstAnswer.seconds)) s")
-        return try await withTimeLimit(firstAnswer, on: time, orThrow: late, body)
-    }
-
     func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key {
-        try await Self.reach(cluster, on: time) { try await volumes.restic(cluster).openOrCreate() }
+        try await volumes.restic(cluster).openOrCreate()
         if let other = try await snapshots(in: cluster).first(where: {
             $0.backupID != nil && $0.hostname != cluster.clusterID
         }) {
@@ -51,8 +42,15 @@ struct ResticStorage: BackupStorage {
         try await volumes.restic(repository).snapshots()
     }
 
-    func removeStaleLocks(in repository: BackupRepository) async throws {
-        try await Self.reach(repository, on: time) { try await volumes.restic(repository).removeStaleLocks() }
+    func hasLocks(_ repository: BackupRepository) async throws -> Bool {
+        try await volumes.restic(repository).hasLocks()
+    }
+
+    func removeStaleLocks(in repository: BackupRepository, on node: Node) async throws {
+        try await withTimeLimit(Self.unlocking, on: time) {
+            _ = try await client(node.id, node.description.hostname).callNode(
+                .post, BackupRepository.unlockPath, json: repository)
+        }
     }
 
     func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume] {

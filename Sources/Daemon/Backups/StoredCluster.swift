@@ -19,9 +19,9 @@ struct StoredCluster: Sendable {
     }
 
     /// Reads the state of the wanted backup, and stores its images on this node.
-    func fetch(into images: ClusterImages, time: any TimeSource) async throws -> (id: String, state: Backup) {
+    func fetch(into images: ClusterImages) async throws -> (id: String, state: Backup) {
         let restic = volumes.restic(repository)
-        _ = try await ResticStorage.reach(repository, on: time) { try await restic.keyID() }
+        try await restic.open()
         let stored = try await restic.snapshots()
         let states = stored.filter { $0.has(BackupTag.state) }
         let choices = states.suffix(20).map { "\n    \($0.backupID ?? "") of \(Timestamp(seconds: $0.time.seconds))" }

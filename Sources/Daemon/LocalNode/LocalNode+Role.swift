@@ -2,6 +2,7 @@ import DockerAPI
 import HTTP
 import Manager
 import Model
+import Store
 
 /// The node's part in its cluster, as the routes of the API ask for it.
 extension LocalNode {

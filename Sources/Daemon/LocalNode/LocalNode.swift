@@ -215,8 +215,8 @@ actor LocalNode {
     func recover(_ request: RecoveryRequest) async throws -> RestoreAnswer {
         guard let volumes else { throw HTTPError(.notImplemented, "this node cannot run restic") }
         return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) {
-            [images, time] in
-            let (id, state) = try await StoredCluster(request, volumes: volumes).fetch(into: images, time: time)
+            [images] in
+            let (id, state) = try await StoredCluster(request, volumes: volumes).fetch(into: images)
             return (state, ClusterRecovery(of: id, request))
         }
     }

@@ -119,7 +119,10 @@ extension HostConfiguration.MountRequest {
             EngineError(.invalid, "invalid mount config for type \"\(type.prefix(40))\": \(why)")
         }
         guard ["bind", "volume", "tmpfs"].contains(type) else {
-            if ["image", "cluster", "npipe"].contains(type) {
+            if type == "cluster" {
+                throw EngineError(.unsupported, "mounts of type cluster are supported only for services")
+            }
+            if ["image", "npipe"].contains(type) {
                 throw EngineError(.unsupported, "mounts of type \(type) are not supported yet")
             }
             throw wrong("mount type unknown")

@@ -113,6 +113,7 @@ public struct VolumeRoutes: Sendable {
         volume.driver = body?.driver ?? ""
         volume.options = body?.options ?? [:]
         volume.labels = body?.labels ?? [:]
+        if let mistake = BackupLabel.mistake(inVolumeLabels: volume.labels) { throw EngineError(.invalid, mistake) }
         var outline = ContainerOutline()
         outline.mounts = [
             .volume(volume.name, hasDriverOptions: !volume.options.isEmpty && volume.driver != VolumeSettings.driver)

@@ -34,7 +34,14 @@ extension ContainerEngine {
     /// Resumes the processes of a paused container.
     public func unpause(_ id: String) async throws {
         guard try record(id).state == .paused else { throw EngineError(.conflict, "Container \(id) is not paused") }
-        try await runtimes.maker(of: id).resume(id)
+        let runtime = runtimes.maker(of: id)
+        do { try await runtime.resume(id) } catch {
+            // A `PauseGuard` of the former daemon may have done it.
+            guard try await runtime.status(id)?.status == "running" else { throw error }
+        }
         send(.resumed, to: id)
     }
+
+    /// Has a container resumed if this daemon ends before the guard is dismissed.
+    public func guardPause(of id: String) throws -> PauseGuard { try PauseGuard(id, runtimes.maker(of: id)) }
 }

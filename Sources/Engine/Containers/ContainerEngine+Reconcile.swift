@@ -47,6 +47,9 @@ extension ContainerEngine {
                 // A monitor without its process is about to write the exit file.
                 log.info("container adopted", ["container": id, "name": record.name])
                 send(.adopted, to: id)
+                // A pause may have begun or ended without a record.
+                if status?.status == "paused", record.state == .running { send(.paused, to: id) }
+                if status?.status == "running", record.state == .paused { send(.resumed, to: id) }
             } else if run.process?.isOfFormerBoot == true || !Files.exists(paths(id).persistDirectory) {
                 send(.endedByReboot(exit(of: record, code: 137, error: LostContainer.byReboot)), to: id)
             } else {

@@ -107,7 +107,7 @@ struct OCIRuntime: Sendable {
         return try JSONDecoder().decode([Status]?.self, from: Data(output)) ?? []
     }
 
-    private func command(_ arguments: [String]) -> ChildProcess.Command {
+    func command(_ arguments: [String]) -> ChildProcess.Command {
         ChildProcess.Command(path, ["--root", root] + arguments)
     }
 

@@ -114,6 +114,13 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
                     "\(Object.kind) '\(object.spec.name)' is in use by the following "
                         + "service\(users.count == 1 ? "" : "s"): \(users.joined(separator: ", "))")
             }
+            let volumes = transaction.snapshot.all(CSIVolume.self) { volume in
+                volume.spec.secrets?.contains { transaction.snapshot.secret(for: $0)?.id == object.id } == true
+            }
+            if let volume = volumes.first {
+                let name = view.shows(volume) ? "the volume \(volume.volumeName)" : "another team's volume"
+                throw ServiceValidation.invalid("\(Object.kind) '\(object.spec.name)' is in use by \(name)")
+            }
             transaction.delete(Object.self, object.id)
         }
     }

@@ -163,7 +163,7 @@ struct ServiceRoutes: Sendable {
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
             let volumes = VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot)
             try volumes.checkIsNoRenamedCopy()
-            try volumes.checkDrivers()
+            try volumes.checkNewMounts()
             try writer.write(service, after: nil, "created", rules, in: &transaction)
             try transaction.keep(login, of: id)
         }
@@ -221,7 +221,7 @@ struct ServiceRoutes: Sendable {
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
-            try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkDrivers()
+            try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
                 ServiceWarnings.list(for: kept, after: service) + Self.routerWarnings(of: kept, transaction.snapshot)

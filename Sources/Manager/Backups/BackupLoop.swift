@@ -37,6 +37,10 @@ public actor BackupLoop {
         (self.storage, self.store, self.proposer, self.clock, self.nodes) = (storage, store, proposer, clock, nodes)
     }
 
+    nonisolated var verifier: BackupVerifier {
+        BackupVerifier(storage: storage, store: store, proposer: proposer, clock: clock)
+    }
+
     /// Runs until the term ends.
     func run() async {
         while (try? await clock.pause(for: Limits.interval)) != nil {
@@ -64,6 +68,9 @@ public actor BackupLoop {
             return try await change(backup) { ($0.phase, $0.failures) = (.failed, [.init("\(error)")]) }
         }
         log.info("backup made", ["backup": backup.id, "volumes": saved.count, "failures": failures.count])
+        for failure in failures.prefix(Limits.failures) {
+            log.warning("a part of a backup has failed", ["backup": backup.id, "error": failure.message])
+        }
         subjects = [:]
         do { try await removeOld() } catch {
             try Task.checkCancellation()
@@ -105,6 +112,19 @@ public actor BackupLoop {
         try await store.commit(transaction, through: proposer)
     }
 
+    /// restic sees that the owner of a lock has ended only on the owner's host. So each node that uses the repository is asked.
+    private func removeStaleLocks(in repository: BackupRepository) async throws {
+        guard try await storage.hasLocks(repository) else { return }
+        let writers = repository.name == .volumes ? Set(BackupSelection(store.snapshot).volumes.map(\.nodeID)) : []
+        let users = store.snapshot.all(Node.self) {
+            $0.status.state == .ready && $0.takesVolumeOrders && ($0.currentRole == .manager || writers.contains($0.id))
+        }
+        await withDiscardingTaskGroup { [storage] tasks in
+            // A lock that stays is named in the next error of restic.
+            for node in users { tasks.addTask { try? await storage.removeStaleLocks(in: repository, on: node) } }
+        }
+    }
+
     // MARK: Saving
 
     /// The state comes last, because it lists all the rest.
@@ -113,7 +133,7 @@ public actor BackupLoop {
             try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
         )
         subjects[""] = "opening \(cluster.target.url ?? "")"
-        for repository in [cluster, volumes] { try await storage.removeStaleLocks(in: repository) }
+        for repository in [cluster, volumes] { try await removeStaleLocks(in: repository) }
         let before = Set(try await storage.snapshots(in: volumes).map(\.id))
         subjects[""] = nil
         await saveVolumes(of: backup, stored: before)
@@ -129,8 +149,11 @@ public actor BackupLoop {
 
         subjects[""] = "the state of the managers"
         let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
-        let earlier = BackupSelection(snapshot).volumes.filter { record in !rows.contains { $0.isOf(record) } }
-            .compactMap { snapshot.backups(of: $0).last { stored.contains($0.id) } }
+        let selection = BackupSelection(snapshot)
+        let earlier = selection.volumes.filter { record in
+            !selection.excludes(record) && !rows.contains { $0.isOf(record) }
+        }
+        .compactMap { snapshot.backups(of: $0).last { stored.contains($0.id) } }
         try await change(backup) {
             ($0.volumeBackups, $0.failures) = (
                 Set((rows + earlier).map(\.id)).sorted(), Array(failures.prefix(Limits.failures))
@@ -234,7 +257,9 @@ public actor BackupLoop {
         let plan = retention()
         for repository in [cluster, volumes] {
             let ids = plan.snapshotIDs(in: repository.name)
-            if !ids.isEmpty { try await storage.remove(ids, from: repository) }
+            guard !ids.isEmpty else { continue }
+            try await removeStaleLocks(in: repository)
+            try await storage.remove(ids, from: repository)
         }
         try await write { transaction in
             for row in plan.unneeded { transaction.delete(VolumeBackup.self, row.id) }

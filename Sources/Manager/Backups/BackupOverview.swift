@@ -17,8 +17,8 @@ struct BackupOverview {
         )
         (listing.settings, listing.nextAt) = (configuration.settings.shown, timetable?.next)
         listing.backups = backups.map { backup in
-            let sizes = backup.volumeBackups.compactMap { snapshot.read(VolumeBackup.self, $0, \.volume.size) ?? nil }
-            return BackupListing.Entry(backup, size: sizes.reduce(0, &+))
+            let rows = backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }
+            return BackupListing.Entry(backup, saved: rows.filter { $0.backupID == backup.id })
         }
         if let timetable {
             listing.warnings = failures(in: backups)
@@ -28,6 +28,7 @@ struct BackupOverview {
         } else {
             listing.warnings = ["backups are off. Turn them on with 'clusterctl backup configure --enable'"]
         }
+        listing.warnings += Self.shortened(failedChecks(in: configuration))
         var waits: [String] = []
         for plan in RecoveryPlanner(snapshot, at: now).plans {
             if case .wait(let reason) = plan.step {
@@ -42,19 +43,33 @@ struct BackupOverview {
         return listing
     }
 
-    /// Those of the last backup of all volumes, unless their volumes were saved or removed since.
+    /// Those of the last backup of all volumes and of the last backup, unless their volumes were saved or removed since.
     private func failures(in backups: [ClusterBackup]) -> [String] {
         let removal =
             backups.last { $0.phase == .done }?.removalError.map { ["old backups were not removed: \($0)"] } ?? []
-        guard let last = backups.last(where: { $0.volumeID == nil && $0.phase != .running }) else { return removal }
-        let open = last.failures.filter { failure in
+        let ended = backups.filter { $0.phase != .running }
+        let recent = ended.filter { $0.volumeID == nil }.suffix(1) + ended.suffix(1).filter { $0.volumeID != nil }
+        return Self.shortened(recent.flatMap(openFailures)) + removal
+    }
+
+    private func openFailures(of backup: ClusterBackup) -> [String] {
+        let open = backup.failures.filter { failure in
             failure.volumeIDs.isEmpty
                 || failure.volumeIDs.compactMap { snapshot.get(ClusterVolume.self, $0) }.contains {
-                    snapshot.backups(of: $0).last?.createdAt ?? .zero < last.createdAt
+                    snapshot.backups(of: $0).last?.createdAt ?? .zero < backup.createdAt
                 }
         }
-        let verb = last.phase == .failed ? "has failed:" : "has not saved"
-        return Self.shortened(open.map { "the backup \(last.id) \(verb) \($0.message)" }) + removal
+        let verb = backup.phase == .failed ? "has failed:" : "has not saved"
+        return open.map { "the backup \(backup.id) \(verb) \($0.message)" }
+    }
+
+    /// Those of subjects that still have a backup.
+    private func failedChecks(in configuration: BackupConfiguration) -> [String] {
+        guard !configuration.failedChecks.isEmpty else { return [] }
+        let subjects = Set(snapshot.all(VolumeBackup.self).map(\.subject) + [ClusterBackup.subject])
+        return configuration.failedChecks.filter { subjects.contains($0.subject) }.map {
+            "'backup verify' has failed for \($0.subject): \($0.message)"
+        }
     }
 
     private static func shortened(_ lines: [String]) -> [String] {

@@ -15,10 +15,10 @@ struct BackupRetention {
     var expired: [ClusterBackup] {
         let (all, stored) = (snapshot.backups, Set(cluster.filter { $0.has(BackupTag.state) }.compactMap(\.backupID)))
         let done = all.filter { $0.phase == .done && stored.contains($0.id) }
-        let lastWhole = done.last { $0.volumeID == nil }
-        // Backups of single volumes must not push out the last one of all volumes, by which the schedule goes.
-        let kept = Self.kept(of: done, by: snapshot.backupConfiguration?.settings ?? BackupSettings())
-            .union([lastWhole?.id].compactMap(\.self))
+        let whole = done.filter { $0.volumeID == nil }
+        let (lastWhole, settings) = (whole.last, snapshot.backupConfiguration?.settings ?? BackupSettings())
+        // Backups of single volumes and incomplete ones must not push out better ones.
+        let kept = Set([done, whole, whole.filter(\.failures.isEmpty)].flatMap { Self.kept(of: $0, by: settings) })
         // The schedule counts these, to know whether it tries again.
         let attempts = all.filter { $0.volumeID == nil }.suffix(BackupTimetable.Limits.attempts).reversed().prefix {
             !$0.failures.isEmpty

@@ -71,7 +71,7 @@ struct BackupRoutes: VolumeRecordRoutes {
             }
             return try BackupLoop.begin(in: &transaction, volumeID: record?.id)
         }
-        return try .json(BackupListing.Entry(backup, size: 0), status: .created)
+        return try .json(BackupListing.Entry(backup, saved: []), status: .created)
     }
 
     /// Nothing is written unless restic can use the target.
@@ -95,11 +95,11 @@ struct BackupRoutes: VolumeRecordRoutes {
             guard transaction.snapshot.backupConfiguration?.settings == former?.settings else {
                 throw HTTPError(.conflict, "the settings of backups were changed meanwhile. Try again")
             }
-            if old.target?.url != new.target?.url,
-                transaction.snapshot.backups.contains(where: { $0.phase == .running })
-            {
+            let isNewTarget = old.target?.url != new.target?.url
+            if isNewTarget, transaction.snapshot.backups.contains(where: { $0.phase == .running }) {
                 throw Refusal(.invalid, "a backup is running. Change the target when it has ended")
             }
+            if isNewTarget { written.failedChecks = [] }
             (written.settings, written.nodeKey, written.scheduledSince) = (new, next.nodeKey, next.scheduledSince)
             try transaction.put(written)
         }
@@ -107,24 +107,13 @@ struct BackupRoutes: VolumeRecordRoutes {
     }
 
     private func verifyState() async throws -> HTTPResponse {
-        let (backup, storage) = (try backup(try request.capture("id")), try loop().storage)
-        let repository = try api.snapshot.backupRepository(.cluster)
-        let stored = try await storage.snapshots(in: repository).filter { $0.has(backup.tag) }
-        guard let state = stored.last(where: { $0.has(BackupTag.state) }) else {
-            throw Refusal(.notFound, "\(repository.url) no longer has the backup \(backup.id)")
-        }
-        for snapshot in [state] + stored.filter({ $0.has(BackupTag.images) }).suffix(1) {
-            try await storage.verify(snapshot.id, in: repository)
-        }
-        if let lost = backup.volumeBackups.first(where: { !api.snapshot.has(VolumeBackup.self, $0) }) {
-            throw Refusal(.notFound, "the target has lost the snapshot \(lost.prefix(8)) of a volume")
-        }
+        let backup = try backup(try request.capture("id"))
+        try await loop().verifier.verifyState(of: backup)
         return HTTPResponse(.noContent)
     }
 
     private func verifyVolume() async throws -> HTTPResponse {
-        let row = try api.view(for: request).find(VolumeBackup.self, try request.capture("id"))
-        try await loop().storage.verify(row.id, in: try api.snapshot.backupRepository(.volumes))
+        try await loop().verifier.verify(try api.view(for: request).find(VolumeBackup.self, try request.capture("id")))
         return HTTPResponse(.noContent)
     }
 
@@ -137,6 +126,10 @@ struct BackupRoutes: VolumeRecordRoutes {
             if body.isPlan != true { try transaction.put(operation) }
             return operation
         }
-        return try .json([await api.volumeOverview().summary(of: operation)])
+        var response = try HTTPResponse.json([await api.volumeOverview().summary(of: operation)])
+        let names = operation.volumes.map(\.name).joined(separator: ", ")
+        response.headers[RouteRights.auditedObjectHeader] =
+            "\(body.isPlan == true ? "plan for " : "")\(names) on \(api.snapshot.hostname(of: operation.targetID))"
+        return response
     }
 }

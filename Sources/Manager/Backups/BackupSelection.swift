@@ -22,6 +22,9 @@ struct BackupSelection {
     /// Whether its labels choose a volume. Where services disagree, it is backed up.
     func includes(_ record: ClusterVolume) -> Bool { flag(BackupLabel.include, of: record) ?? !needsLabel }
 
+    /// Whether a label keeps a volume out. Its backups by hand then stand in for no later one.
+    func excludes(_ record: ClusterVolume) -> Bool { flag(BackupLabel.include, of: record) == false }
+
     /// The chosen volumes, in the groups that are saved as of one moment because the same slots use them.
     ///
     /// - Parameter only: the ID of a record. Only its group is returned, and it is chosen in any case.

@@ -12,7 +12,8 @@ public protocol BackupStorage: Sendable {
     func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key
 
     func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot]
-    func removeStaleLocks(in repository: BackupRepository) async throws
+    func hasLocks(_ repository: BackupRepository) async throws -> Bool
+    func removeStaleLocks(in repository: BackupRepository, on node: Node) async throws
     func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume]
 
     /// - Returns: a message for each image that could not be fetched. The others are saved.

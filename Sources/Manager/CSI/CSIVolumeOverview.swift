@@ -77,6 +77,14 @@ package struct CSIVolumeOverview {
 
     package func shown(_ reference: String) -> Shown? { volume(reference).map(Shown.init) }
 
+    /// Refuses a new volume of one node for which a cluster volume was probably meant.
+    package func checkVolumeOfNode(named name: String, driver: String) throws(HTTPError) {
+        if volume(name) != nil { throw HTTPError(.conflict, "a cluster volume \(name) exists already") }
+        if !["", "local", VolumeSettings.driver].contains(driver), !snapshot.nodes(withPlugin: driver).isEmpty {
+            throw HTTPError(.badRequest, "\(driver) is a CSI plugin. Add --scope single to create a cluster volume")
+        }
+    }
+
     /// Those that match the filters of `GET /volumes`.
     package func list(for request: HTTPRequest) throws -> [Shown] {
         let filters = try QueryFilters(request, known: ["dangling", "driver", "label", "name"])
@@ -107,7 +115,9 @@ package struct CSIVolumeOverview {
         if let claim = volume.claims.first(where: { $0.state != .attached }) {
             return claim.state == .attaching ? "attaching" : "detaching"
         }
+        if volume.spec.availability == .drain, !volume.claims.isEmpty { return "draining" }
         if volume.spec.requiredBytes > info.capacity { return "growing" }
+        if problem(of: volume) != nil { return "failing" }
         return volume.spec.availability == .pause ? "paused" : volume.spec.availability == .drain ? "drained" : "ok"
     }
 
@@ -120,10 +130,15 @@ package struct CSIVolumeOverview {
         {
             return "no node runs a controller of the plugin \(volume.plugin)"
         }
+        if !volume.claims.isEmpty, !snapshot.hasService(ofPlugin: volume.plugin) {
+            return "the plugin \(volume.plugin) was removed, so the volume cannot be unmounted. Deploy it again"
+        }
         let ofNodes = volume.claims.compactMap { claim in
             snapshot.get(CSINode.self, claim.nodeID)?.problems[volume.id].map { "\(claim.hostname): \($0)" }
         }
-        return volume.neededActions.lazy.compactMap { volume.problems[$0.name] }.first ?? ofNodes.first
+        let problem = volume.neededActions.lazy.compactMap { volume.problems[$0.name] }.first ?? ofNodes.first
+        let advice = volume.isRemoved ? ". 'clusterctl volume rm --force' forgets it, and leaves its data" : ""
+        return problem.map { $0 + advice }
     }
 
     static func lostNode(_ claim: CSIVolume.Claim, of volume: CSIVolume) -> String {

@@ -53,18 +53,22 @@ struct CSIVolumeRoutes: VolumeRecordRoutes {
         guard ObjectName.isValid(name), name.utf8.count <= 200 else {
             throw Refusal(.invalid, "a cluster volume needs a name of 2 to 200 letters, digits, '_', '.' and '-'")
         }
-        guard !snapshot.all(Service.self, where: { $0.spec.labels?[CSILabel.plugin] == plugin }).isEmpty else {
+        guard !["", "local"].contains(plugin) else {
+            throw Refusal(.invalid, "a cluster volume needs --driver with the name of a CSI plugin")
+        }
+        guard snapshot.hasService(ofPlugin: plugin) else {
             throw Refusal(
                 .invalid,
                 "there is no CSI plugin '\(plugin.prefix(64))'. Deploy it as a service with the label \(CSILabel.plugin)"
             )
         }
+        if let twin = snapshot.volumes(named: name).first {
+            throw Refusal(.invalid, "\(twin.hostname) has a volume \(name) already. Choose another name")
+        }
         guard spec.accessMode?.block == nil else {
             throw Refusal(.unsupported, "block volumes are not supported. Use --type mount")
         }
-        if let missing = spec.secrets?.first(where: { snapshot.secret(for: $0) == nil }) {
-            throw Refusal(.invalid, "secret not found: \(missing.secret.prefix(64))")
-        }
+        try checkSecrets(of: spec, snapshot)
         let limit = spec.capacity?.limit ?? 0
         guard spec.requiredBytes >= 0, limit == 0 || limit >= spec.requiredBytes else {
             throw Refusal(.invalid, "the required size must be between 0 and the limit")
@@ -72,6 +76,12 @@ struct CSIVolumeRoutes: VolumeRecordRoutes {
         let requisite = spec.accessibility?.requisite ?? []
         guard requisite.isEmpty || spec.accessibility?.preferred?.allSatisfy(requisite.contains) != false else {
             throw Refusal(.invalid, "each preferred topology must be one of the required ones")
+        }
+    }
+
+    private static func checkSecrets(of spec: CSIVolumeSpec, _ snapshot: Snapshot) throws(Refusal) {
+        if let missing = spec.secrets?.first(where: { snapshot.secret(for: $0) == nil }) {
+            throw Refusal(.invalid, "secret not found: \(missing.secret.prefix(64))")
         }
     }
 
@@ -91,14 +101,20 @@ struct CSIVolumeRoutes: VolumeRecordRoutes {
         return HTTPResponse(request.method == .delete ? .noContent : .ok)
     }
 
-    /// Members that are left out stay. The query's `version` is not compared, because each claim changes it.
+    /// Members and secrets that are left out stay. The query's `version` is not compared, because each claim changes it.
     private func update() async throws -> HTTPResponse {
         let wanted = try await request.decode(Update.self, upTo: Self.requestBytes).spec ?? CSIVolumeSpec()
-        return try await change { volume, _ in
-            guard wanted.accessMode ?? volume.spec.accessMode == volume.spec.accessMode,
-                wanted.secrets ?? volume.spec.secrets == volume.spec.secrets
-            else {
-                throw Refusal(.invalid, "only the availability and the size of a cluster volume can be changed")
+        return try await change { volume, transaction in
+            guard wanted.accessMode ?? volume.spec.accessMode == volume.spec.accessMode else {
+                throw Refusal(
+                    .invalid, "only the availability, the size and the secrets of a cluster volume can be changed")
+            }
+            if let secrets = wanted.secrets, secrets != volume.spec.secrets {
+                try AccessView(transaction.snapshot, for: request).check(
+                    .admin, .volume, with: nil, for: "the secrets of a cluster volume")
+                try Self.checkSecrets(of: wanted, transaction.snapshot)
+                let kept = (volume.spec.secrets ?? []).filter { old in !secrets.contains { $0.key == old.key } }
+                volume.spec.secrets = kept + secrets
             }
             volume.spec.availability = wanted.availability ?? volume.spec.availability
             guard let bytes = wanted.capacity?.required, bytes != volume.spec.requiredBytes else { return true }

@@ -13,6 +13,10 @@ extension Snapshot {
         }
     }
 
+    func hasService(ofPlugin name: String) -> Bool {
+        !all(Service.self, where: { $0.spec.labels?[CSILabel.plugin] == name }).isEmpty
+    }
+
     /// A secret by its ID or its whole name.
     func secret(for reference: CSIVolumeSpec.SecretReference) -> Secret? {
         self.get(Secret.self, reference.secret) ?? named(Secret.self, reference.secret).first

@@ -18,7 +18,7 @@ struct VolumeCheck {
 
     /// - Throws: `Refusal` for an external volume of a stack that no node has, and for changed options of a volume that exists.
     func check() throws {
-        try checkDrivers()
+        try checkNewMounts()
         for mount in mounts where !mount.uses("{{") {
             guard let volume = mount.volumeName, spec.stack != nil else { continue }
             try Refusal.naming(.mount(mount.target)) {
@@ -57,15 +57,26 @@ struct VolumeCheck {
                 + "\(VolumeLabel.allowsOverlap)=true")
     }
 
-    /// Refuses the driver `martlet` for a volume that exists with another one. Its node would refuse every further task.
-    func checkDrivers() throws {
+    /// Checks the mounts of volumes that the service did not have in this form.
+    func checkNewMounts() throws {
         let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
-        for mount in mounts
-        where mount.hasSnapshots && !before.contains(where: { $0.hasSnapshots && $0.source == mount.source }) {
-            try Refusal.naming(.mount(mount.target)) { try checkIsConverted(mount.source ?? "") }
+        for mount in mounts where !before.contains(mount) {
+            let earlier = before.filter { $0.volumeName != nil && $0.source == mount.source }
+            try Refusal.naming(.mount(mount.target)) {
+                if let mistake = BackupLabel.mistake(inVolumeLabels: mount.volumeOptions?.labels ?? [:]) {
+                    throw Refusal(.invalid, mistake)
+                }
+                if let name = mount.volumeName, earlier.isEmpty, !snapshot.named(CSIVolume.self, name).isEmpty {
+                    throw Refusal(.invalid, "\(name) is a cluster volume. Mount it with type=cluster")
+                }
+                if mount.hasSnapshots, !earlier.contains(where: \.hasSnapshots) {
+                    try checkIsConverted(mount.source ?? "")
+                }
+            }
         }
     }
 
+    /// Refuses the driver `martlet` for a volume that exists with another one. Its node would refuse every further task.
     private func checkIsConverted(_ volume: String) throws(Refusal) {
         let plain = snapshot.volumes(named: volume).first { record in
             record.state == .present && record.volume.lineage == nil && record.isReleased != true

@@ -60,16 +60,16 @@ public struct BackupListing: Codable, Sendable, Equatable {
         public var id: String
         public var createdAt: Timestamp
         public var phase: ClusterBackup.Phase
-        /// The number of volumes that it can restore, and the bytes of their files.
+        /// The number of volumes that it has saved, and the bytes of their files.
         public var volumes: Int
         public var size: Int64
         public var failures: [String]
 
-        public init(_ backup: ClusterBackup, size: Int64) {
+        public init(_ backup: ClusterBackup, saved: [VolumeBackup]) {
             (id, createdAt, phase, failures) = (
                 backup.id, backup.createdAt, backup.phase, backup.failures.map(\.message)
             )
-            (volumes, self.size) = (backup.volumeBackups.count, size)
+            (volumes, size) = (saved.count, saved.compactMap(\.volume.size).reduce(0, &+))
         }
 
         enum CodingKeys: String, CodingKey {

@@ -42,6 +42,18 @@ public struct BackupSettings: Codable, Sendable, Equatable {
 /// The settings and the keys of backups. A cluster has at most one.
 public struct BackupConfiguration: ClusterObject {
     public static let table = "backup-configuration"
+    /// A backup that `verify` could not read.
+    public struct FailedCheck: Codable, Sendable, Equatable {
+        public var subject: String
+        /// When that backup was made.
+        public var createdAt: Timestamp
+        public var message: String
+
+        public init(of subject: String, createdAt: Timestamp, message: String) {
+            (self.subject, self.createdAt, self.message) = (subject, createdAt, String(message.prefix(600)))
+        }
+    }
+
     public static let onlyID = "backups"
 
     public var id = Self.onlyID
@@ -53,6 +65,8 @@ public struct BackupConfiguration: ClusterObject {
     public var nodeKey: BackupRepository.Key?
     /// When backups were last turned on, or got another schedule or target.
     public var scheduledSince: Timestamp
+    /// They outlive their backups, because later ones may share the damaged data.
+    public var failedChecks: [FailedCheck] = []
     /// After the restore of a cluster: whether each volume waits for a node with the host name that it had.
     public var restoresToSameHosts = false
     /// After the restore of a cluster: the labels of the former nodes that have not joined again, by host name.
@@ -73,4 +87,16 @@ public enum BackupLabel {
     public static let pause = "martlet.backup.pause"
     /// On a service: a shell command that runs in its container before the files are read.
     public static let command = "martlet.backup.command"
+
+    /// The message for a label that a new volume must not get. Its labels cannot be corrected later.
+    public static func mistake(inVolumeLabels labels: [String: String]) -> String? {
+        for (key, value) in labels.sorted(by: { $0.key < $1.key })
+        where key.hasPrefix(bytes: "martlet.") && key.utf8.count < 40 {
+            if key == command { return "the label \(command) belongs on a service, not on a volume" }
+            guard let meant = [include, pause].first(where: { Suggestion.distance(key, $0) <= 2 }) else { continue }
+            if key != meant { return "the label \(key) of a volume is unknown. Did you mean \(meant)?" }
+            if Bool(value) == nil { return "the label \(key) must be true or false, not '\(value.prefix(60))'" }
+        }
+        return nil
+    }
 }

@@ -120,6 +120,9 @@ public struct BackupRepository: Codable, Sendable, Equatable {
         public init(password: String, id: String? = nil) { (self.password, self.id) = (password, id) }
     }
 
+    /// The route at which a node removes the locks that its ended processes have left in the repository of the body.
+    public static let unlockPath = "/backups/unlock"
+
     public var target: BackupTarget
     public var name: Name
     public var key: Key

@@ -10,7 +10,7 @@ struct BackupPause: Sendable {
     let host: VolumeHost
     let time: any TimeSource
 
-    /// Lists the paused containers, so that the next daemon resumes them after a crash.
+    /// Lists the paused containers. The next daemon resumes them if a crash has ended their guards too.
     private var file: String { host.runDirectory + "/backup-paused" }
 
     /// Runs `body` while no container can write to the volumes.
@@ -22,10 +22,15 @@ struct BackupPause: Sendable {
             "the changed files took more than \(Int(Self.limit.seconds)) s to save, for which the tasks were paused. "
                 + "Use the driver martlet, or the label martlet.backup.command")
         let result: Result<Value, any Error>
+        var guards: [PauseGuard] = []
+        defer { for pauseGuard in guards { pauseGuard.dismiss() } }
         do {
             let ids = await writers(of: names).filter { $0.state != .paused }.map(\.id)
             try Files.write(file, Array(ids.joined(separator: "\n").utf8), mode: 0o600)
-            for id in ids { try await containers.pause(id) }
+            for id in ids {
+                guards.append(try await containers.guardPause(of: id))
+                try await containers.pause(id)
+            }
             let value = try await withTimeLimit(Self.limit, on: time, orThrow: late, body)
             if let other = await writers(of: names).first(where: { $0.state != .paused }) {
                 throw EngineError(.conflict, "the container \(other.name) started or was resumed during the backup")

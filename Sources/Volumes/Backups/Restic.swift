@@ -24,6 +24,10 @@ package struct Restic: Sendable {
     private static let root = "_data"
     /// The exit status of a backup that could not read all files.
     private static let incomplete = ExitStatus.exited(3)
+    /// Ends the first call to a target, which restic would repeat for many minutes. Its messages are kept this way.
+    private static let firstAnswerSeconds = 45
+    private static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
+    private static let timedOut = ExitStatus.exited(124)
     private static let outputBytes = 4 << 30
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
@@ -38,11 +42,19 @@ package struct Restic: Sendable {
     ///
     /// - Throws: `EngineError` if the password does not open the one that exists.
     package func openOrCreate() async throws {
-        let output = try await attempt(["cat", "config", "--no-lock"])
-        guard !output.status.isSuccess else { return }
-        guard !Self.isWrongPassword(output) else { throw failure(output) }
-        try await run(["init"])
+        // Creation comes first, because newer versions wait for a missing bucket when they open it.
+        let creation = try await attempt(["init"], through: Self.firstAnswer)
+        if creation.status.isSuccess { return }
+        guard
+            ["already exists", "already initialized"].contains(where: {
+                creation.stderrText.cut(bytes: $0).after != nil
+            })
+        else { throw failure(creation) }
+        try await open()
     }
+
+    /// Checks that the repository answers, and that the password opens it.
+    package func open() async throws { try await run(["cat", "config", "--no-lock"], through: Self.firstAnswer) }
 
     /// Lets another password open the repository.
     package func addKey(_ password: String) async throws {
@@ -66,8 +78,12 @@ package struct Restic: Sendable {
         return try decode([StoredSnapshot]?.self, from: output)?.sorted { $0.time < $1.time } ?? []
     }
 
+    package func hasLocks() async throws -> Bool {
+        try await !run(["list", "locks", "--quiet", "--no-lock"], through: Self.firstAnswer).stdout.isEmpty
+    }
+
     /// Removes the locks of processes that have ended on this host, or have been silent for 30 minutes.
-    package func removeStaleLocks() async throws { try await run(["unlock"]) }
+    package func removeStaleLocks() async throws { try await run(["unlock"], through: Self.firstAnswer) }
 
     /// Removes snapshots, and the data that only they have.
     package func remove(_ snapshotIDs: [String]) async throws {
@@ -120,9 +136,12 @@ package struct Restic: Sendable {
 
     /// Fetches all data of a snapshot from the target. restic checks each piece against its digest.
     package func verify(_ snapshotID: String) async throws {
-        try await run(
-            ["dump", "--no-lock", "--no-cache", "--", snapshotID, "/"],
-            through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
+        // `dump` ends without an error at a folder that it cannot read, and `ls` reads no files.
+        for command in ["ls", "dump"] {
+            try await run(
+                [command, "--no-lock", "--no-cache", "--", snapshotID] + (command == "dump" ? ["/"] : []),
+                through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
+        }
     }
 
     // MARK: The process
@@ -235,16 +254,37 @@ package struct Restic: Sendable {
 
     private func failure(_ output: ChildProcess.Output) -> EngineError {
         guard !Self.isWrongPassword(output) else {
-            return EngineError(.invalid, "the passphrase does not open the backups in \(repository.url)")
+            return EngineError(
+                .invalid,
+                "the passphrase does not open the backups in \(repository.url). Give the right one with --passphrase-file"
+            )
         }
-        let reason = Self.reason(in: output.stderrText) ?? "\(output.status)"
-        return EngineError(.runtime, "restic has failed on \(repository.url): \(reason)")
+        return Self.failure(on: repository.url, errors: output.stderrText, status: output.status)
+    }
+
+    /// An error for which another attempt is useless has the code `invalid`.
+    static func failure(on url: String, errors: String, status: ExitStatus) -> EngineError {
+        let reason = reason(in: errors) ?? "\(status)"
+        func mentions(_ texts: String...) -> Bool { texts.contains { errors.cut(bytes: $0).after != nil } }
+        if status == timedOut, !mentions("retrying after") {
+            return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
+        }
+        if mentions("ciphertext verification failed", "not found in repository") {
+            return EngineError(
+                .invalid,
+                "\(url) is damaged: \(reason). Later backups may reuse the damaged data, so choose a new target")
+        }
+        let advice = mentions("is already locked") ? ". The lock of a host that is down ends after 30 minutes" : ""
+        return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")
     }
 
     /// The first message of ssh or about a file, which names the cause, and restic's conclusion.
     static func reason(in errors: String) -> String? {
-        let lines = errors.lines.map { String($0.cut(bytes: #""message":""#).after?.cut(bytes: #""}"#).before ?? $0) }
-            .map(\.trimmed).filter { !$0.isEmpty }
+        let lines = errors.lines.map { line in
+            let message = line.cut(bytes: #""message":""#).after?.cut(bytes: #""}"#).before.cut(bytes: #"\n"#).before
+            return String(message ?? line.cut(bytes: "retrying after ").after?.cut(bytes: ": ").after ?? line[...])
+                .trimmed
+        }.filter { !$0.isEmpty }
         guard let first = lines.first else { return nil }
         let fatal = lines.first { $0.hasPrefix(bytes: "Fatal: ") }
         let parts = fatal == nil || fatal == first ? [first] : [first, fatal ?? ""]

@@ -23,6 +23,8 @@ actor CSIDriver: VolumeDriver {
         static let mount: Duration = .seconds(180)
         /// How long the order for a task may come after the task.
         static let order: Duration = .seconds(10)
+        /// How long a mount fails before its error is shown.
+        static let quiet: Duration = .seconds(5)
         static let longestRetry: Duration = .seconds(10)
     }
 
@@ -37,7 +39,9 @@ actor CSIDriver: VolumeDriver {
     /// The volumes of which only the staging is left to undo.
     private var unpublished: Set<String> = []
     private var busy: Set<String> = []
+    /// The lasting errors in unmounting or growing, and those in mounting.
     private var problems: [String: String] = [:]
+    private var mountProblems: [String: String] = [:]
     private(set) var report = CSIReport()
 
     private var recordDirectory: String { host.dataDirectory + "/csi" }
@@ -68,10 +72,15 @@ actor CSIDriver: VolumeDriver {
             loop.time.monotonic,
             run.container.standalone == nil ? run.container.labels["com.docker.swarm.task.id"] : nil
         )
-        var (pause, isStaged) = (Limits.interval, false)
+        var (pause, isStaged, wasOrdered) = (Limits.interval, false, false)
+        defer { mountProblems[name] = nil }
         while true {
             let waited = loop.time.monotonic - begin
             let order = orders?[name].flatMap { $0.volume.claims.first?.tasks[taskID ?? ""] == nil ? nil : $0 }
+            if order == nil, wasOrdered {
+                throw EngineError(.conflict, "the task was stopped before the volume \(name) was mounted")
+            }
+            wasOrdered = order != nil
             guard order != nil || taskID != nil && waited < Limits.order else {
                 throw EngineError(
                     .invalid,
@@ -90,6 +99,9 @@ actor CSIDriver: VolumeDriver {
             } catch {
                 guard waited < Limits.mount, (error as? CSIClient.Failure)?.isFinal != true else {
                     throw EngineError(.runtime, "cannot mount the volume \(name): \(error)")
+                }
+                if waited >= Limits.quiet, mountProblems.updateValue("\(error)", forKey: name) != "\(error)" {
+                    Logger("csi").warning("cannot mount a volume yet", ["volume": name, "error": "\(error)"])
                 }
                 try await loop.time.pause(for: pause)
                 pause = min(pause * 2, Limits.longestRetry)
@@ -162,9 +174,19 @@ actor CSIDriver: VolumeDriver {
                     group.addTask { await self.attend(to: name, volumes) }
                 }
                 await updateReport(volumes)
+                // Those that a container still has stay.
+                for volume in volumes.store.all where isLeftOver(volume) { try? await volumes.remove(volume.name) }
             } while (try? await loop.time.pause(
                 for: Files.exists(mountDirectory) ? Limits.interval : Limits.idleInterval)) != nil
         }
+    }
+
+    /// Whether it is the engine's entry for a CSI volume that this node no longer has.
+    private func isLeftOver(_ volume: Volume) -> Bool {
+        guard volume.driver == CSIContainers.driver, let name = CSIContainers.volume(withEngineName: volume.name),
+            let orders
+        else { return false }
+        return orders[name] == nil && records[name] == nil
     }
 
     private func needsWork(_ name: String, _ volumes: ContainerVolumes) -> Bool {
@@ -231,7 +253,7 @@ actor CSIDriver: VolumeDriver {
         for (name, order) in orders ?? [:] {
             guard let claim = order.volume.claims.first else { continue }
             if claim.state == .unmounting, records[name] == nil { next.unmounted[order.volume.id] = claim.id }
-            next.problems[order.volume.id] = problems[name]
+            next.problems[order.volume.id] = mountProblems[name] ?? problems[name]
         }
         guard next != report else { return }
         report = next

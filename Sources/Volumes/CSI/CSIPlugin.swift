@@ -211,7 +211,7 @@ extension ProtobufWriter {
             case (.single, .readers): 2
             case (.single, _): 1
             case (.multi, .readers): 3
-            case (.multi, .oneWriter): 4
+            // Each node has one mount for all its tasks, so nodes with readers mount it for writing too.
             case (.multi, _): 5
             }
         message(field) { capability in

@@ -59,6 +59,10 @@ enum Advice {
         case .noSuchService, .noSuchNode, .noSuchNetwork, .noSuchTask, .noSuchSecret, .noSuchConfig, .noSuchToken:
             let kind = error.reason?.missing ?? ""
             return Failure(message, hint: "Run 'clusterctl \(kind) ls' to list \(kind)s.")
+        case nil where error.isNotFound && message.hasPrefix("page not found"):
+            return Failure(
+                message, hint: "This daemon or the leader is too old for the command. Upgrade clusterd on all managers."
+            )
         case .wrongUnlockKey, .programNotFound, .programNotExecutable, nil: return Failure(message)
         }
     }

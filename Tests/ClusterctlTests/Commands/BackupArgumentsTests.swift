@@ -9,7 +9,7 @@ import Testing
     private static let files = [
         "AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=a=b/c\n",
         "# storage\r\nexport AWS_ACCESS_KEY_ID=\"id\"\r\n\r\nexport AWS_SECRET_ACCESS_KEY='a=b/c'",
-        "[default]\naws_access_key_id = id\naws_secret_access_key = a=b/c\n",
+        "[default]\naws_access_key_id = id # shop\naws_secret_access_key = a=b/c\n",
     ]
 
     @Test(arguments: files) func credentialsAreReadAsPeopleSaveThem(text: String) throws {

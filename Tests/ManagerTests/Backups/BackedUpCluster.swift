@@ -17,6 +17,10 @@ final class MemoryStorage: BackupStorage {
         var random = SeededRandom(seed: 1)
         var failurePercent = 0
         var number = 0
+        /// The nodes whose ended processes have left a lock.
+        var locks: [BackupRepository.Name: Set<String>] = [:]
+        var unlocked: [BackupRepository.Name: Set<String>] = [:]
+        var damaged: Set<String> = []
     }
 
     let nodeID = "node1"
@@ -46,9 +50,19 @@ final class MemoryStorage: BackupStorage {
     func snapshots(in repository: BackupRepository) throws -> [StoredSnapshot] {
         try call { $0.stored[repository.name] ?? [] }
     }
-    func removeStaleLocks(in repository: BackupRepository) throws { try call { _ in } }
+    func hasLocks(_ repository: BackupRepository) throws -> Bool {
+        try call { $0.locks[repository.name]?.isEmpty == false }
+    }
+    func removeStaleLocks(in repository: BackupRepository, on node: Node) {
+        state.withLock {
+            $0.locks[repository.name]?.remove(node.id)
+            $0.unlocked[repository.name, default: []].insert(node.id)
+        }
+    }
     func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) -> [String] { [] }
-    func verify(_ snapshotID: String, in repository: BackupRepository) {}
+    func verify(_ snapshotID: String, in repository: BackupRepository) throws {
+        if state.withLock({ $0.damaged.contains(snapshotID) }) { throw Refusal(.invalid, "it is damaged") }
+    }
 
     func backUp(_ request: VolumeBackupRequest, on node: Node) throws -> [SavedVolume] {
         try call { state in
@@ -101,6 +115,19 @@ struct BackedUpCluster {
     }
 
     var listing: BackupListing { BackupOverview(snapshot: world.snapshot, now: world.now).listing }
+
+    var verifier: BackupVerifier {
+        BackupVerifier(
+            storage: storage, store: world.store, proposer: LocalProposer(world.store), clock: HandClock(world.now))
+    }
+
+    /// Backs up all volumes, or only `data`, as a user does a minute later.
+    mutating func run(onlyData: Bool = false) async throws {
+        let record = try #require(world.snapshot.volume("data", on: "node2"))
+        world.elapsed += .seconds(60)
+        try world.commit { try BackupLoop.begin(in: &$0, volumeID: onlyData ? record.id : nil) }
+        await pass(.zero)
+    }
 
     /// Lets time pass, and has a new leader do what is due.
     mutating func pass(_ duration: Duration) async {

@@ -62,6 +62,62 @@ import Testing
         #expect(cluster.listing.warnings == ["the backup \(last.id) has not saved data on node2: the node is down"])
     }
 
+    @Test func incompleteBackupsAndThoseOfOneVolumeDoNotPushOutCompleteOnes() async throws {
+        var cluster = try BackedUpCluster()
+        for _ in 0..<3 { try await cluster.run() }
+        let complete = cluster.listing.backups
+        for _ in 0..<4 { try await cluster.run(onlyData: true) }
+        try cluster.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
+        for _ in 0..<4 { try await cluster.run() }
+        #expect(cluster.listing.backups.starts(with: complete))
+        #expect(cluster.listing.backups.map(\.volumes) == [1, 1, 1, 0, 0, 0])
+    }
+
+    @Test func backupOfAnExcludedVolumeIsNoPartOfLaterOnes() async throws {
+        var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
+        try await cluster.run(onlyData: true)
+        try await cluster.run()
+        #expect(cluster.world.snapshot.backups.map(\.volumeBackups.count) == [1, 0])
+    }
+
+    @Test func mistakesInTheLabelsOfAVolumeAreNamed() {
+        let wrong = ["martlet.backup": "no", "martlet.bakup": "false", "martlet.backup.command": "dump"]
+        #expect(wrong.allSatisfy { BackupLabel.mistake(inVolumeLabels: [$0.key: $0.value]) != nil })
+        #expect(
+            BackupLabel.mistake(inVolumeLabels: ["martlet.backup.pause": "false", "backup": "no", "mart": ""]) == nil)
+    }
+
+    @Test func failedBackupOfOneVolumeIsAWarning() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.run()
+        try cluster.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
+        try await cluster.run(onlyData: true)
+        let id = try #require(cluster.listing.backups.last).id
+        #expect(cluster.listing.warnings == ["the backup \(id) has not saved data on node2: the node is down"])
+    }
+
+    @Test func nodesRemoveTheirOwnLocksAndOnlyManagersGetThePassphrase() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.change(Node.self, "node1") { $0.spec.role = .manager }
+        cluster.storage.state.withLock { $0.locks = [.cluster: ["node1"], .volumes: ["node1", "node2"]] }
+        try await cluster.run()
+        #expect(cluster.storage.state.withLock { $0.unlocked } == [.cluster: ["node1"], .volumes: ["node1", "node2"]])
+    }
+
+    @Test func failedCheckIsAWarningUntilABackupThatIsNoOlderWasRead() async throws {
+        var cluster = try BackedUpCluster()
+        for _ in 0..<3 { try await cluster.run() }
+        let (rows, verifier) = (
+            cluster.world.snapshot.all(VolumeBackup.self).sorted { $0.createdAt < $1.createdAt }, cluster.verifier
+        )
+        cluster.storage.state.withLock { $0.damaged = [rows[1].id] }
+        await #expect(throws: Refusal.self) { try await verifier.verify(rows[1]) }
+        try await verifier.verify(rows[0])
+        #expect(cluster.listing.warnings == ["'backup verify' has failed for data of node2: it is damaged"])
+        try await verifier.verify(rows[2])
+        #expect(cluster.listing.warnings == [])
+    }
+
     @Test func failedBackupIsTriedThreeTimesAndBecomesOverdue() async throws {
         var cluster = try BackedUpCluster()
         try cluster.world.change(BackupConfiguration.self, BackupConfiguration.onlyID) { $0.nodeKey = nil }

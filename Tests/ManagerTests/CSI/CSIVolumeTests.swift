@@ -104,6 +104,27 @@ import Testing
         #expect(cluster.world.running("db").count == tasks && cluster.attached.count == nodes)
     }
 
+    @Test func drainedVolumeGrowsOnlyAfterItWasDetached() throws {
+        var cluster = try CSISimulation()
+        try cluster.deploy("db")
+        try cluster.run(steps: 20)
+        try cluster.world.change(CSIVolume.self, "volume") {
+            ($0.spec.availability, $0.spec.capacity) = (.drain, .init(required: 100))
+        }
+        while cluster.volume?.neededActions.first != .grow { try cluster.step() }
+        #expect(cluster.attached == [])
+    }
+
+    @Test func clusterVolumeIsNotMistakenForOneOfANode() throws {
+        var cluster = try CSISimulation()
+        try cluster.deploy("db")
+        var service = try #require(cluster.world.snapshot.get(Service.self, "db"))
+        service.spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "data", target: "/data")]
+        let check = VolumeCheck(service: service, former: nil, snapshot: cluster.world.snapshot)
+        let refusal = #expect(throws: Refusal.self) { try check.checkNewMounts() }
+        #expect(refusal?.description.hasSuffix("Mount it with type=cluster") == true)
+    }
+
     @Test func drainedVolumeIsDetached() throws {
         var cluster = try CSISimulation()
         try cluster.deploy("db")

@@ -7,7 +7,9 @@ import Platform
 enum BackupArguments {
     static let target: [Syntax.Option] = [
         .value("target", "URL", "s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a folder that all nodes share"),
-        .value("passphrase-file", "FILE", "File with the passphrase of the backups, - for standard input"),
+        .value(
+            "passphrase-file", "FILE",
+            "File with the passphrase of the backups (12 characters or more), - for standard input"),
         .value("credentials", "FILE", "For S3: file with AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=..."),
         .value("ca", "FILE", "For S3: root certificate of the server, if the nodes do not trust it already"),
         .value("ssh-key", "FILE", "For SFTP: private key without a passphrase"),
@@ -47,7 +49,7 @@ enum BackupArguments {
         where !line.isEmpty && !["#", ";", "["].contains(where: line.hasPrefix) {
             let (name, rest) = (line.after(bytes: "export ") ?? line[...]).cut(byte: "=")
             // A message must not show the line, which may be a secret.
-            guard var value = rest.map({ String($0).trimmed }) else {
+            guard var value = rest.map({ String($0.cut(bytes: " #").before).trimmed }) else {
                 throw Failure("line \(number + 1) of the credentials is not KEY=VALUE")
             }
             if value.count > 1, value.first == value.last, value.first == "\"" || value.first == "'" {

@@ -70,7 +70,9 @@ enum Status: Command {
             rows.append(["routes", "\(served) of \(all.count) served"])
         }
         if let backups, backups.settings != nil {
-            let last = backups.backups.last { $0.phase == .done }.map { "\(Timestamp(seconds: $0.createdAt.seconds))" }
+            let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty }.map {
+                "\(Timestamp(seconds: $0.createdAt.seconds))"
+            }
             rows.append(["backups", "last: \(last ?? "none"), next: \(backups.nextAt.map { "\($0)" } ?? "none")"])
         }
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }

@@ -54,6 +54,7 @@ enum FileUpdate {
     ) async throws {
         let known = try await StoredFiles.load(kind, session).versions(of: base)
         let former = known.filter { $0.number <= new.number && $0.id != new.id }
+        if kind == .secret { try await VolumeSecrets.replace(former, by: new.name, in: session) }
         let versions = Set(former.map(\.id))
         let services = try await session.engine.fetch([Service].self, ["services"])
             .filter { service in former.contains { uses(kind, service.spec, $0) } }

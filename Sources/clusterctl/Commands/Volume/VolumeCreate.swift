@@ -36,7 +36,7 @@ enum VolumeCreate: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         var request = CSIVolumeRequest(
             name: arguments.positionals.first, driver: arguments.value("driver") ?? "local",
-            spec: try csiSpec(arguments))
+            spec: try await csiSpec(arguments, session))
         (request.options, request.labels) = (try arguments.pairs("opt"), try arguments.pairs("label"))
         let volume = try await session.engine.fetch(
             JSONValue.self, ["volumes", "create"], method: .post, json: request)
@@ -44,7 +44,7 @@ enum VolumeCreate: Command {
     }
 
     /// Nil for a volume of this node.
-    private static func csiSpec(_ arguments: Arguments) throws -> CSIVolumeSpec? {
+    private static func csiSpec(_ arguments: Arguments, _ session: Session) async throws -> CSIVolumeSpec? {
         guard csiOptions.contains(where: { arguments.flag($0.name) }) else { return nil }
         var spec = CSIVolumeSpec()
         spec.accessMode = .init(
@@ -52,9 +52,7 @@ enum VolumeCreate: Command {
             sharing: try arguments.choice("sharing", of: CSIVolumeSpec.Sharing.self),
             fileSystem: .init(type: arguments.value("fs-type"), mountFlags: arguments.values["mount-flag"]))
         spec.capacity = try arguments.bytes("size").map { .init(required: $0) }
-        spec.secrets = try arguments.pairs("secret")?.sorted { $0.key < $1.key }.map {
-            .init(key: $0.key, secret: $0.value)
-        }
+        spec.secrets = try await VolumeSecrets.references(in: arguments, session)
         spec.accessibility = try arguments.pairs("topology").map { .init(requisite: [.init($0)], preferred: nil) }
         return spec
     }

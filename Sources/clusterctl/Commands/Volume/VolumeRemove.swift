@@ -6,7 +6,9 @@ enum VolumeRemove: Command {
         path: ["volume", "rm"], summary: "Remove volumes that no container uses",
         positionals: [.init("VOLUME", "Volume name", .many)],
         options: [
-            .flag("force", short: "f", "Ignore volumes that do not exist"),
+            .flag(
+                "force", short: "f",
+                "Ignore volumes that do not exist. Forget a CSI volume whose removal has failed, and leave its data"),
             .value("node", "NODE", "Remove them on another node of the cluster"),
         ])
 

@@ -4,20 +4,22 @@ import Model
 /// Grows a CSI volume, or changes its availability.
 enum VolumeUpdate: Command {
     static let syntax = Syntax(
-        path: ["volume", "update"], summary: "Grow a volume of a CSI plugin, or change its availability",
+        path: ["volume", "update"], summary: "Grow a volume of a CSI plugin, or change its availability or its secrets",
         positionals: [.init("VOLUME", "Volume name")],
         options: [
             .value("size", "SIZE", "Its new size, such as 50G"),
             .value(
                 "availability", "active|pause|drain",
                 "pause gives it to no further task, and drain also stops its tasks"),
+            .repeated("secret", "KEY=SECRET", "Secret that the plugin gets under this key from now on"),
         ], notes: ["'clusterctl volume ls --cluster' shows when the plugin has done it."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         var spec = CSIVolumeSpec()
         spec.capacity = try arguments.bytes("size").map { .init(required: $0) }
         spec.availability = try arguments.choice("availability", of: CSIVolumeSpec.Availability.self)
-        guard spec != CSIVolumeSpec() else { throw arguments.usage("give --size or --availability") }
+        spec.secrets = try await VolumeSecrets.references(in: arguments, session)
+        guard spec != CSIVolumeSpec() else { throw arguments.usage("give --size, --availability or --secret") }
         try await session.engine.call(.put, ["volumes", arguments.positionals[0]], json: ["Spec": spec])
         session.console.line(arguments.positionals[0])
     }

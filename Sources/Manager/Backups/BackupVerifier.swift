@@ -1,0 +1,65 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Reads backups whole, and records failures for `status` until a backup of the same subject that is no older has been read.
+struct BackupVerifier: Sendable {
+    private static let recordedFailures = 50
+
+    let storage: any BackupStorage
+    let store: Store
+    let proposer: any Proposer
+    let clock: any TimeSource
+
+    /// Reads the state and the images.
+    func verifyState(of backup: ClusterBackup) async throws {
+        let repository = try store.snapshot.backupRepository(.cluster)
+        try await recording(ClusterBackup.subject, createdAt: backup.createdAt) {
+            let stored = try await storage.snapshots(in: repository).filter { $0.has(backup.tag) }
+            guard let state = stored.last(where: { $0.has(BackupTag.state) }) else {
+                throw Refusal(.notFound, "\(repository.url) no longer has the backup \(backup.id)")
+            }
+            for snapshot in [state] + stored.filter({ $0.has(BackupTag.images) }).suffix(1) {
+                try await storage.verify(snapshot.id, in: repository)
+            }
+            if let lost = backup.volumeBackups.first(where: { !store.snapshot.has(VolumeBackup.self, $0) }) {
+                throw Refusal(.notFound, "the target has lost the snapshot \(lost.prefix(8)) of a volume")
+            }
+        }
+    }
+
+    func verify(_ backup: VolumeBackup) async throws {
+        let repository = try store.snapshot.backupRepository(.volumes)
+        try await recording(backup.subject, createdAt: backup.createdAt) {
+            try await storage.verify(backup.id, in: repository)
+        }
+    }
+
+    private func recording(_ subject: String, createdAt: Timestamp, _ read: () async throws -> Void) async throws {
+        var failure: (any Error)?
+        do { try await read() } catch { failure = error }
+        try Task.checkCancellation()
+        let message = failure.map { "\($0)" }
+        try await store.update(through: proposer, at: clock.wall) { transaction in
+            guard var configuration = transaction.snapshot.backupConfiguration else { return }
+            var checks = configuration.failedChecks.filter { $0.subject != subject || $0.createdAt > createdAt }
+            if let message, !checks.contains(where: { $0.subject == subject }) {
+                checks.append(.init(of: subject, createdAt: createdAt, message: message))
+            }
+            guard checks != configuration.failedChecks else { return }
+            configuration.failedChecks = checks.suffix(Self.recordedFailures)
+            try transaction.put(configuration)
+        }
+        if let failure { throw failure }
+    }
+}
+
+extension ClusterBackup {
+    /// The name of its own part in messages.
+    static let subject = "the state and the images"
+}
+
+extension VolumeBackup {
+    /// The name of its volume in messages.
+    var subject: String { "\(volume.name) of \(hostname)" }
+}

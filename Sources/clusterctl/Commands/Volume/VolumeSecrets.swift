@@ -1,0 +1,43 @@
+import HTTP
+import Model
+import Platform
+
+/// The secrets that CSI volumes give to their plugins.
+enum VolumeSecrets {
+    private struct List: Decodable {
+        let volumes: [JSONValue]?
+
+        enum CodingKeys: String, CodingKey { case volumes = "Volumes" }
+    }
+
+    /// The values of `--secret`, each with the newest version of its secret.
+    static func references(in arguments: Arguments, _ session: Session) async throws -> [CSIVolumeSpec.SecretReference]?
+    {
+        guard let pairs = try arguments.pairs("secret") else { return nil }
+        let secrets = try await StoredFiles.load(.secret, session)
+        return try pairs.sorted { $0.key < $1.key }.map {
+            .init(key: $0.key, secret: try secrets.find($0.value).spec.name)
+        }
+    }
+
+    /// Gives a new version of a secret to the volumes that have a former one.
+    static func replace(_ former: [StoredFile], by name: String, in session: Session) async throws {
+        let list: List
+        do { list = try await session.engine.fetch(List.self, ["volumes"]) } catch let error as EngineError
+            where [403, 404, 501].contains(error.status)
+        {
+            // The caller may see no volumes, or the daemon is too old for them.
+            return
+        }
+        for volume in list.volumes ?? [] {
+            guard let volumeName = volume["Name"]?.text, let shown = volume["ClusterVolume"]?["Spec"] else { continue }
+            var spec = CSIVolumeSpec()
+            spec.secrets = try HTTPJSON.decode(CSIVolumeSpec.self, from: HTTPJSON.encode(shown)).secrets?
+                .filter { reference in former.contains { [$0.id, $0.spec.name].contains(reference.secret) } }
+                .map { .init(key: $0.key, secret: name) }
+            guard spec.secrets?.isEmpty == false else { continue }
+            try await session.engine.call(.put, ["volumes", volumeName], json: ["Spec": spec])
+            session.console.line("volume \(Terminal.harmless(volumeName)) updated")
+        }
+    }
+}
