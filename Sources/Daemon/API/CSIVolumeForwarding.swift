@@ -20,12 +20,13 @@ struct CSIVolumeForwarding: Sendable {
             var request = request
             let body = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
             request.body = HTTPBody(body)
-            guard let wish = try? RequestJSON.peek(Wish.self, into: body) else { return try await create(request) }
-            guard wish.spec != nil else {
-                try await overview(for: request)?.checkVolumeOfNode(named: wish.name ?? "", driver: wish.driver ?? "")
-                return try await create(request)
+            let fields = try? RequestJSON.peek(CreationFields.self, into: body)
+            if fields?.spec != nil { return try await forward(request, .post, []) }
+            if let fields {
+                try await overview(for: request)?.checkVolumeOfNode(
+                    named: fields.name ?? "", driver: fields.driver ?? "")
             }
-            return try await forward(request, .post, [])
+            return try await create(request)
         }
         routes.intercept(.get, "/volumes/{name...}") { request in
             guard let volume = try await clusterVolume(of: request) else { return try await inspect(request) }
@@ -43,7 +44,8 @@ struct CSIVolumeForwarding: Sendable {
         try await overview(for: request)?.list(for: request) ?? []
     }
 
-    private struct Wish: Decodable {
+    /// The fields of `POST /volumes/create` that tell a cluster volume from a volume of the node.
+    private struct CreationFields: Decodable {
         struct Present: Decodable {}
         let name: String?
         let driver: String?

@@ -8,7 +8,7 @@ import Volumes
 
 /// Carries out the leader's backups with restic: volumes on their nodes, the state and the images on this one.
 struct ResticStorage: BackupStorage {
-    /// Longer than the node waits for the target.
+    /// The limit on a node's removal of locks. It is longer than the node waits for the target.
     private static let unlocking: Duration = .seconds(60)
 
     let nodeID: String

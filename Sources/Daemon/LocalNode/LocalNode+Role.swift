@@ -29,10 +29,10 @@ extension LocalNode {
         guard let membership else {
             throw HTTPError(
                 .serviceUnavailable,
-                !isChanging
-                    ? "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
-                        + "this node to swarm and try again."
-                    : "This node is still joining its swarm. Try again in a moment.", reason: ErrorReason.notAManager)
+                isChanging
+                    ? "This node is still joining its swarm. Try again in a moment."
+                    : "This node is not a swarm manager. Use \"docker swarm init\" or \"docker swarm join\" to connect "
+                        + "this node to swarm and try again.", reason: ErrorReason.notAManager)
         }
         guard let manager = await membership.manager else {
             throw HTTPError(

@@ -43,7 +43,7 @@ struct BackupOverview {
         return listing
     }
 
-    /// Those of the last backup of all volumes and of the last backup, unless their volumes were saved or removed since.
+    /// The failures of the last backup of all volumes and of the last backup, unless their volumes were saved or removed since.
     private func failures(in backups: [ClusterBackup]) -> [String] {
         let removal =
             backups.last { $0.phase == .done }?.removalError.map { ["old backups were not removed: \($0)"] } ?? []
@@ -63,7 +63,7 @@ struct BackupOverview {
         return open.map { "the backup \(backup.id) \(verb) \($0.message)" }
     }
 
-    /// Those of subjects that still have a backup.
+    /// The failed checks of subjects that still have a backup.
     private func failedChecks(in configuration: BackupConfiguration) -> [String] {
         guard !configuration.failedChecks.isEmpty else { return [] }
         let subjects = Set(snapshot.all(VolumeBackup.self).map(\.subject) + [ClusterBackup.subject])

@@ -102,13 +102,15 @@ package struct CSIVolumeOverview {
             let tasks = volume.claims.flatMap(\.tasks.keys).compactMap {
                 snapshot.get(ClusterTask.self, $0)?.placeName(in: snapshot)
             }
-            var summary = VolumeSummary(volume, status: status(of: volume), users: Set(tasks).sorted())
-            summary.warning = problem(of: volume).map { "the volume \(volume.volumeName): \($0)" }
+            let problem = problem(of: volume)
+            var summary = VolumeSummary(
+                volume, status: status(of: volume, isFailing: problem != nil), users: Set(tasks).sorted())
+            summary.warning = problem.map { "the volume \(volume.volumeName): \($0)" }
             return summary
         }
     }
 
-    private func status(of volume: CSIVolume) -> String {
+    private func status(of volume: CSIVolume, isFailing: Bool) -> String {
         if volume.isRemoved { return "removing" }
         guard let info = volume.info else { return volume.isRefused ? "refused" : "creating" }
         if volume.claims.contains(where: { !snapshot.isUp($0.nodeID) }) { return "node down" }
@@ -117,7 +119,7 @@ package struct CSIVolumeOverview {
         }
         if volume.spec.availability == .drain, !volume.claims.isEmpty { return "draining" }
         if volume.spec.requiredBytes > info.capacity { return "growing" }
-        if problem(of: volume) != nil { return "failing" }
+        if isFailing { return "failing" }
         return volume.spec.availability == .pause ? "paused" : volume.spec.availability == .drain ? "drained" : "ok"
     }
 

@@ -138,8 +138,8 @@ extension CSIVolume {
     var neededActions: [ControllerCall.Action] {
         guard let info else { return [.create] }
         let (detached, attached) = (claims.filter { $0.state == .detaching }, claims.filter { $0.state == .attaching })
-        // A volume is drained for a plugin that grows only unused ones.
-        let mayGrow = claims.allSatisfy { $0.state != .unmounting && spec.availability != .drain }
+        // Some plugins grow only unused volumes, so a drained volume is detached first.
+        let mayGrow = spec.availability == .drain ? claims.isEmpty : !claims.contains { $0.state == .unmounting }
         let rest: [ControllerCall.Action] =
             isRemoved ? (claims.isEmpty ? [.delete] : []) : spec.requiredBytes > info.capacity && mayGrow ? [.grow] : []
         return detached.map { .detach(nodeID: $0.nodeID) } + attached.map { .attach(nodeID: $0.nodeID) } + rest

@@ -65,7 +65,7 @@ public struct BackupConfiguration: ClusterObject {
     public var nodeKey: BackupRepository.Key?
     /// When backups were last turned on, or got another schedule or target.
     public var scheduledSince: Timestamp
-    /// They outlive their backups, because later ones may share the damaged data.
+    /// Failed checks outlive their backups, because later ones may share the damaged data.
     public var failedChecks: [FailedCheck] = []
     /// After the restore of a cluster: whether each volume waits for a node with the host name that it had.
     public var restoresToSameHosts = false

@@ -24,7 +24,7 @@ package struct Restic: Sendable {
     private static let root = "_data"
     /// The exit status of a backup that could not read all files.
     private static let incomplete = ExitStatus.exited(3)
-    /// Ends the first call to a target, which restic would repeat for many minutes. Its messages are kept this way.
+    /// The limit on the first call to a target, which restic would repeat for many minutes. `timeout` keeps restic's messages.
     private static let firstAnswerSeconds = 45
     private static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
     private static let timedOut = ExitStatus.exited(124)
@@ -137,10 +137,9 @@ package struct Restic: Sendable {
     /// Fetches all data of a snapshot from the target. restic checks each piece against its digest.
     package func verify(_ snapshotID: String) async throws {
         // `dump` ends without an error at a folder that it cannot read, and `ls` reads no files.
-        for command in ["ls", "dump"] {
+        for arguments in [["ls", "--", snapshotID], ["dump", "--", snapshotID, "/"]] {
             try await run(
-                [command, "--no-lock", "--no-cache", "--", snapshotID] + (command == "dump" ? ["/"] : []),
-                through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
+                ["--no-lock", "--no-cache"] + arguments, through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
         }
     }
 

@@ -174,7 +174,7 @@ actor CSIDriver: VolumeDriver {
                     group.addTask { await self.attend(to: name, volumes) }
                 }
                 await updateReport(volumes)
-                // Those that a container still has stay.
+                // The removal fails for a volume that a container still has.
                 for volume in volumes.store.all where isLeftOver(volume) { try? await volumes.remove(volume.name) }
             } while (try? await loop.time.pause(
                 for: Files.exists(mountDirectory) ? Limits.interval : Limits.idleInterval)) != nil

@@ -4,12 +4,6 @@ import Platform
 
 /// The secrets that CSI volumes give to their plugins.
 enum VolumeSecrets {
-    private struct List: Decodable {
-        let volumes: [JSONValue]?
-
-        enum CodingKeys: String, CodingKey { case volumes = "Volumes" }
-    }
-
     /// The values of `--secret`, each with the newest version of its secret.
     static func references(in arguments: Arguments, _ session: Session) async throws -> [CSIVolumeSpec.SecretReference]?
     {
@@ -22,14 +16,14 @@ enum VolumeSecrets {
 
     /// Gives a new version of a secret to the volumes that have a former one.
     static func replace(_ former: [StoredFile], by name: String, in session: Session) async throws {
-        let list: List
-        do { list = try await session.engine.fetch(List.self, ["volumes"]) } catch let error as EngineError
+        let list: JSONValue
+        do { list = try await session.engine.fetch(JSONValue.self, ["volumes"]) } catch let error as EngineError
             where [403, 404, 501].contains(error.status)
         {
             // The caller may see no volumes, or the daemon is too old for them.
             return
         }
-        for volume in list.volumes ?? [] {
+        for volume in list["Volumes"]?.array ?? [] {
             guard let volumeName = volume["Name"]?.text, let shown = volume["ClusterVolume"]?["Spec"] else { continue }
             var spec = CSIVolumeSpec()
             spec.secrets = try HTTPJSON.decode(CSIVolumeSpec.self, from: HTTPJSON.encode(shown)).secrets?
