@@ -16,7 +16,8 @@ import Testing
         try await rsync.distrustFiles(in: target, changedSince: syncedAt)
         async let sent: Void = rsync.send(source, over: ProgramLink(to: first, loop: loop))
         try await rsync.receive(
-            into: target, inPlace: try await rsync.canWriteInPlace(in: target), isFinal: true,
+            into: target, inPlace: try await rsync.canWriteInPlace(in: target),
+            hasHoles: try await rsync.mayHaveHoles(in: source), isFinal: true,
             over: ProgramLink(to: second, loop: loop))
         try await sent
         return now
@@ -46,6 +47,23 @@ import Testing
             ])
     }
 
+    @Test(.enabled(if: Probe.isRoot && Probe.hasProgram("rsync"))) func holesThatAppearAfterTheFirstCopyAreKept()
+        async throws
+    {
+        let folder = try TemporaryDirectory()
+        let loop = try EventLoop(name: "test")
+        defer { loop.stop() }
+        let (source, target) = (folder.file("source"), folder.file("target"))
+        let rsync = Rsync(runDirectory: folder.path, loop: loop)
+        for path in [source, target] { try Files.createDirectories(path) }
+        try Files.write(source + "/file", [UInt8](repeating: 0, count: 1 << 20))
+        let begin = try await copy(source, to: target, after: nil, loop: loop)
+        #expect(try await !rsync.mayHaveHoles(in: target))
+        _ = try await ChildProcess.run(.init("truncate", ["-s", "8M", source + "/file"]), loop: loop)
+        _ = try await copy(source, to: target, after: begin, loop: loop)
+        #expect(try await rsync.mayHaveHoles(in: target) && Files.size(target + "/file") == 8 << 20)
+    }
+
     @Test(.enabled(if: Probe.hasProgram("rsync")), .timeLimit(.minutes(1))) func receiverNoticesTheEndOfTheConnection()
         async throws
     {
@@ -58,7 +76,7 @@ import Testing
         let (rsync, path) = (Rsync(runDirectory: folder.path, loop: loop), folder.path)
         let link = ProgramLink(to: receiver, loop: loop)
         await #expect(throws: EngineError.self) {
-            try await rsync.receive(into: path, inPlace: true, isFinal: true, over: link)
+            try await rsync.receive(into: path, inPlace: true, hasHoles: true, isFinal: true, over: link)
         }
     }
 

@@ -133,19 +133,20 @@ public actor BackupLoop {
             try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
         )
         subjects[""] = "opening \(cluster.target.url ?? "")"
-        for repository in [cluster, volumes] { try await removeStaleLocks(in: repository) }
-        let before = Set(try await storage.snapshots(in: volumes).map(\.id))
+        // Each run of restic begins with half a second of key derivation, so those that do not depend on each other run at once.
+        async let earlierSnapshots = storage.snapshots(in: volumes)
+        async let unlocked: Void = removeStaleLocks(in: volumes)
+        try await removeStaleLocks(in: cluster)
+        try await unlocked
+        let before = Set(try await earlierSnapshots.map(\.id))
         subjects[""] = nil
         await saveVolumes(of: backup, stored: before)
+        subjects[""] = "images"
+        async let missingImages = saveImages(of: backup, to: cluster)
         let after = saved.isEmpty ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
         let rows = saved.compactMap { row(for: $0, in: backup, among: after) }
         try await write { for row in rows { try $0.put(row) } }
-
-        subjects[""] = "images"
-        let images = await BackupSelection(store.snapshot).images(lookUp: nodes.lookUpImages)
-        if !images.isEmpty {
-            failures += try await storage.save(images, to: cluster, tag: backup.tag).map { .init($0) }
-        }
+        failures += try await missingImages.map { .init($0) }
 
         subjects[""] = "the state of the managers"
         let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
@@ -161,6 +162,12 @@ public actor BackupLoop {
         }
         try await storage.saveState(to: cluster, tag: backup.tag)
         try await change(backup) { $0.phase = .done }
+    }
+
+    /// - Returns: a message for each image that could not be saved.
+    private func saveImages(of backup: ClusterBackup, to repository: BackupRepository) async throws -> [String] {
+        let images = await BackupSelection(store.snapshot).images(lookUp: nodes.lookUpImages)
+        return images.isEmpty ? [] : try await storage.save(images, to: repository, tag: backup.tag)
     }
 
     /// Nil if the leader does not find the snapshot that a node has made.

@@ -49,12 +49,27 @@ struct Rsync: Sendable {
         try await Tool.find.run(folder, "-type", "f", "-links", "+1", "-print", "-quit", loop: loop).isEmpty
     }
 
-    /// - Parameter isFinal: whether the sender's files stand still.
-    func receive(into folder: String, inPlace: Bool, isFinal: Bool, over link: ProgramLink) async throws {
+    /// Whether a file takes less room than its size. True if that cannot be found out.
+    func mayHaveHoles(in folder: String) async throws -> Bool {
+        let command = try Tool.find.command([
+            folder, "-ignore_readdir_race", "-type", "f", "-size", "+4k", "-printf", "%S\\n",
+        ])
+        let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
+        return !output.status.isSuccess || output.isTruncated
+            || output.stdoutText.words.contains { Double($0) ?? 0 < 1 }
+    }
+
+    /// - Parameters:
+    ///   - hasHoles: whether to look for holes. rsync then examines each kilobyte by itself, which doubles its processor time.
+    ///   - isFinal: whether the sender's files stand still.
+    func receive(into folder: String, inPlace: Bool, hasHoles: Bool, isFinal: Bool, over link: ProgramLink) async throws
+    {
         // Without --modify-window, a change of the same size within one second is lost.
-        let options = ["-aHAXS", "--numeric-ids", "--delete", "--modify-window=-1", "--no-whole-file", "--timeout=100"]
+        let options = ["-aHAX", "--numeric-ids", "--delete", "--modify-window=-1", "--no-whole-file", "--timeout=100"]
         var command = try Tool.rsync.command(
-            options + (inPlace ? ["--inplace"] : []) + ["--", "rsync://source/volume/", "."])
+            options + (hasHoles ? ["--sparse"] : []) + (inPlace ? ["--inplace"] : []) + [
+                "--", "rsync://source/volume/", ".",
+            ])
         command.workingDirectory = folder
         // The second `cat` would keep rsync from noticing the end of the connection.
         let connection = ProgramLink.descriptor

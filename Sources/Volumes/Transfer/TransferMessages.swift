@@ -26,6 +26,8 @@ enum TransferReply: Codable, Sendable, Equatable {
         var size: Int64?
         /// For a folder: a write that this transfer misses gives its file this modification time, or a later one.
         var syncedAt: Timestamp?
+        /// For a folder: false if none of its files has holes.
+        var hasHoles: Bool?
         var snapshots: [VolumeSnapshot] = []
         /// The snapshot that follows. The receiver asks again unless it is of the kind `copy`.
         var sent: String?

@@ -29,7 +29,8 @@ struct VolumeReceiver: Sendable {
         request.wantsSize = try Files.list(folder).isEmpty
         let offer = try await ask(request) { offer, link in
             if let size = offer.size { try await makeRoom(size + size / 20) }
-            try await rsync.receive(into: folder, inPlace: inPlace, isFinal: request.isFinal, over: link)
+            try await rsync.receive(
+                into: folder, inPlace: inPlace, hasHoles: offer.hasHoles ?? true, isFinal: request.isFinal, over: link)
         }
         try await FileSystem(path: folder).sync()
         return offer

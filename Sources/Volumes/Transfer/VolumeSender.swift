@@ -42,6 +42,7 @@ struct VolumeSender: Sendable {
             // After the sync, the first write to each page changes the time of its file again.
             offer.syncedAt = loop.time.wall
             if !request.isFinal { try await FileSystem(path: folder).sync() }
+            offer.hasHoles = try await rsync.mayHaveHoles(in: folder)
             return (
                 offer, { try await rsync.send(folder, over: ProgramLink(to: $0, loop: loop, bandwidth: bandwidth)) }
             )
