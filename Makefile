@@ -19,7 +19,7 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -38,6 +38,7 @@ help:
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
 	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
+	@echo 'make bench-deploy   git push and rollback of the example shop, beside docker-compose; large stacks'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
@@ -132,6 +133,10 @@ bench-proxy: release
 bench-volumes: release
 	@$(DEPS) bench
 	deploy/bench/volumes
+
+bench-deploy: release
+	@$(DEPS) bench test long
+	deploy/bench/deploy
 
 bench-catalog: release
 	@$(DEPS) bench

@@ -13,7 +13,8 @@ let strict: [SwiftSetting] = [
 
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
 let waiting: Set = [
-    "clusterctl", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay",
+    "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
+    "Images", "Overlay",
     "Transfers", "Routes", "Proxy", "Volumes",
 ]
 
@@ -46,13 +47,16 @@ let package = Package(
     targets: [
         // Executables: parse, build, run.
         executable("clusterd", on: ["Daemon", "Volumes", "Names", "Model", "Platform"]),
-        executable("clusterctl", on: ["Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
+        executable(
+            "clusterctl",
+            on: ["Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
         floor(
             "Daemon",
             on: [
-                "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Raft", "Discovery", "Engine", "Access",
+                "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Stacks", "Compose", "Raft", "Discovery",
+                "Engine", "Access",
                 "Images",
                 "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
@@ -61,14 +65,15 @@ let package = Package(
         floor(
             "Manager",
             on: [
-                "Proxy", "Scheduler", "Access", "Overlay", "Routes", "Store", "HTTP", "Model", "DockerAPI", "Channels",
+                "Proxy", "Stacks", "Scheduler", "APIClient", "Compose", "Access", "Overlay", "Routes", "Store", "HTTP",
+                "Model", "DockerAPI", "Channels",
                 "Platform",
             ]),
         floor(
             "Agent", on: ["Proxy", "Volumes", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
 
         // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME;
-        // moves, snapshots, copies and backups of volumes, and CSI.
+        // moves, snapshots, copies and backups of volumes, and CSI; releases of stacks, and deployments from git.
         floor(
             "Builder",
             on: [
@@ -77,6 +82,7 @@ let package = Package(
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
         floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux"]),
+        floor("Stacks", on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "Platform"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -88,6 +94,7 @@ let package = Package(
                 "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Channels", "DockerAPI",
                 "YAML", "Platform", "CLinux",
             ]),
+        floor("APIClient", on: ["Routes", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
         floor("Compose", on: ["Routes", "Model", "DockerAPI", "YAML", "Platform"]),
 
         // Rights of routes; replicated tables and change feed; images; networks; names; the labels that give services host names.
@@ -150,6 +157,7 @@ let package = Package(
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
+        tests("StacksTests", of: ["Stacks", "APIClient", "Compose", "Model", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(
@@ -189,7 +197,8 @@ let package = Package(
             "ManagerTests",
             of: [
                 "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
-                "Proxy", "Volumes", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
+                "Proxy", "Volumes", "Stacks", "APIClient", "Compose", "HTTP", "Model", "DockerAPI", "Channels",
+                "Platform",
             ]),
         tests(
             "DaemonTests",
@@ -202,7 +211,8 @@ let package = Package(
         tests(
             "ClusterctlTests",
             of: [
-                "clusterctl", "Compose", "Discovery", "Store", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+                "clusterctl", "Stacks", "APIClient", "Compose", "Discovery", "Store", "Model", "DockerAPI", "HTTP",
+                "Channels", "Platform",
             ]),
         // Nodes without hosts, for `make bench-scale`.
         .executableTarget(

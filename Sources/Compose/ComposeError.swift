@@ -13,7 +13,7 @@ public struct ComposeError: Error, Sendable, Equatable, CustomStringConvertible 
 }
 
 /// A line of a file.
-public struct Place: Sendable, Hashable, CustomStringConvertible {
+public struct Place: Codable, Sendable, Hashable, CustomStringConvertible {
     /// As users are shown it.
     public let file: String
     /// Counts from 1.
@@ -25,6 +25,11 @@ public struct Place: Sendable, Hashable, CustomStringConvertible {
     }
 
     public var description: String { "\(file):\(line)" }
+
+    enum CodingKeys: String, CodingKey {
+        case file = "File"
+        case line = "Line"
+    }
 }
 
 /// Something that users should know about their files, although it stops nothing.

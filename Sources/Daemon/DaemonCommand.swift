@@ -5,6 +5,7 @@ import Glibc
 import HTTP
 import Model
 import Platform
+import Stacks
 
 /// `clusterd`: one node, from start to stop.
 public enum DaemonCommand {
@@ -62,7 +63,10 @@ public enum DaemonCommand {
         // What is not sent by then is sent after the next start.
         defer { forwarding?.cancel() }
         let gate = EngineAPIRoutes.gate(of: node, audit: audit)
-        let server = HTTPServer(loop: loops.api) { try await gate.respond(to: $0) }
+        let server = HTTPServer(loop: loops.api) { try await GitLogin.respond(to: $0, by: gate) }
+        // Ends with the daemon.
+        let git = Task { await node.git.run(api: { try await gate.respond(to: $0) }, state: { await node.gitState }) }
+        defer { git.cancel() }
         // The API answers before the node is a member again: what takes long says so instead of not being there.
         let certificates = try APICertificates(node)
         for host in configuration.hosts.isEmpty ? [configuration.controlSocket] : configuration.hosts {

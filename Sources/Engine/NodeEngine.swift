@@ -126,7 +126,7 @@ public struct NodeEngine: Sendable {
         defer { containers.imageUses.leave(image.id.description) }
         let records = await containers.list()
         let removal = try await images.remove(name, force: force, collects: collects) { image in
-            records.filter { $0.image == image }.map(\.id)
+            records.filter { $0.usedImages.contains(image) }.map(\.id)
         }
         for _ in removal.untagged { tell("untag", image) }
         if removal.deleted.contains(image.id.description) { tell("delete", image) }

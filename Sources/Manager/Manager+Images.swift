@@ -6,7 +6,9 @@ internal import Store
 /// Images of the nodes, for the leader.
 extension Manager {
     /// The digest of the image that a name with a tag, or an ID, stands for on the nodes that are connected; nil if none has it.
-    public func imageDigest(of name: String) -> String? { dispatcher?.images.directory.digest(of: name) }
+    public func imageDigest(of name: String) -> String? {
+        dispatcher?.images.directory.digest(of: name) ?? ReleaseTags(store.snapshot, for: name).digest(of: name)
+    }
 
     /// Nodes that have an image.
     public func imageHolders(of digest: String) -> [String] {
@@ -48,7 +50,8 @@ extension Manager {
     /// All images of the nodes that are connected, or those of a name with its tag; the newest first.
     public func clusterImages(named name: String?) -> [ClusterImage] {
         guard let directory = dispatcher?.images.directory else { return [] }
-        return PushedImages(store.snapshot, directory).adding(to: directory.all(named: name), named: name)
+        let images = PushedImages(store.snapshot, directory).adding(to: directory.all(named: name), named: name)
+        return ReleaseTags(store.snapshot, for: name).adding(to: images, named: name, directory)
     }
 
     /// The images of a name and those with some digests. A new leader waits a moment for the reports of the nodes: an older image

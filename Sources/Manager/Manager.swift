@@ -12,6 +12,7 @@ public final class Manager: Sendable {
     private struct Term {
         let dispatcher: Dispatcher
         let backups: BackupLoop?
+        let rolloutLogs: RolloutLogs
         let tasks: [Task<Void, Never>]
     }
 
@@ -52,10 +53,12 @@ public final class Manager: Sendable {
     }
 
     /// The Engine API's routes over the cluster's state; to be asked of the leader only.
-    public func router(nodeClient: ClusterAPI.NodeClient? = nil) -> Router {
+    public func router(nodeClient: ClusterAPI.NodeClient? = nil) -> Router { api(nodeClient).router() }
+
+    private func api(_ nodeClient: ClusterAPI.NodeClient?) -> ClusterAPI {
         var api = ClusterAPI(store: store, proposer: proposer, operations: self, now: { [clock] in clock.wall })
-        api.nodeClient = nodeClient
-        return api.router()
+        (api.clock, api.nodeClient) = (clock, nodeClient)
+        return api
     }
 
     // MARK: Leading
@@ -94,17 +97,18 @@ public final class Manager: Sendable {
                 .decode(ControllerCall.Answer.self)
             }
         }
+        let releases = ReleaseLoop(api: api(nodeClient), clock: clock, logs: RolloutLogs())
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
         }
-        // Ended by `stopLeading`: a term has no scope of its own.
-        let tasks: [Task<Void, Never>] = [
-            Task { await planning() }, Task { await dispatcher.run() }, Task { await rotation.run() },
-            Task { await roles.run() }, Task { await scaling.run() }, Task { await errors.run() },
-            Task { await certificates.run() }, Task { await backups?.run() }, Task { await controllers?.run() },
+        let loops: [@Sendable () async -> Void] = [
+            planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run, releases.run,
+            { await backups?.run() }, { await controllers?.run() },
         ]
-        term.withLock { $0 = Term(dispatcher: dispatcher, backups: backups, tasks: tasks) }
+        // Ended by `stopLeading`: a term has no scope of its own.
+        let tasks = loops.map { loop in Task { await loop() } }
+        term.withLock { $0 = Term(dispatcher: dispatcher, backups: backups, rolloutLogs: releases.logs, tasks: tasks) }
     }
 
     /// Stops planning and sends the agents away; no task is touched.
@@ -227,6 +231,9 @@ extension Manager: ClusterOperations {
 
     /// Nil if this manager does not lead.
     public var backupLoop: BackupLoop? { term.withLock { $0?.backups } }
+
+    /// Nil if this manager does not lead.
+    public var rolloutLogs: RolloutLogs? { term.withLock { $0?.rolloutLogs } }
 
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }

@@ -86,6 +86,15 @@ public struct Schema: Sendable {
             indexes: [VolumeIndex.name: { [$0.volume.name] }]),
         TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
         TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
+        TableSchema(
+            of: StackRelease.self, uniqueNames: false, level: CommandLevel.releases,
+            indexes: [
+                ReleaseIndex.stack: { [$0.stack] },
+                ReleaseIndex.underWay: { $0.isUnderWay ? [ReleaseIndex.underWay] : [] },
+            ]),
+        TableSchema(of: ReleaseContent.self, uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: StackSettings.self, uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: GitSettings.self, uniqueNames: false, level: CommandLevel.releases),
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {
@@ -168,4 +177,11 @@ public enum VolumeIndex {
 /// The name of the index of services' versions.
 public enum VersionIndex {
     public static let service = "service"
+}
+
+/// The names of the indexes of stacks' releases.
+public enum ReleaseIndex {
+    public static let stack = "stack"
+    /// Its only key is its name.
+    public static let underWay = "under-way"
 }

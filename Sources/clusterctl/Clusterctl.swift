@@ -1,3 +1,4 @@
+import APIClient
 import Channels
 import Glibc
 import HTTP
@@ -75,22 +76,28 @@ enum Clusterctl {
         let loop = try EventLoop(name: "clusterctl")
         let client = try client(endpoint, destination.tls, loop)
         let token = destination.tls == nil ? nil : environment["CLUSTER_TOKEN"]
-        let engine = Engine(endpoint: endpoint, isSecured: destination.tls != nil, token: token) {
+        let engine = EngineClient(endpoint: endpoint, isSecured: destination.tls != nil, token: token) {
             try await client.send($0)
-        } upgrader: {
-            try await client.upgrade($0)
         }
         return Session(
-            engine: engine, console: console, input: input ?? .standard(loop), format: format,
+            endpoint: endpoint, engine: engine, upgrader: { try await client.upgrade($0) }, console: console,
+            input: input ?? .standard(loop), format: format,
             host: arguments.value("host"), environment: environment)
     }
 
     private static func client(_ endpoint: Endpoint, _ files: TLSFiles?, _ loop: EventLoop) throws -> HTTPClient {
-        guard let files else { return HTTPClient(endpoint.address, loop: loop) }
-        let context = try files.context(for: endpoint.address)
+        guard let files else {
+            switch endpoint.way {
+            case .socket(let address): return HTTPClient(address, loop: loop)
+            case .ssh(let host):
+                return HTTPClient(host: "localhost", name: "\(endpoint)", loop: loop) { try host.connect(loop: loop) }
+            }
+        }
+        let address = try endpoint.securedAddress()
+        let context = try files.context(for: address)
         let limits = HTTPClientLimits()
-        return HTTPClient(host: "\(endpoint.address)", loop: loop, limits: limits) {
-            let stream = try await HTTPClient.connect(to: endpoint.address, loop: loop, limits: limits)
+        return HTTPClient(host: "\(address)", loop: loop, limits: limits) {
+            let stream = try await HTTPClient.connect(to: address, loop: loop, limits: limits)
             return try await TLSStream.handshake(over: stream, context, within: limits.connectTimeout, on: loop)
         }
     }

@@ -5,6 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Commands that change something others depend on.
@@ -90,10 +91,8 @@ import Testing
 
     /// The other way to lose an answer, that of a follower, is tested in `ClusterForwardingTests`.
     @Test func aChangeWithoutAnAnswerIsSaidToBeUnknown() async throws {
-        let engine = Engine(endpoint: try Endpoint("unix:///x"), isSecured: false, token: nil) { _ in
+        let engine = EngineClient(endpoint: try Endpoint("unix:///x"), isSecured: false, token: nil) { _ in
             throw HTTPError(.badGateway, "the server closed the connection without a response")
-        } upgrader: { _ in
-            throw HTTPError(.badGateway, "")
         }
         let change = await #expect(throws: Failure.self) { try await engine.call(.post, ["services", "create"]) }
         #expect(change?.message.contains("may or may not have been made") == true)

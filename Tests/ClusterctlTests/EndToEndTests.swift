@@ -4,6 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Whole command lines over a real unix socket.

@@ -3,6 +3,7 @@ import HTTP
 import Synchronization
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Commands that end as a program in a container does, over a real socket.

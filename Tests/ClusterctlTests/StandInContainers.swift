@@ -4,6 +4,7 @@ import Platform
 import Synchronization
 import TestSupport
 
+@testable import APIClient
 @testable import clusterctl
 
 /// The Engine API's calls for one container, whose program turns lines around: what it reads comes out backwards.

@@ -4,6 +4,7 @@ import Platform
 import Synchronization
 import TestSupport
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Its jobs, secrets, configs, networks and images.

@@ -4,6 +4,7 @@ import Platform
 import Synchronization
 import TestSupport
 
+@testable import APIClient
 @testable import clusterctl
 
 /// The Engine API's shapes over a real socket, with a cluster of two nodes whose tasks run as soon as they are made:

@@ -2,6 +2,7 @@ import HTTP
 import Model
 import Synchronization
 
+@testable import APIClient
 @testable import clusterctl
 
 extension StandInDaemon {

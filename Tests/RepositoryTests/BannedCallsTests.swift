@@ -50,7 +50,9 @@ import Testing
 
     /// These modules take a `TimeSource`, so that their tests move a clock and do not race one.
     @Test func modulesWithAPassedClockUseNoOther() {
-        let modules = ["Agent", "Builder", "Daemon", "Engine", "Images", "Proxy", "Registry", "Volumes"].map {
+        let modules = [
+            "Agent", "APIClient", "Builder", "Daemon", "Engine", "Images", "Proxy", "Registry", "Stacks", "Volumes",
+        ].map {
             "Sources/\($0)/"
         }
         let clocks = [

@@ -1,4 +1,4 @@
-import DockerAPI
+package import DockerAPI
 import Platform
 
 extension ErrorReason {
@@ -14,7 +14,7 @@ extension ErrorReason {
         "loss of quorum": .quorumLoss,
     ]
 
-    init?(status: Int, message: String) {
+    package init?(status: Int, message: String) {
         if let known = Self.words.first(where: { message.contains($0.key) }) {
             self = known.value
         } else if status == 404, message.hasSuffix(" not found") {

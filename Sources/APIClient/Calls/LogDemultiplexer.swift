@@ -2,17 +2,22 @@ import Channels
 
 /// Takes the Engine API's multiplexed stream apart: frames of one byte for the stream, three of zero, a big-endian
 /// length and so many bytes (`application/vnd.docker.multiplexed-stream`).
-struct LogDemultiplexer {
-    enum Stream: UInt8, Sendable {
+package struct LogDemultiplexer {
+    package enum Stream: UInt8, Sendable {
         case input = 0
         case output, error
         /// The daemon's own words about the stream.
         case system
     }
 
-    struct Frame: Equatable, Sendable {
-        var stream: Stream
-        var bytes: [UInt8]
+    package struct Frame: Equatable, Sendable {
+        package var stream: Stream
+        package var bytes: [UInt8]
+
+        package init(stream: Stream, bytes: [UInt8]) {
+            self.stream = stream
+            self.bytes = bytes
+        }
     }
 
     /// Bytes of one frame at most; Docker's are 16 KiB.
@@ -20,10 +25,12 @@ struct LogDemultiplexer {
 
     private var buffer: [UInt8] = []
 
+    package init() {}
+
     /// The frames that the next piece of the stream completes.
     ///
     /// - Throws: `Failure` for anything that is no such stream.
-    mutating func feed(_ piece: [UInt8]) throws(Failure) -> [Frame] {
+    package mutating func feed(_ piece: [UInt8]) throws(Failure) -> [Frame] {
         buffer += piece
         var frames: [Frame] = []
         var start = 0
@@ -45,5 +52,5 @@ struct LogDemultiplexer {
     }
 
     /// Whether the stream ended within a frame.
-    var isTorn: Bool { !buffer.isEmpty }
+    package var isTorn: Bool { !buffer.isEmpty }
 }

@@ -1,52 +1,70 @@
 import HTTP
-import Model
+package import Model
 
 /// A secret or a config, as a command that handles both has it.
-typealias StoredFile = FileObject<EitherKind>
+package typealias StoredFile = FileObject<EitherKind>
 
 /// Either of the two: what is read of one is the same.
-enum EitherKind: FileObjectKind {
-    static let kind = AccessPolicy.Kind.any
-    static let hidesData = true
+package enum EitherKind: FileObjectKind {
+    package static let kind = AccessPolicy.Kind.any
+    package static let hidesData = true
 }
 
 extension FileObject {
     /// The name without what its version adds.
-    var baseName: String { spec.labels?[FileVersionLabel.base] ?? spec.name }
+    package var baseName: String { spec.labels?[FileVersionLabel.base] ?? spec.name }
+
+    /// Whether the containers or the routes of a specification use the file.
+    package func isUsed(as kind: FileKind, by spec: ServiceSpec?) -> Bool {
+        kind.references(spec?.taskTemplate.containerSpec).contains { $0.id == id }
+            || kind.names(inRoutesOf: spec).contains(self.spec.name)
+    }
 
     /// 1 for the object that was made first.
-    var number: Int {
+    package var number: Int {
         guard spec.labels?[FileVersionLabel.base] != nil else { return 1 }
         return spec.labels?[FileVersionLabel.number].flatMap { Int($0) } ?? 1
     }
 }
 
 /// The labels by which `secret update` says whose next version an object is.
-enum FileVersionLabel {
-    static let base = "martlet.version-of"
-    static let number = "martlet.version"
+package enum FileVersionLabel {
+    package static let base = "martlet.version-of"
+    package static let number = "martlet.version"
 }
 
 /// The secrets or the configs that there are.
-struct StoredFiles: Sendable {
-    let kind: FileKind
-    let all: [StoredFile]
+package struct StoredFiles: Sendable {
+    package let kind: FileKind
+    package let all: [StoredFile]
+    private let byBaseName: [String: [StoredFile]]
+    private let byName: [String: StoredFile]
 
-    static func load(_ kind: FileKind, _ session: Session) async throws -> StoredFiles {
-        StoredFiles(kind: kind, all: try await session.engine.fetch([StoredFile].self, [kind.plural]))
+    package init(kind: FileKind, all: [StoredFile]) {
+        self.kind = kind
+        self.all = all
+        byBaseName = Dictionary(grouping: all, by: \.baseName)
+        byName = Dictionary(all.map { ($0.spec.name, $0) }) { first, _ in first }
     }
 
+    package static func load(_ kind: FileKind, _ engine: EngineClient) async throws -> StoredFiles {
+        StoredFiles(kind: kind, all: try await engine.fetch([StoredFile].self, [kind.plural]))
+    }
+
+    /// The object with exactly this name.
+    package func named(_ name: String) -> StoredFile? { byName[name] }
+
     /// All versions of a name, the first one first.
-    func versions(of base: String) -> [StoredFile] {
-        all.filter { $0.baseName == base }.sorted { ($0.number, $0.id) < ($1.number, $1.id) }
+    package func versions(of base: String) -> [StoredFile] {
+        byBaseName[base, default: []].sorted { ($0.number, $0.id) < ($1.number, $1.id) }
     }
 
     /// Finds a file by the newest version of its name, by its exact name, or by its id.
     ///
     /// - Throws: `Failure` where there is none, or several.
-    func find(_ word: String) throws(Failure) -> StoredFile {
+    package func find(_ word: String) throws(Failure) -> StoredFile {
         if let newest = versions(of: word).last { return newest }
-        if let exact = all.first(where: { $0.spec.name == word || $0.id == word }) { return exact }
+        if let exact = named(word) ?? all.first(where: { $0.id == word }) { return exact }
         let matches = word.isEmpty ? [] : all.filter { $0.id.hasPrefix(word) }
         guard matches.count <= 1 else { throw Failure("the ID prefix \(word) matches several \(kind.plural)") }
         guard let match = matches.first else {

@@ -1,9 +1,9 @@
-import Model
+package import Model
 import Platform
 
 /// How far a service is from what is wanted, told from one reading of the cluster. Pure: the waiting is elsewhere.
-struct Convergence: Equatable {
-    enum Verdict: Equatable {
+package struct Convergence: Equatable {
+    package enum Verdict: Equatable {
         case converging
         case converged
         /// The canaries run, and the others wait for somebody to promote them.
@@ -13,53 +13,53 @@ struct Convergence: Equatable {
     }
 
     /// One slot, or one node of a global service.
-    struct Line: Equatable {
-        var place: String
-        var taskID: String
+    package struct Line: Equatable {
+        package var place: String
+        package var taskID: String
         /// `web.1`
-        var name: String
-        var state: TaskState
-        var node: String
+        package var name: String
+        package var state: TaskState
+        package var node: String
         /// Why it waits or failed, or else why the task before it failed.
-        var reason: String
+        package var reason: String
         /// Whether `reason` belongs to an earlier task of this place.
         var isReasonOfEarlierTask = false
         /// Whether `reason` is why a node could not prepare a task.
         var isRejection = false
-        var isDone: Bool
+        package var isDone: Bool
         /// How often tasks of this place failed since it is looked at.
-        var failures: Int
+        package var failures: Int
         /// And ever, as far as the cluster remembers.
         var allFailures: Int
         /// How often tasks of this place ended with status 0 since it is looked at, and are restarted all the same.
-        var exits = 0
+        package var exits = 0
         /// The last that failed since; it may have a log.
         var failedTaskID: String?
     }
 
     /// The name of the service.
-    var name: String
-    var lines: [Line]
+    package var name: String
+    package var lines: [Line]
     /// Tasks that should run.
-    var desired: Int
-    var done: Int { lines.count { $0.isDone } }
-    var verdict: Verdict
+    package var desired: Int
+    package var done: Int { lines.count { $0.isDone } }
+    package var verdict: Verdict
     /// Whether the tasks are meant to end.
-    var isJob: Bool
+    package var isJob: Bool
     /// Whether each node has one.
-    var isGlobal: Bool
+    package var isGlobal: Bool
     /// The managers' message about an update that does not go on as asked.
-    var note: String?
+    package var note: String?
 
     /// Failures or exits of one place after which waiting any longer would only hide them.
-    static let patience = 3
+    package static let patience = 3
 
     /// - Parameters:
     ///   - former: tasks that had ended before anybody waited.
     ///   - service: as read with `status=true`.
     ///   - tasks: those of the service's present specification, ended ones included.
     ///   - nodes: names by id.
-    init(service: Service, tasks: [ClusterTask], nodes: [String: String], former: Set<String> = []) {
+    package init(service: Service, tasks: [ClusterTask], nodes: [String: String], former: Set<String> = []) {
         name = service.name ?? service.id
         isJob = service.spec.isJob
         isGlobal = service.spec.mode?.global != nil || service.spec.mode?.globalJob != nil
@@ -156,14 +156,14 @@ struct Convergence: Equatable {
     }
 
     /// Whether all tasks have done their work, and none can fail any more.
-    var isOver: Bool { desired == 0 || (!lines.isEmpty && lines.allSatisfy { $0.state == .complete }) }
+    package var isOver: Bool { desired == 0 || (!lines.isEmpty && lines.allSatisfy { $0.state == .complete }) }
 
     /// Tasks that have failed, or done their work.
-    static func ended(_ tasks: [ClusterTask]) -> Set<String> {
+    package static func ended(_ tasks: [ClusterTask]) -> Set<String> {
         Set(tasks.filter { failures.contains($0.status.state) || $0.status.state == .complete }.map(\.id))
     }
 
-    static let failures: Set<TaskState> = [.failed, .rejected]
+    package static let failures: Set<TaskState> = [.failed, .rejected]
 
     private static func age(_ task: ClusterTask) -> (Timestamp, String) { (task.createdAt, task.id) }
 }

@@ -2,13 +2,13 @@ import Model
 import Platform
 
 /// A service's convergence in words.
-enum ConvergenceView {
+package enum ConvergenceView {
     /// The most tasks shown at once where lines are drawn over.
     private static let screenful = 15
     private static let barWidth = 20
 
     /// Lines to show in place: what does not run yet goes first where not all fits.
-    static func screen(_ convergence: Convergence) -> [String] {
+    package static func screen(_ convergence: Convergence) -> [String] {
         let waiting = convergence.lines.filter { !$0.isDone }
         let shown = convergence.lines.count <= screenful ? convergence.lines : Array(waiting.prefix(screenful))
         var lines = ["\(bar(convergence)) \(heading(convergence))"] + shown.map { "  " + progress($0) }
@@ -18,7 +18,7 @@ enum ConvergenceView {
     }
 
     /// Lines for a log, where each is printed once: every task. What is tried again is told by its failures only.
-    static func plain(_ convergence: Convergence) -> [String] {
+    package static func plain(_ convergence: Convergence) -> [String] {
         convergence.lines.map { line in
             guard !line.isDone, line.failures > 0, line.state != .pending else { return progress(line) }
             return "\(line.name)  \(failures(line))" + (line.isRejection ? "" : ": \(line.reason)")
@@ -33,12 +33,12 @@ enum ConvergenceView {
         line.isReasonOfEarlierTask && line.failures == 0 ? state(line) : text(line, withReason: !line.isRejection)
     }
 
-    static func summary(_ convergence: Convergence) -> String {
+    package static func summary(_ convergence: Convergence) -> String {
         "\(convergence.done) of \(convergence.desired) \(convergence.isJob ? "complete" : "running")"
     }
 
     /// `web.1  preparing on host1`, with the reason where one is known.
-    static func text(_ line: Convergence.Line, withReason: Bool = true) -> String {
+    package static func text(_ line: Convergence.Line, withReason: Bool = true) -> String {
         var text = state(line)
         guard !line.isDone else { return text }
         if line.isReasonOfEarlierTask {

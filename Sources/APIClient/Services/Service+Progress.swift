@@ -1,20 +1,20 @@
-import Model
+package import Model
 import Platform
 
 /// How far a service and its update have come. For services that were read with `status=true`.
 extension Service {
     /// Whether fewer tasks run than should. Tasks that have completed and are not restarted count as done.
-    var lacksTasks: Bool {
+    package var lacksTasks: Bool {
         guard let status = serviceStatus, status.runningTasks < status.desiredTasks else { return false }
         let isRestarted = spec.taskTemplate.restartPolicy?.condition ?? .any == .any
         return spec.isJob || isRestarted || status.completedTasks < status.desiredTasks - status.runningTasks
     }
 
     /// Whether its update or rollback has stopped, after a failure or for the promotion of canaries.
-    var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
+    package var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
 
     /// The state of an update or rollback that has not ended, with the next step if it waits for a person. Nil if there is none.
-    var updateText: String? {
+    package var updateText: String? {
         guard let status = updateStatus else { return nil }
         let name = name ?? id
         if status.awaitsPromotion == true {
@@ -31,5 +31,22 @@ extension Service {
                 + (mayRollBack ? ", or run 'clusterctl service rollback \(name)'" : "")
         default: return nil
         }
+    }
+}
+
+extension Service {
+    /// Why deploying the service runs nothing yet; nil if it does.
+    package var reasonToWait: String? {
+        if spec.isStopped { return "\(name ?? id) is stopped" }
+        if let member = spec.group, member.role == .before {
+            return "\(name ?? id) runs before the tasks of \(member.service) start"
+        }
+        guard spec.isJob, let status = jobStatus, status.iteration.index == 0, status.lastExecution == nil else {
+            return nil
+        }
+        let name = name ?? id
+        if let schedule = spec.labels?["martlet.schedule"] { return "\(name) runs when its schedule says: \(schedule)" }
+        guard spec.labels?["martlet.job.parameters"] != nil else { return nil }
+        return "\(name) waits for 'clusterctl job run \(name)'"
     }
 }

@@ -1,9 +1,9 @@
-import Model
+package import Model
 import Platform
 
 extension Service {
     /// `replicated`, `global`, `replicated job` or `global job`.
-    var modeText: String {
+    package var modeText: String {
         if spec.mode?.global != nil { return "global" }
         if spec.mode?.replicatedJob != nil { return "replicated job" }
         if spec.mode?.globalJob != nil { return "global job" }
@@ -11,7 +11,7 @@ extension Service {
     }
 
     /// `2/3`: tasks that run, of those that should. Of jobs, also how many have completed.
-    var replicasText: String {
+    package var replicasText: String {
         let desired = serviceStatus?.desiredTasks ?? spec.mode?.replicated?.replicas ?? 0
         let text = "\(serviceStatus?.runningTasks ?? 0)/\(desired)"
         guard spec.isJob else { return text }
@@ -20,7 +20,7 @@ extension Service {
     }
 
     /// `*:8080->80/tcp, *:53->53/udp (host)`: those in host mode are open only on nodes that run a task.
-    var portsText: String {
+    package var portsText: String {
         let local = LocalPorts(of: spec)
         return (endpoint.ports ?? spec.endpointSpec?.ports ?? []).map { port in
             port.text(local) + (port.publishMode == .host ? " (host)" : "")
@@ -30,7 +30,7 @@ extension Service {
 
 extension Service {
     /// One sentence for each port that does not lead to the service everywhere. For a service read with `status=true`.
-    func portWarnings(nodes: [String: String]) -> [String] {
+    package func portWarnings(nodes: [String: String]) -> [String] {
         let taken = serviceStatus?.takenPorts ?? []
         let ports = Set(taken.map { "\($0.port)/\($0.transport.rawValue)" })
         return ports.sorted().map { port in
@@ -44,15 +44,15 @@ extension Service {
 
 extension ServiceSpec {
     /// The image without the digest that may be behind its tag.
-    var imageText: String { PinnedImage(taskTemplate.containerSpec?.image ?? "").withoutManifest }
+    package var imageText: String { PinnedImage(taskTemplate.containerSpec?.image ?? "").withoutManifest }
 }
 
 extension PortConfig {
     /// `*:8080->80/tcp`, as Docker prints a published port.
-    var text: String { text(nil) }
+    package var text: String { text(nil) }
 
     /// `127.0.0.1:8080->80/tcp` if it is one of the service's local ports.
-    func text(_ local: LocalPorts?) -> String {
+    package func text(_ local: LocalPorts?) -> String {
         let address = local?.contains(self) == true ? "127.0.0.1" : "*"
         return "\(address):\(publishedPort.map { "\($0)" } ?? "")->\(targetPort)/\((transport ?? .tcp).rawValue)"
     }

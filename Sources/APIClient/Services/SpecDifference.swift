@@ -1,13 +1,13 @@
-import Model
+package import Model
 import Platform
 
 /// One setting in which two specifications of a service differ.
-struct SpecDifference: Equatable {
+package struct SpecDifference: Equatable {
     /// As the Engine API names it: `ContainerSpec.Image`.
-    var path: String
-    var text: String
+    package var path: String
+    package var text: String
     /// Whether the tasks of the service are replaced for it.
-    var replacesTasks: Bool
+    package var replacesTasks: Bool
 
     /// Arrays whose order means nothing.
     private static let sets: Set<String> = [
@@ -25,7 +25,7 @@ struct SpecDifference: Equatable {
     private static let longestValue = 60
 
     /// The settings in which the later specification differs; members that say nothing are as good as none.
-    static func list(_ earlier: ServiceSpec, _ later: ServiceSpec) throws -> [SpecDifference] {
+    package static func list(_ earlier: ServiceSpec, _ later: ServiceSpec) throws -> [SpecDifference] {
         var result: [SpecDifference] = []
         var (earlier, later) = (earlier, later)
         // Managers fill it in. That of `HostConfig` is the user's.
@@ -105,7 +105,8 @@ struct SpecDifference: Equatable {
         case "Secrets", "Configs": text = value["SecretName"]?.text ?? value["ConfigName"]?.text ?? ""
         case "Mounts":
             let unnamed = value["Type"]?.text == "tmpfs" ? "tmpfs" : "new volume"
-            text = "\(value["Source"]?.text ?? unnamed) on \(value["Target"]?.text ?? "")"
+            text =
+                "\(value["ImageOptions"]?["Subpath"]?.text ?? value["Source"]?.text ?? unnamed) on \(value["Target"]?.text ?? "")"
         case "Ports":
             let published = value["PublishedPort"].map { "\($0.plain)->" } ?? ""
             text = "\(published)\(value["TargetPort"]?.plain ?? "")/\(value["Protocol"]?.text ?? "tcp")"

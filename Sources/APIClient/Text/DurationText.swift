@@ -1,12 +1,12 @@
-import Platform
+package import Platform
 
 /// Durations as users write them and as Docker prints them.
-enum DurationText {
+package enum DurationText {
     /// Nanoseconds of `1m30s`; see `Quantity`.
-    static func parse(_ text: String) -> Int64? { Quantity.nanoseconds(text) }
+    package static func parse(_ text: String) -> Int64? { Quantity.nanoseconds(text) }
 
     /// `1m30s`, `250ms`: nanoseconds as users write them, without rounding.
-    static func exact(_ nanoseconds: Int64) -> String {
+    package static func exact(_ nanoseconds: Int64) -> String {
         let units: [(String, UInt64)] = [
             ("h", 3_600_000_000_000), ("m", 60_000_000_000), ("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000),
             ("ns", 1),
@@ -20,7 +20,7 @@ enum DurationText {
     }
 
     /// `3 minutes`, `About an hour`: the largest unit that says something, as Docker words it.
-    static func human(_ duration: Duration) -> String {
+    package static func human(_ duration: Duration) -> String {
         let seconds = duration.components.seconds
         let minutes = seconds / 60
         let hours = (seconds + 1800) / 3600
@@ -40,12 +40,12 @@ enum DurationText {
     }
 
     /// `3 minutes ago`; empty for an instant that never was.
-    static func ago(_ instant: Timestamp, now: Timestamp) -> String {
+    package static func ago(_ instant: Timestamp, now: Timestamp) -> String {
         instant == .zero ? "" : human(now - instant) + " ago"
     }
 
     /// `1.2 s`, for what was measured.
-    static func seconds(_ duration: Duration) -> String {
+    package static func seconds(_ duration: Duration) -> String {
         let (seconds, attoseconds) = duration.components
         let tenths = attoseconds / 100_000_000_000_000_000
         return "\(seconds).\(tenths) s"

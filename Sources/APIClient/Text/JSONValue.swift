@@ -2,7 +2,7 @@ import FoundationEssentials
 import Platform
 
 /// Any JSON, for what is shown as it came.
-enum JSONValue: Sendable {
+package enum JSONValue: Sendable {
     case null
     case bool(Bool)
     case integer(Int64)
@@ -12,32 +12,32 @@ enum JSONValue: Sendable {
     case object([String: JSONValue])
 
     /// The member of an object; nil if there is none, or it is null.
-    subscript(_ name: String) -> JSONValue? {
+    package subscript(_ name: String) -> JSONValue? {
         guard case .object(let members) = self, let value = members[name], value != .null else { return nil }
         return value
     }
 
-    var text: String? {
+    package var text: String? {
         if case .string(let text) = self { text } else { nil }
     }
 
-    var integer: Int64? {
+    package var integer: Int64? {
         if case .integer(let number) = self { number } else { nil }
     }
 
-    var array: [JSONValue]? {
+    package var array: [JSONValue]? {
         if case .array(let values) = self { values } else { nil }
     }
 
     /// The object with one member set.
-    func setting(_ name: String, _ value: JSONValue) -> JSONValue {
+    package func setting(_ name: String, _ value: JSONValue) -> JSONValue {
         guard case .object(var members) = self else { return self }
         members[name] = value
         return .object(members)
     }
 
     /// The value in a template's output: text without quotes, anything else as JSON on one line.
-    var plain: String {
+    package var plain: String {
         switch self {
         case .null: ""
         case .string(let text): text
@@ -45,11 +45,11 @@ enum JSONValue: Sendable {
         }
     }
 
-    var compact: String { encoded([.sortedKeys, .withoutEscapingSlashes]) }
+    package var compact: String { encoded([.sortedKeys, .withoutEscapingSlashes]) }
 
     /// Indented, keys sorted.
     /// What is empty is not broken into lines, as the encoder does it; no text has line breaks of its own in it.
-    var pretty: String {
+    package var pretty: String {
         encoded([.sortedKeys, .withoutEscapingSlashes, .prettyPrinted])
             .replacing(#/([\[{])\n\n *([\]}])/#) { "\($0.output.1)\($0.output.2)" }
     }
@@ -65,7 +65,7 @@ enum JSONValue: Sendable {
 
 /// Texts are equal when their bytes are.
 extension JSONValue: Hashable {
-    static func == (one: JSONValue, other: JSONValue) -> Bool {
+    package static func == (one: JSONValue, other: JSONValue) -> Bool {
         switch (one, other) {
         case (.null, .null): true
         case (.bool(let one), .bool(let other)): one == other
@@ -79,7 +79,7 @@ extension JSONValue: Hashable {
     }
 
     /// Equal texts have equal hashes; others may have them too.
-    func hash(into hasher: inout Hasher) {
+    package func hash(into hasher: inout Hasher) {
         switch self {
         case .null: break
         case .bool(let value): hasher.combine(value)
@@ -94,13 +94,13 @@ extension JSONValue: Hashable {
 
 extension JSONValue {
     /// The JSON that a value is written as.
-    init(encoding value: some Encodable) throws {
+    package init(encoding value: some Encodable) throws {
         self = try JSONDecoder().decode(JSONValue.self, from: JSONEncoder().encode(value))
     }
 }
 
 extension JSONValue: Codable {
-    init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if container.decodeNil() {
             self = .null
@@ -119,7 +119,7 @@ extension JSONValue: Codable {
         }
     }
 
-    func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {
         case .null: try container.encodeNil()
@@ -134,11 +134,11 @@ extension JSONValue: Codable {
 }
 
 /// A decoded object together with all that came, for `--format json` and templates.
-struct Fetched<Value: Decodable & Sendable>: Decodable, Sendable {
-    var value: Value
-    var raw: JSONValue
+package struct Fetched<Value: Decodable & Sendable>: Decodable, Sendable {
+    package var value: Value
+    package var raw: JSONValue
 
-    init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         value = try Value(from: decoder)
         raw = try JSONValue(from: decoder)
     }

@@ -8,6 +8,8 @@ public struct ContainerOutline: Sendable {
     public enum Mount: Sendable {
         case memory
         case volume(String, hasDriverOptions: Bool)
+        /// Files of an image.
+        case image
         /// A bind mount, or a mount of an unknown type.
         case path(String)
     }
@@ -31,7 +33,7 @@ public struct ContainerOutline: Sendable {
             switch mount {
             case .path(let path): reach.append(.path(path))
             case .volume(let name, hasDriverOptions: true): reach.append(.volume(name))
-            case .memory, .volume: break
+            case .memory, .image, .volume: break
             }
         }
         if isOnHostNetwork { reach.append(.hostNetwork) }

@@ -17,6 +17,7 @@ extension ContainerSpecification {
         groups = spec.groups ?? []
         hasTerminal = spec.tty ?? false
         isStdinOpen = spec.openStdin ?? false
+        if task.labels?[LifetimeLabel.command] != nil { closesStdinAfterFirst = true }
         stopSignal = spec.stopSignal
         if let grace = spec.stopGracePeriod { stopGrace = .nanoseconds(max(0, grace)) }
         healthCheck = spec.healthcheck
@@ -60,6 +61,7 @@ extension ContainerMount {
             mustBeReadOnlyBelow = options.readOnlyForceRecursive
         }
         if mount.type ?? .volume == .volume { volume = use }
+        image = mount.imageOptions?.subpath.map(ImageUse.init)
     }
 }
 

@@ -273,7 +273,7 @@ public actor Worker {
             throw EngineError(.unsupported, "the task has no container")
         }
         // Before the others' turn is taken: it may last.
-        try await fetchImage(spec.image, for: task)
+        for image in [spec.image] + task.spec.mountedImages { try await fetchImage(image, for: task) }
         await preparations.enter()
         defer { preparations.leave() }
         // Hundreds may have waited for their turn, and been given up meanwhile.

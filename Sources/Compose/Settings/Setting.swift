@@ -21,6 +21,8 @@ struct Setting: Sendable {
     var change: Change?
     /// Where it was written.
     var place: Place
+    /// For the source of a bind mount: whether the file has a relative path.
+    var wasRelative = false
 
     init(_ content: Content, change: Change? = nil, at place: Place) {
         self.content = content

@@ -50,6 +50,7 @@ extension SettingReader {
         case .volumes:
             if fields["type"]?.text == "bind", let source = fields["source"], let path = source.text {
                 fields["source"] = Setting(folders.resolve(path), at: source.place)
+                fields["source"]?.wasRelative = !path.hasPrefix(bytes: "/")
             }
         case .ports: fields["protocol"] = fields["protocol"] ?? Setting("tcp", at: entry.place)
         default: break
@@ -106,7 +107,7 @@ extension SettingReader {
         let isPath = [".", "/", "~"].contains { parts[0].hasPrefix(bytes: $0) }
         var volume = Fields()
         volume["type"] = Setting(isPath ? "bind" : "volume", at: place)
-        volume["source"] = Setting(isPath ? folders.resolve(parts[0]) : parts[0], at: place)
+        volume["source"] = Setting(parts[0], at: place)
         volume["target"] = Setting(parts[1], at: place)
         for option in parts.count > 2 ? parts[2].split(byte: ",").map(String.init) : [] {
             switch option {
@@ -120,6 +121,6 @@ extension SettingReader {
             default: throw ComposeError("\(path): unknown option '\(option)' in '\(text)'", at: place)
             }
         }
-        return Setting(.fields(volume), at: place)
+        return completed(Setting(.fields(volume), at: place), .volumes)
     }
 }

@@ -14,6 +14,7 @@ extension Stack {
         if settings["models"] != nil {
             notices.append(Notice("not supported", key: "models", at: settings["models"]?.place))
         }
+        rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }
         var files = StackFiles(names: names, sources: sources, settings: settings)
@@ -23,6 +24,8 @@ extension Stack {
             var conversion = ServiceConversion(key, setting, in: settings, names: names)
             found.append(try conversion.service(&files))
             found += conversion.steps
+            relativeSources.formUnion(
+                (setting["volumes"]?.list ?? []).compactMap { $0["source"] }.filter(\.wasRelative).compactMap(\.text))
             usedNetworks.formUnion(conversion.networks)
             notices += conversion.notices
         }
@@ -39,6 +42,15 @@ extension Stack {
         self.files = files.used
         notices += files.notices
         Self.waitForCompletion(&services)
+    }
+
+    private static func rollsBack(_ action: Setting?) throws(ComposeError) -> Bool {
+        guard let action, let text = action.text else { return false }
+        guard ["pause", "rollback"].contains(text) else {
+            throw ComposeError(
+                "x-martlet.failure_action must be pause or rollback, not '\(text.prefix(100))'", at: action.place)
+        }
+        return text == "rollback"
     }
 
     /// Services reach each other by their names in the file, so these must not clash.

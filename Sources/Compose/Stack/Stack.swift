@@ -1,7 +1,10 @@
 public import Model
+import Platform
 
 /// The objects of a cluster that a project describes, as `docker stack deploy` would make them.
-public struct Stack: Sendable {
+///
+/// Releases store its JSON, which leaves out builds and notices.
+public struct Stack: Codable, Sendable {
     /// Says which stack an object belongs to.
     public static let nameLabel = StackLabel.name
     /// The image of a service as its file names it.
@@ -22,20 +25,39 @@ public struct Stack: Sendable {
     /// Networks that services use.
     public internal(set) var networks: [StackNetwork] = []
     /// Secrets and configs that services use, secrets first.
-    public internal(set) var files: [StackFile] = []
+    public var files: [StackFile] = []
     /// Each after those that it depends on.
-    public internal(set) var services: [StackService] = []
+    public var services: [StackService] = []
     /// Notices for users, such as settings that a cluster does not support.
     public internal(set) var notices: [Notice] = []
+    /// The absolute paths of the bind mounts that the files name by relative ones.
+    public internal(set) var relativeSources: Set<String> = []
+    /// Whether a release that fails is rolled back as a whole.
+    public var rollsBack = false
     /// By kind and name: `network shop_back`.
     var places: [String: Place] = [:]
 
+    /// Whether a text can be the name of a stack, with which the names of its services begin.
+    public static func isName(_ text: String) -> Bool {
+        (1..<StackNames.limit).contains(text.utf8.count) && text.utf8.first != UInt8(ascii: "-")
+            && text.utf8.allSatisfy { $0.isAlphanumeric || "-_".utf8.contains($0) }
+    }
+
     /// Where the files define a `network`, `secret` or `config`, by its name in the cluster. Nil if they do not.
     public func place(of kind: String, _ name: String) -> Place? { places["\(kind) \(name)"] }
+
+    enum CodingKeys: String, CodingKey {
+        case name = "Name"
+        case networks = "Networks"
+        case files = "Files"
+        case services = "Services"
+        case rollsBack = "RollsBack"
+        case places = "Places"
+    }
 }
 
 /// A network of a stack.
-public struct StackNetwork: Sendable, Equatable {
+public struct StackNetwork: Codable, Sendable, Equatable {
     /// In the cluster.
     public var name: String
     /// Whether it must exist already.
@@ -49,12 +71,23 @@ public struct StackNetwork: Sendable, Equatable {
     public var ipam: IPAMConfiguration?
 
     init(name: String) { self.name = name }
+
+    enum CodingKeys: String, CodingKey {
+        case name = "Name"
+        case isExternal = "External"
+        case isInternal = "Internal"
+        case isAttachable = "Attachable"
+        case hasIPv6 = "EnableIPv6"
+        case options = "Options"
+        case labels = "Labels"
+        case ipam = "IPAM"
+    }
 }
 
 /// A secret or a config of a stack.
-public struct StackFile: Sendable, Equatable {
+public struct StackFile: Codable, Sendable, Equatable {
     /// Which of the two.
-    public enum Kind: String, Sendable { case secret, config }
+    public enum Kind: String, Codable, Sendable { case secret, config }
 
     public var kind: Kind
     /// Its name in the cluster and its content, which is nil if it must be there already.
@@ -62,12 +95,18 @@ public struct StackFile: Sendable, Equatable {
     public var isExternal: Bool { spec.data == nil }
     /// Whether the name is the user's, so that it does not change with the content.
     public var hasOwnName: Bool
+
+    enum CodingKeys: String, CodingKey {
+        case kind = "Kind"
+        case spec = "Spec"
+        case hasOwnName = "HasOwnName"
+    }
 }
 
 /// A service of a stack.
-public struct StackService: Sendable {
+public struct StackService: Codable, Sendable {
     /// The state of a service that another one waits for.
-    public enum Condition: String, Sendable, CaseIterable {
+    public enum Condition: String, Codable, Sendable, CaseIterable {
         case started = "service_started"
         case healthy = "service_healthy"
         case completed = "service_completed_successfully"
@@ -89,15 +128,33 @@ public struct StackService: Sendable {
 
     /// Where the files have a setting, or else where they define the service.
     public func place(of field: SpecField?) -> Place { field.flatMap { places[$0] ?? places[$0.whole] } ?? place }
+
+    /// Its name in the cluster.
+    public var name: String { spec.name ?? "" }
+
+    enum CodingKeys: String, CodingKey {
+        case key = "Key"
+        case place = "Place"
+        case spec = "Spec"
+        case dependencies = "DependsOn"
+        case portRanges = "PortRanges"
+        case places = "Places"
+    }
 }
 
 /// A container port that is published at free ports of a range.
-public struct StackPortRange: Sendable, Equatable {
+public struct StackPortRange: Codable, Sendable, Equatable {
     /// Without its published port.
     public var port: PortConfig
     public var published: ClosedRange<UInt32>
     /// Whether it is open on 127.0.0.1 alone.
     public var isLocal: Bool
+
+    enum CodingKeys: String, CodingKey {
+        case port = "Port"
+        case published = "Published"
+        case isLocal = "Local"
+    }
 }
 
 /// How the image of a service is built.

@@ -9,6 +9,7 @@ import Model
 import Platform
 import Proxy
 import Registry
+import Stacks
 import Volumes
 
 /// Every route of a node: those about itself, those about containers, and those that the leader answers.
@@ -37,6 +38,7 @@ enum EngineAPIRoutes {
             UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
             networks.register(in: &routes)
+            node.git.register(in: &routes)
             MissingCalls.register(in: &routes)
         }
         let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
@@ -53,6 +55,8 @@ enum EngineAPIRoutes {
             routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }
             routes.intercept(.post, "/services/{id}/update") { try await names.respond(to: $0) }
             routes.intercept(.post, "/cluster/services/plan") { try await names.plan($0) }
+            let releases = ReleaseImages(names: names, cluster: cluster)
+            routes.intercept(.post, "/cluster/stacks/{name}/releases") { try await releases.respond(to: $0) }
         } else {
             routes.intercept(.get, "/cluster/images") { _ in
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
@@ -73,14 +77,18 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for its images, its volumes and its access log.
+    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes and its access log.
     static func containerHandler(
-        for engine: NodeEngine, _ volumes: NodeVolumeWork?, _ configuration: DaemonConfiguration, time: any TimeSource
+        for engine: NodeEngine, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?,
+        _ configuration: DaemonConfiguration, time: any TimeSource
     )
         -> HTTPHandler
     {
         let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
-        let table = Self.table(of: containerRoutes(of: engine))
+        let builds = APIRoutes { BuildRoutes(builder: builder).register(in: &$0) }.node.all.filter {
+            $0.pattern == "/build"
+        }
+        let table = Self.table(of: containerRoutes(of: engine) + builds)
         let images = DistributionRoutes(images: engine.images)
         let volumes = volumes.map { NodeVolumeRoutes($0).router }
         return { request in
@@ -88,7 +96,8 @@ enum EngineAPIRoutes {
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             guard let match = try? table.match(request) else {
-                throw HTTPError(.forbidden, "managers may only ask about single containers and for images here")
+                throw HTTPError(
+                    .forbidden, "managers may only ask about single containers, and for builds and images here")
             }
             return try await match.respond(to: request, with: match.value.handler)
         }

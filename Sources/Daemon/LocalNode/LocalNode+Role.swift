@@ -2,6 +2,7 @@ import DockerAPI
 import HTTP
 import Manager
 import Model
+import Stacks
 import Store
 
 /// The node's part in its cluster, as the routes of the API ask for it.
@@ -49,6 +50,18 @@ extension LocalNode {
         get async {
             await waitUntilStarted()
             return await membership?.manager != nil
+        }
+    }
+
+    /// The stacks as this manager knows them; nil on other nodes.
+    var gitState: GitHost.ClusterState? {
+        get async {
+            guard let role = await membership?.manager else { return nil }
+            let snapshot = role.store.snapshot
+            return GitHost.ClusterState(
+                settings: snapshot.all(StackSettings.self),
+                pushed: Set(snapshot.all(StackRelease.self) { $0.source != nil }.map(\.stack)),
+                isLeading: await role.isLeading)
         }
     }
 

@@ -8,6 +8,7 @@ import Model
 import Names
 import Platform
 import Registry
+import Stacks
 import Store
 import Volumes
 
@@ -23,6 +24,7 @@ actor LocalNode {
     private let containers: HTTPServer
     nonisolated let builder: ImageBuilder
     nonisolated let images: ClusterImages
+    nonisolated let git: GitHost
     private let volumes: NodeVolumeWork?
     private var volumeUpkeep: Task<Void, Never>?
     private let loops: Loops
@@ -69,10 +71,13 @@ actor LocalNode {
         self.configuration = configuration
         self.agent = agent
         self.loops = loops
+        builder = ImageBuilder(engine: agent.engine)
+        git = GitHost(
+            directory: configuration.dataDirectory + "/git", runDirectory: configuration.runDirectory, loop: loops.api)
         containers = HTTPServer(
             loop: loops.cluster,
-            handler: EngineAPIRoutes.containerHandler(for: agent.engine, volumes, configuration, time: loops.time))
-        builder = ImageBuilder(engine: agent.engine)
+            handler: EngineAPIRoutes.containerHandler(
+                for: agent.engine, builder, volumes, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
         discovery = DiscoveryNode(

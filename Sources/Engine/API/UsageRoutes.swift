@@ -120,7 +120,7 @@ public struct UsageRoutes: Sendable {
     private func pruneImages(_ request: HTTPRequest) async throws -> HTTPResponse {
         let filters = try PruneFilters(request, besides: ["dangling"], now: node.time.wall)
         let onlyUntagged = try filters.filters.truth("dangling") ?? true
-        let used = Set(await node.containers.list().map(\.image))
+        let used = Set(await node.containers.list().flatMap(\.usedImages))
         let before = await node.images.layerSizes()
         var deleted: [[String: String]] = []
         for image in await node.images.list() where !used.contains(image.id) && (image.tags.isEmpty || !onlyUntagged) {

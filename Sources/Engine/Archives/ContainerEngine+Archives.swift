@@ -60,7 +60,7 @@ extension ContainerEngine {
     /// The binds and volumes among the mounts, those with the shortest targets first.
     private static func binds(_ mounts: [ContainerMount]) -> [ContainerFileSystem.Bind] {
         let binds = mounts.compactMap { mount in
-            (mount.type == "bind" ? mount.source : mount.volume?.path).map {
+            (mount.type == "bind" ? mount.source : mount.volume?.path ?? mount.image?.path).map {
                 ContainerFileSystem.Bind(
                     source: $0, subpath: mount.volume?.subpath, target: mount.target, isReadOnly: mount.isReadOnly)
             }

@@ -12,7 +12,7 @@ extension ContainerEngine {
     /// Creates a container for a caller of the API, who may be kept from reaching the node.
     func create(_ specification: ContainerSpecification, within limit: ReachLimit) async throws -> ContainerRecord {
         try await checkDevices(of: specification)
-        let (record, image) = try await enroll(specification, within: limit)
+        let (record, image) = try await enroll(try await findingMountedImages(of: specification), within: limit)
         let (id, specification) = (record.id, record.specification)
         do {
             try await checkBindSources(of: specification, createsMissing: false)

@@ -26,6 +26,7 @@ extension ContainerEngine {
         outline.mounts = specification.mounts.map { mount -> ContainerOutline.Mount in
             switch mount.type {
             case "tmpfs": return .memory
+            case "image": return .image
             case "volume":
                 let name = mount.source ?? ""
                 let existing = volumes.volume(name).map { $0.isLocal && !$0.options.isEmpty } ?? false

@@ -63,6 +63,13 @@ extension RuntimeConfigurationBuilder {
                 throw EngineError(.unsupported, "the volume \(mount.source ?? "") is not available on this node")
             }
             return bind(mount, path)
+        case "image":
+            guard let path = mount.image?.path else {
+                throw EngineError(.invalid, "the mount at \(mount.target) names no files of an image")
+            }
+            return Mount(
+                destination: mount.target, type: "bind", source: path,
+                options: ["bind", "rprivate", "ro", "nosuid", "nodev"])
         case "tmpfs": return temporary(mount)
         case let other:
             throw EngineError(.unsupported, "mounts of type \(other.prefix(40)) are not supported by this node")

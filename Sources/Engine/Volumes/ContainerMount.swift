@@ -47,6 +47,8 @@ public struct ContainerMount: Codable, Sendable, Equatable {
     public var tmpfsOptions: [String]?
     /// For `volume`; nil takes all defaults.
     public var volume: VolumeUse?
+    /// For `image`.
+    public var image: ImageUse?
 
     public init(
         type: String, source: String? = nil, target: String, isReadOnly: Bool = false, sizeBytes: Int64? = nil,
@@ -62,6 +64,18 @@ public struct ContainerMount: Codable, Sendable, Equatable {
 
     /// The volume's name, if it is one.
     public var volumeName: String? { type == "volume" ? source : nil }
+}
+
+/// The part of an image that a container mounts.
+public struct ImageUse: Codable, Sendable, Equatable {
+    /// A file or directory at the top of the image's only layer.
+    public var subpath: String
+    /// The image's ID, known once the container is created.
+    public var id: String?
+    /// Where the part is on the host, known once the container is created.
+    public var path: String?
+
+    public init(subpath: String) { self.subpath = subpath }
 }
 
 /// How a container uses a volume, and how the volume is made if it does not exist.

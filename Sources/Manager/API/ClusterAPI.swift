@@ -11,6 +11,7 @@ public struct ClusterAPI: Sendable {
     let proposer: any Proposer
     let operations: any ClusterOperations
     let now: @Sendable () -> Timestamp
+    var clock: any TimeSource = SystemTime()
     /// Nil where no node can be asked.
     var nodeClient: NodeClient?
 
@@ -48,6 +49,9 @@ public struct ClusterAPI: Sendable {
         CSIVolumeRoutes.register(in: &leader)
         BackupRoutes.register(in: &leader)
         ProxyRoutes.register(in: &leader)
+        ReleaseRoutes.register(in: &leader)
+        StackSettingsRoutes.register(in: &leader)
+        BuilderRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in
             try .json(api.operations.clusterImages(named: request.query["name"]))
         }

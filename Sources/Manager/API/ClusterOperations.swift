@@ -37,6 +37,9 @@ public protocol ClusterOperations: Sendable {
     /// Runs the backups; nil if this manager does not lead.
     var backupLoop: BackupLoop? { get }
 
+    /// The lines of the rollouts of stacks; nil if this manager does not lead.
+    var rolloutLogs: RolloutLogs? { get }
+
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -70,6 +73,8 @@ extension ClusterOperations {
     public func failoverState() async -> (failover: Failover, now: Duration)? { nil }
     /// Without a term no backup runs.
     public var backupLoop: BackupLoop? { nil }
+    /// Without a term no release is rolled out.
+    public var rolloutLogs: RolloutLogs? { nil }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

@@ -1,3 +1,4 @@
+internal import APIClient
 internal import Access
 import DockerAPI
 internal import HTTP
@@ -59,6 +60,7 @@ struct ServiceRoutes: Sendable {
             try await api.update { transaction in
                 let service = try AccessView(transaction.snapshot, for: request).find(Service.self, id, for: .write)
                 try transaction.remove(service)
+                if request.headers[EngineClient.rolloutField] == nil { try transaction.noteRemoval(of: service) }
             }
             return HTTPResponse(.ok)
         }
@@ -138,7 +140,7 @@ struct ServiceRoutes: Sendable {
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
-        let desired = replicas ?? jobs ?? UInt64(active)
+        let desired = service.spec.isStopped ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),
@@ -259,6 +261,7 @@ struct ServiceRoutes: Sendable {
         [
             (spec.placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (spec.isJob, CommandLevel.jobs, "jobs"),
+            (spec.isStopped || spec.isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),
             (
                 spec.taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,
                 "the volume driver martlet"
@@ -267,6 +270,7 @@ struct ServiceRoutes: Sendable {
                 !spec.taskTemplate.clusterMounts.isEmpty || spec.labels?[CSILabel.plugin] != nil, CommandLevel.volumes,
                 "CSI"
             ),
+            (!spec.taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

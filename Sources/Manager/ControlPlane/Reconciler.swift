@@ -78,11 +78,14 @@ struct Reconciler {
 
     private func planTasks(of id: String, _ draft: inout Draft) {
         if id == ClusterTask.noService { return AttachmentPlan.plan(&draft) }
+        ServiceLifetime.removeIfAbandoned(id, &draft)
         if let service = draft.snapshot.get(Service.self, id) {
             ConstraintEnforcer.plan(service, &draft)
             RestartSupervisor.plan(service, &draft)
             GroupOrchestrator.unmarkIfLeft(service, &draft)
-            if let member = service.spec.group {
+            if service.spec.isStopped {
+                ServiceLifetime.stop(service, &draft)
+            } else if let member = service.spec.group {
                 GroupOrchestrator.plan(service, member, &draft)
                 if member.role == .beside { UpdateSupervisor.plan(id, &draft) }
             } else if service.spec.isJob {

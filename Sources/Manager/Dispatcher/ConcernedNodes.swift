@@ -39,6 +39,7 @@ enum ConcernedNodes: Equatable {
                 self = .all
                 return
             case Service.table, ServiceVersion.table, Network.table: break
+            case StackRelease.table, ReleaseContent.table, StackSettings.table, GitSettings.table: break
             // Nodes hear of the registry's content by themselves.
             case RepositoryManifest.table: break
             // The table of the proxies is compared from plan to plan too.

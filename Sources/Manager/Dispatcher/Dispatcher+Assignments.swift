@@ -7,9 +7,8 @@ internal import Store
 extension Dispatcher {
     func note(_ events: [ChangeEvent]) {
         for event in events { concerned.add(event) }
-        if events.contains(where: { $0.mayConcern(Service.table) || $0.mayConcern(RepositoryManifest.table) }) {
-            images.changes.wake()
-        }
+        let namingImages = [Service.table, RepositoryManifest.table, ReleaseContent.table]
+        if events.contains(where: { namingImages.contains(where: $0.mayConcern) }) { images.changes.wake() }
         signal.wake()
     }
 

@@ -50,7 +50,7 @@ extension Dispatcher {
             let (snapshot, directory) = (store.snapshot, images.directory)
             let copies = ImageCopies(
                 of: snapshot.all(Service.self), versions: snapshot.all(ServiceVersion.self),
-                pushed: snapshot.all(RepositoryManifest.self))
+                releases: snapshot.all(StackRelease.self), pushed: snapshot.all(RepositoryManifest.self))
             let plan = copies.plan(
                 directory, on: members.map(\.nodeID), keepers: members.filter(isKeeper).map(\.nodeID),
                 overdue: requests.overdue(at: clock.monotonic))

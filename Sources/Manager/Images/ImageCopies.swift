@@ -25,7 +25,7 @@ struct ImageCopies {
 
     /// Images of the present and the previous spec of each service. They stay on every node that has them.
     private let wanted: Set<Wanted>
-    /// Images that only older versions of services name. They stay on three nodes.
+    /// Images that only older versions of services, or releases, name. They stay on three nodes.
     private let older: Set<Wanted>
     /// Services without a digest: any image of that name may be the one.
     private let names: Set<String>
@@ -35,8 +35,12 @@ struct ImageCopies {
     /// - Parameters:
     ///   - services: the spec of each service, and the one that a rollback would bring back.
     ///   - versions: the kept versions of the services.
+    ///   - releases: the kept releases of the stacks.
     ///   - pushed: the manifests of the cluster's registry.
-    init(of services: [Service], versions: [ServiceVersion] = [], pushed: [RepositoryManifest] = []) {
+    init(
+        of services: [Service], versions: [ServiceVersion] = [], releases: [StackRelease] = [],
+        pushed: [RepositoryManifest] = []
+    ) {
         let parts = Set(pushed.flatMap(\.manifests))
         var known: Set<String> = []
         self.pushed = pushed.compactMap { row in
@@ -46,7 +50,7 @@ struct ImageCopies {
         }
         let (recent, all) = (
             Self.images(of: services.flatMap { [$0.spec, $0.previousSpec].compactMap { $0 } }),
-            Self.images(of: versions.map(\.spec))
+            Self.images(of: versions.map(\.spec)) + releases.flatMap(\.images).map { PinnedImage($0) }
         )
         wanted = Self.pinned(recent)
         older = Self.pinned(all).subtracting(wanted)
@@ -54,7 +58,8 @@ struct ImageCopies {
     }
 
     private static func images(of specs: [ServiceSpec]) -> [PinnedImage] {
-        Set(specs.compactMap { $0.taskTemplate.containerSpec?.image }).map { PinnedImage($0) }
+        Set(specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages)).map
+        { PinnedImage($0) }
     }
 
     private static func pinned(_ images: [PinnedImage]) -> Set<Wanted> {

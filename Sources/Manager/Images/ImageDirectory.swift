@@ -99,13 +99,15 @@ struct ImageDirectory {
     }
 
     /// The digest that a name with a tag stands for, or an image's ID. Of several images with one name, the newest counts.
-    func digest(of name: String) -> String? {
-        all(named: name).first?.digest ?? list { image, _ in image.id == name }.first?.digest
-    }
+    func digest(of name: String) -> String? { all(named: name).first?.digest }
 
-    /// All images, or those of a name, with the nodes that have them; the newest first.
+    /// All images, or those of a name or an ID, with the nodes that have them; the newest first.
     func all(named name: String? = nil) -> [ClusterImage] {
-        if let name { return list(as: name) { $0.names.contains(name) || naming(of: $0, on: $1, as: name) != nil } }
+        if let name {
+            return list(as: name) {
+                $0.id == name || $0.names.contains(name) || naming(of: $0, on: $1, as: name) != nil
+            }
+        }
         let absent = namesOfAbsentNodes
         return list { _, _ in true }.map { image in
             var image = image

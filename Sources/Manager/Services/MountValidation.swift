@@ -50,12 +50,18 @@ enum MountValidation {
                     "groups of volumes and placeholders of the node are not supported. Use a name such as data-{{.Task.Slot}}"
                 )
             }
-        case .npipe, .image:
+        case .image:
+            guard mount.source?.isEmpty == false, mount.readOnly == true, mount.imageOptions?.isValid == true else {
+                throw ServiceValidation.unsupported(
+                    "a mount of type image that is not read-only, or whose Subpath is not one name")
+            }
+        case .npipe:
             throw ServiceValidation.unsupported(
                 "a mount of type \(type.rawValue) (only volume, bind, tmpfs and cluster)")
         }
         if type != .bind, mount.bindOptions != nil { throw wrong("field BindOptions must not be specified") }
         if type != .volume, mount.volumeOptions != nil { throw wrong("field VolumeOptions must not be specified") }
+        if type != .image, mount.imageOptions != nil { throw wrong("field ImageOptions must not be specified") }
         if type != .tmpfs, mount.tmpfsOptions != nil { throw wrong("field TmpfsOptions must not be specified") }
         guard mount.target.hasPrefix("/") else {
             throw Refusal(.invalid, "invalid mount target '\(mount.target)': must be an absolute path")

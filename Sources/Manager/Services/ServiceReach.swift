@@ -52,6 +52,7 @@ struct ServiceReach: Sendable {
         outline.mounts = (container.mounts ?? []).map { mount -> ContainerOutline.Mount in
             switch mount.type ?? .volume {
             case .tmpfs: .memory
+            case .image: .image
             case .volume:
                 .volume(mount.source ?? "", hasDriverOptions: hasDriverOptions(mount, guessesNames: guessesNames))
             default: .path(mount.source ?? "")

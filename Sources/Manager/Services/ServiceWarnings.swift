@@ -17,7 +17,7 @@ enum ServiceWarnings {
             ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
             UpdateLabel.maxErrors, RouteLabels.main, BackupLabel.include, BackupLabel.pause, BackupLabel.command,
-            CSILabel.plugin, CSILabel.type,
+            CSILabel.plugin, CSILabel.type, LifetimeLabel.stopped, LifetimeLabel.command,
         ] + ScaleLabel.all).sorted()
 
     /// - Parameter former: the service before the change; nil for a new one.

@@ -36,7 +36,7 @@ struct VolumeCheck {
     ///
     /// - Throws: `Refusal` for a new single replica that would run the same program as another one of its stack, on the same volume.
     func checkIsNoRenamedCopy() throws(Refusal) {
-        guard let stack = spec.stack, !spec.hasStackNotes, let volume = spec.exclusiveVolume,
+        guard let stack = spec.stack, !spec.hasStackNotes, !spec.isOneTimeCommand, let volume = spec.exclusiveVolume,
             let own = spec.taskTemplate.containerSpec
         else { return }
         let target = mounts.first { $0.source == volume }?.target

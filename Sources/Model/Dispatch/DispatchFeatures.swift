@@ -61,11 +61,16 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let volumeOrders = DispatchFeatures(rawValue: 1 << 25)
     /// An agent's node has btrfs-progs. Only such nodes get volumes of the driver `martlet`.
     public static let btrfs = DispatchFeatures(rawValue: 1 << 27)
+    /// An agent builds images for the leader where it takes `callContainers`.
+    public static let builds = DispatchFeatures(rawValue: 1 << 28)
+    /// An agent fetches and mounts the images of mounts of type `image`.
+    public static let imageMounts = DispatchFeatures(rawValue: 1 << 30)
 
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes, .volumeOrders,
+        .builds, .imageMounts,
     ]
 }

@@ -95,6 +95,7 @@ public struct Mount: Codable, Sendable, Equatable {
     public var bindOptions: BindOptions?
     public var volumeOptions: VolumeOptions?
     public var tmpfsOptions: TmpfsOptions?
+    public var imageOptions: ImageOptions?
 
     public init(type: Kind?, source: String? = nil, target: String, readOnly: Bool? = nil) {
         self.type = type
@@ -111,6 +112,25 @@ public struct Mount: Codable, Sendable, Equatable {
         case bindOptions = "BindOptions"
         case volumeOptions = "VolumeOptions"
         case tmpfsOptions = "TmpfsOptions"
+        case imageOptions = "ImageOptions"
+    }
+
+    /// Only for `image`, whose image must have one layer.
+    public struct ImageOptions: Codable, Sendable, Equatable {
+        /// The file or directory at the top of the layer that is mounted.
+        public var subpath: String?
+
+        public init(subpath: String) { self.subpath = subpath }
+
+        /// Whether `subpath` is one name, which cannot lead out of the layer.
+        public var isValid: Bool {
+            guard let subpath, !["", ".", ".."].contains(subpath) else { return false }
+            return !subpath.utf8.contains { $0 == 0 || $0 == UInt8(ascii: "/") }
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case subpath = "Subpath"
+        }
     }
 
     /// Only for `bind`: which mounts of the node the container sees.

@@ -21,6 +21,11 @@ extension TaskSpec {
         containerSpec?.mounts?.contains { $0.volumeOptions?.subpath?.isEmpty == false } ?? false
     }
 
+    /// The images whose files it mounts. Earlier versions would refuse it.
+    public var mountedImages: [String] {
+        containerSpec?.mounts?.filter { $0.type == .image }.compactMap(\.source) ?? []
+    }
+
     /// Whether its container has no network. Earlier versions would let it reach the outside.
     public var hasNoNetwork: Bool { networks?.contains { $0.target == NetworkAttachmentConfig.noNetwork } ?? false }
 

@@ -86,6 +86,22 @@ package struct ServiceImageNames: Sendable {
         try await leader(try await note(in: request, of: request.query["service"], fetches: false).0)
     }
 
+    /// Resolves the image of one service of a release, as `respond` does.
+    ///
+    /// - Parameters:
+    ///   - spec: the JSON of the service.
+    ///   - headers: with the user's login.
+    ///   - service: the name of the service if it exists.
+    /// - Returns: nil for an image that has a digest already.
+    package func resolve(
+        _ spec: [UInt8], headers: HTTPHeaders, updating service: String?, isJustBuilt: Bool
+    ) async throws -> (image: String?, warning: String?) {
+        let request = HTTPRequest(
+            .post, "/", query: isJustBuilt ? [("justBuilt", "1")] : [], headers: headers, body: HTTPBody(spec))
+        let (noted, warning) = try await note(in: request, of: service)
+        return (noted.headers[PinnedImage.field], warning)
+    }
+
     /// The digest of a name, as docker's client asks for it before it creates a service (`GET
     /// /distribution/{name}/json`). Images that were built or loaded in the cluster are in no registry.
     package func describe(_ name: String, _ credentials: RegistryCredentials?) async throws -> Registries.Description {

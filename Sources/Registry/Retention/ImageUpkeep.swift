@@ -118,7 +118,7 @@ final class ImageUpkeep: Sendable {
 
     /// - Returns: the images that may be removed to free space, the oldest first.
     private func removeOldImages() async -> [Image] {
-        let used = Set(await engine.containers.list().map(\.image))
+        let used = Set(await engine.containers.list().flatMap(\.usedImages))
         let unused = await engine.images.list().reversed().filter { !used.contains($0.id) && !engine.isKept($0) }
         state.withLock { $0.retention.noteUnused(unused.map(\.id), at: clock.wall) }
         for image in unused where verdict(on: image) == .remove { await remove(image) }

@@ -47,6 +47,7 @@ public struct PendingTask: Sendable, Equatable {
         if task.spec.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true {
             features.formUnion([.volumeOrders, .btrfs])
         }
+        if !task.spec.mountedImages.isEmpty { features.insert(.imageMounts) }
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.requestsDevices { features.insert(.devices) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }

@@ -1,45 +1,53 @@
-import Compose
-import Model
+package import APIClient
+package import Compose
+package import Model
 import Platform
 
 /// The changes by a deployment of a stack, computed from one reading of the cluster. Pure: the changes are made
 /// elsewhere.
-struct StackChanges {
+package struct StackChanges {
     /// A service that is created or changed.
-    struct ServiceChange {
-        var service: StackService
+    package struct ServiceChange {
+        package var service: StackService
         /// Nil if it is created.
-        var existing: Service?
+        package var existing: Service?
         /// Networks, secrets and configs by name.
-        var spec: ServiceSpec
+        package var spec: ServiceSpec
         /// Empty if it is created, or if it only runs again after a failure or a build.
-        var differences: [SpecDifference]
+        package var differences: [SpecDifference]
         /// Updates to make first. Each takes ports that this service needs from one that is changed later.
-        var releases: [ServiceChange] = []
+        package var portHandovers: [ServiceChange] = []
 
         /// Whether the service has a port now that is in the way of this one, and gives it up.
         func frees(_ port: PortConfig) -> Bool { existing?.blocks(port) == true && !spec.blocks(port) }
+
+        /// For one of `portHandovers`: `service shop_web gives up port 8080`.
+        package var handoverText: String {
+            let ports = (existing?.spec.endpointSpec?.ports ?? []).filter(frees)
+            let numbers = ports.compactMap(\.publishedPort).map { "\($0)" }.joined(separator: ", ")
+            return "service \(spec.name ?? "") gives up \(ports.count == 1 ? "port" : "ports") \(numbers)"
+        }
     }
 
     /// To create.
-    var networks: [StackNetwork] = []
+    package var networks: [StackNetwork] = []
     /// To create.
-    var files: [StackFile] = []
+    package var files: [StackFile] = []
     /// In the order in which they are written.
-    var services: [ServiceChange] = []
-    var unchanged: [Service] = []
+    package var services: [ServiceChange] = []
+    package var unchanged: [Service] = []
     /// Services of the stack that its files no longer have.
-    var leftOver: [Service] = []
+    package var leftOver: [Service] = []
     /// Secrets and configs whose content nobody needs any more.
-    var outdatedFiles: [(kind: FileKind, file: StoredFile)] = []
+    package var outdatedFiles: [(kind: FileKind, file: StoredFile)] = []
     /// Differences to the files that stay.
-    var warnings: [String] = []
+    package var warnings: [String] = []
 
-    var isEmpty: Bool { networks.isEmpty && files.isEmpty && services.isEmpty && outdatedFiles.isEmpty }
+    package var isEmpty: Bool { networks.isEmpty && files.isEmpty && services.isEmpty && outdatedFiles.isEmpty }
 
     /// Unchanged services whose tasks do not all run, or whose update has not ended: an earlier deployment has failed, or nobody has waited
     /// for it.
-    var unfinished: [Service] {
+    package var unfinished: [Service] {
         unchanged.filter { service in
             // Init services and jobs that wait for their first run have nothing to do now.
             service.reasonToWait == nil
@@ -51,38 +59,38 @@ struct StackChanges {
     ///   - built: the names of the images that the deployment has built.
     ///   - resolvesImages: whether the cluster is to look up the image of a service again.
     /// - Throws: `Failure` where something is missing or cannot be changed.
-    init(
+    package init(
         _ stack: Stack, from state: StackState, built: Set<String> = [],
         resolvesImages: (StackService) -> Bool = { _ in false }
     ) throws {
+        let (objects, byName) = (ObjectNames(state), state.services.byName)
         for network in stack.networks {
             try Self.at(stack.place(of: "network", network.name)) { try add(network, state) }
         }
         for file in stack.files {
-            try Self.at(stack.place(of: file.kind.rawValue, file.spec.name)) { try add(file, state) }
+            try Self.at(stack.place(of: file.kind.rawValue, file.spec.name)) { try add(file, objects) }
         }
         let present = state.services(of: stack.name)
         var ports = StackPorts(stack, state)
         for service in StackPorts.ordered(stack, state) {
-            let name = service.spec.name
-            let existing = state.services.first { $0.name == name }
+            let existing = byName[service.name]
             let resolvesImage = resolvesImages(service)
             // Without a digest, a new build changes nothing in the spec.
             let restarts =
                 resolvesImage && service.spec.namesImage(among: built) && existing?.spec.pinnedImage.digest == nil
+            let isForced = restarts || state.failed.contains(existing?.id ?? "")
             try Self.at(service.place) {
-                try add(service, existing, state, &ports, resolvesImage: resolvesImage, restarts: restarts)
+                try add(service, existing, objects, &ports, resolvesImage: resolvesImage, isForced: isForced)
             }
         }
-        StackPorts.addReleases(to: &services)
+        StackPorts.addHandovers(to: &services)
         let names = Set(stack.services.compactMap(\.spec.name))
-        leftOver = present.filter { !names.contains($0.name ?? "") }
+        leftOver = present.filter { !names.contains($0.name ?? "") && !$0.spec.isOneTimeCommand }
         var later = state
-        for change in services {
-            // A rollback would return to what runs now.
-            for index in later.services.indices where later.services[index].id == change.existing?.id {
-                later.services[index].previousSpec = change.existing?.spec
-            }
+        let changed = Set(services.compactMap(\.existing?.id))
+        // A rollback would return to what runs now.
+        for index in later.services.indices where changed.contains(later.services[index].id) {
+            later.services[index].previousSpec = later.services[index].spec
         }
         outdatedFiles = later.outdatedFiles(of: stack)
     }
@@ -123,13 +131,13 @@ struct StackChanges {
         }
     }
 
-    private mutating func add(_ file: StackFile, _ state: StackState) throws {
+    private mutating func add(_ file: StackFile, _ objects: ObjectNames) throws {
         let kind = FileKind(file.kind)
         if file.isExternal {
-            _ = try state.files(kind).find(file.spec.name)
+            _ = try objects.files(kind).find(file.spec.name)
             return
         }
-        guard let present = state.files(kind).all.first(where: { $0.spec.name == file.spec.name }) else {
+        guard let present = objects.files(kind).named(file.spec.name) else {
             return files.append(file)
         }
         guard file.hasOwnName,
@@ -141,10 +149,10 @@ struct StackChanges {
     }
 
     private mutating func add(
-        _ service: StackService, _ existing: Service?, _ state: StackState, _ ports: inout StackPorts,
-        resolvesImage: Bool, restarts: Bool
+        _ service: StackService, _ existing: Service?, _ objects: ObjectNames, _ ports: inout StackPorts,
+        resolvesImage: Bool, isForced: Bool
     ) throws {
-        var spec = state.naming(service.spec)
+        var spec = objects.naming(service.spec)
         guard let existing else {
             try ports.publish(service.portRanges, in: &spec)
             return services.append(ServiceChange(service: service, existing: nil, spec: spec, differences: []))
@@ -180,9 +188,8 @@ struct StackChanges {
             spec.keepPlatforms(of: existing.spec)
         }
         spec.taskTemplate.forceUpdate = existing.spec.taskTemplate.forceUpdate
-        let former = state.naming(existing.spec)
+        let former = objects.naming(existing.spec)
         let differences = try SpecDifference.list(former, spec)
-        let isForced = restarts || state.failed.contains(existing.id)
         if differences.isEmpty, !isForced { return unchanged.append(existing) }
         // Other clients write the same settings in another form or order, which managers may take for a change.
         if !differences.contains(where: \.replacesTasks) {
@@ -190,27 +197,6 @@ struct StackChanges {
         }
         if isForced { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
         services.append(ServiceChange(service: service, existing: existing, spec: spec, differences: differences))
-    }
-}
-
-extension StackState {
-    /// The specification with networks by name instead of ID, and with the newest version of secrets and configs that are updated by
-    /// themselves.
-    func naming(_ spec: ServiceSpec) -> ServiceSpec {
-        var spec = spec.naming(networks.namesByID)
-        for kind in [FileKind.secret, .config] {
-            kind.rename(inRoutesOf: &spec) { files(kind).versions(of: $0).last?.spec.name ?? $0 }
-            guard var container = spec.taskTemplate.containerSpec else { continue }
-            let references = kind.references(container).map { reference in
-                guard reference.id == nil, let newest = files(kind).versions(of: reference.name ?? "").last else {
-                    return reference
-                }
-                return kind.reference(nil, newest.spec.name, reference.file)
-            }
-            kind.set(references, in: &container)
-            spec.taskTemplate.containerSpec = container
-        }
-        return spec
     }
 }
 

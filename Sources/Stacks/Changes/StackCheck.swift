@@ -1,32 +1,64 @@
-import Compose
+package import APIClient
+package import Compose
 import HTTP
-import Model
+package import Model
 
 /// Has the managers try the changes of a stack on a copy of their state, before anything changes.
-struct StackCheck {
-    let stack: Stack
-    let changes: StackChanges
-    let state: StackState
-    let prunes: Bool
-    let session: Session
+package struct StackCheck {
+    package let state: StackState
+    package let changes: StackChanges
+    private let release: ReleaseSpec
+    private let objects: ObjectNames
+    private let engine: EngineClient
 
     /// A container label in plans only. It stands for the settings that were left out, which replace the tasks.
     private static let omissionLabel = "martlet.stack.planned"
 
-    private var removed: [Service] { prunes ? changes.leftOver : [] }
+    private var stack: Stack { release.stack }
+    private var removed: [Service] { release.prunes ? changes.leftOver : [] }
+
+    package init(_ release: ReleaseSpec, _ changes: StackChanges, from state: StackState, _ engine: EngineClient) {
+        self.release = release
+        self.changes = changes
+        self.state = state
+        self.engine = engine
+        objects = ObjectNames(state)
+    }
+
+    /// Reads the cluster and checks the changes of a release. A refusal does not count if another deployment has changed the stack
+    /// since the reading: the check is then repeated.
+    ///
+    /// - Parameter changes: works out the changes from a reading.
+    /// - Throws: as `run`.
+    package static func passed(
+        by release: ReleaseSpec, _ engine: EngineClient, changes: (StackState) async throws -> StackChanges
+    ) async throws -> StackCheck {
+        let name = release.stack.name
+        var (state, attempt) = (try await StackState.load(engine, of: name), 1)
+        while true {
+            let check = StackCheck(release, try await changes(state), from: state, engine)
+            do {
+                try await check.run()
+                return check
+            } catch let refusal as Failure {
+                let before = state.services(of: name).map(\.spec)
+                state = try await StackState.load(engine, of: name)
+                guard attempt < Retry.attempts, state.services(of: name).map(\.spec) != before else { throw refusal }
+                attempt += 1
+            }
+        }
+    }
 
     /// - Throws: `Failure` that names each refused object with its file and line.
-    func run() async throws {
+    package func run() async throws {
         try checkLeftOverWriters()
-        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
         guard try await !checkTogether() else { return }
         _ = try await planOneByOne(reportsRefusals: true)
     }
 
     /// Checks the changes as `run` does, and returns their effects on tasks by the names of the services.
-    func plans() async throws -> [String: ServicePlan] {
+    package func plans() async throws -> [String: ServicePlan] {
         try checkLeftOverWriters()
-        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
         let isChecked = try await checkTogether()
         let single = try await planOneByOne(reportsRefusals: !isChecked)
         var plans = single
@@ -43,7 +75,7 @@ struct StackCheck {
 
     /// A service that was renamed in the file would run twice on its volume, which destroys a database.
     private func checkLeftOverWriters() throws {
-        guard !prunes else { return }
+        guard !release.prunes else { return }
         let written = { (spec: ServiceSpec) in
             (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }.compactMap(\.volumeName)
         }
@@ -70,7 +102,7 @@ struct StackCheck {
             deployment.services?[index].taskTemplate.containerSpec?.image = image
         }
         do {
-            return try await session.engine.fetch(
+            return try await engine.fetch(
                 [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
         } catch let error as EngineError where [403, 404, 405, 413].contains(error.status) {
             return [:]
@@ -82,7 +114,7 @@ struct StackCheck {
         guard !changes.isEmpty || !removed.isEmpty else { return true }
         let objections: [DeploymentObjection]
         do {
-            objections = try await session.engine.fetch(
+            objections = try await engine.fetch(
                 [DeploymentObjection].self, ["cluster", "services", "check"], method: .post, json: try request())
         } catch let error as EngineError where error.isAboutSettings || [403, 404, 405, 413].contains(error.status) {
             // Older managers do not have the route, or do not let tokens use it. Or they cannot read one of the specs.
@@ -95,14 +127,15 @@ struct StackCheck {
     private func request() throws -> Deployment {
         // Also those that exist: another deployment may remove them meanwhile. Their content stays here.
         let own = stack.files.filter { !$0.isExternal }
+        let unknown = Set(own.map(\.key))
         let specs = { (kind: StackFile.Kind) in
             own.filter { $0.kind == kind }.map { FileSpec(name: $0.spec.name, labels: $0.spec.labels) }
         }
         return Deployment(
             removals: removed.compactMap(\.name), networks: changes.networks.map { NetworkRequest($0) },
             secrets: specs(.secret), configs: specs(.config),
-            services: try changes.services.flatMap { $0.releases + [$0] }.map {
-                try findingFiles(of: $0.spec, except: own)
+            services: try changes.services.flatMap { $0.portHandovers + [$0] }.map {
+                try objects.findingFiles(of: $0.spec, except: unknown)
             })
     }
 
@@ -111,23 +144,6 @@ struct StackCheck {
         throw Failure(
             objections.map { $0.text(in: stack) }.joined(separator: "\n"),
             hint: "The managers refuse this deployment. Nothing was changed in the cluster.")
-    }
-
-    /// The spec with the IDs of its secrets and configs. Those in `unknown` keep only their names.
-    private func findingFiles(of spec: ServiceSpec, except unknown: [StackFile]) throws -> ServiceSpec {
-        var spec = spec
-        guard var container = spec.taskTemplate.containerSpec else { return spec }
-        for kind in [FileKind.secret, .config] {
-            let names = Set(unknown.filter { FileKind($0.kind) == kind }.map(\.spec.name))
-            let references = try kind.references(container).map { reference in
-                guard reference.id == nil, !names.contains(reference.name ?? "") else { return reference }
-                let file = try state.files(kind).find(reference.name ?? "")
-                return kind.reference(file.id, file.spec.name, reference.file)
-            }
-            kind.set(references, in: &container)
-        }
-        spec.taskTemplate.containerSpec = container
-        return spec
     }
 
     // MARK: One service at a time
@@ -139,7 +155,8 @@ struct StackCheck {
         for (index, change) in changes.services.enumerated() {
             let spec = try plannable(change, after: changes.services[..<index])
             do {
-                plans[spec.name ?? ""] = try await PlannedChange.plan(spec, of: change.existing, in: session)
+                plans[spec.name ?? ""] = try await engine.plan(
+                    spec, of: change.existing, headers: release.login(for: spec))
             } catch let error as EngineError where error.isAboutSettings {
                 // A member of a group is judged by its main service, which may be still to come or to change.
                 if reportsRefusals, spec.group == nil { objections.append(DeploymentObjection(service: spec, error)) }
@@ -156,14 +173,14 @@ struct StackCheck {
     private func plannable(
         _ change: StackChanges.ServiceChange, after earlier: ArraySlice<StackChanges.ServiceChange>
     ) throws -> ServiceSpec {
-        let whole = try findingFiles(of: change.spec, except: changes.files)
+        let whole = try objects.findingFiles(of: change.spec, except: Set(changes.files.map(\.key)))
         var spec = whole
         let networks = Set(changes.networks.map(\.name))
         spec.taskTemplate.networks?.removeAll { networks.contains($0.target) }
         spec.taskTemplate.containerSpec?.secrets?.removeAll { $0.id == nil }
         spec.taskTemplate.containerSpec?.configs?.removeAll { $0.id == nil }
         spec.endpointSpec?.ports?.removeAll { port in
-            removed.contains { $0.blocks(port) } || (change.releases + earlier).contains { $0.frees(port) }
+            removed.contains { $0.blocks(port) } || (change.portHandovers + earlier).contains { $0.frees(port) }
         }
         if spec != whole { spec.taskTemplate.containerSpec?.labels?[Self.omissionLabel] = "true" }
         return spec
@@ -171,19 +188,14 @@ struct StackCheck {
 }
 
 extension DeploymentObjection {
-    init(service spec: ServiceSpec, _ error: EngineError) {
+    package init(service spec: ServiceSpec, _ error: EngineError) {
         self.init(kind: "service", name: spec.name ?? "", message: error.message)
     }
 
     /// `compose.yaml:5: service web: ...`
-    func text(in stack: Stack) -> String {
+    package func text(in stack: Stack) -> String {
         let service = kind == "service" ? stack.services.first { $0.spec.name == name } : nil
         let place = service?.place(of: field) ?? stack.place(of: kind, name)
-        return Notice(Advice.plain(message), subject: "\(kind) \(service?.key ?? name)", at: place).description
+        return Notice(EngineError.plain(message), subject: "\(kind) \(service?.key ?? name)", at: place).description
     }
-}
-
-extension EngineError {
-    /// Whether the managers refuse the settings in a request: they are wrong, or not supported.
-    var isAboutSettings: Bool { status == 400 || status == 501 }
 }

@@ -1,5 +1,6 @@
+import APIClient
 import Compose
-import Model
+package import Model
 
 /// Chooses published ports for services whose files name a range for one container port.
 struct StackPorts {
@@ -70,22 +71,23 @@ struct StackPorts {
     /// The services of a stack in the order for a deployment. A service that takes a port from another one comes after it, and one
     /// that takes a route comes before it, unless `depends_on` says otherwise.
     static func ordered(_ stack: Stack, _ state: StackState) -> [StackService] {
-        let present = Dictionary(state.services(of: stack.name).map { ($0.name ?? "", $0) }) { first, _ in first }
+        let (present, routes) = (state.services(of: stack.name).byName, RouteHandover(in: stack))
+        let publishing = stack.services.filter { present[$0.name]?.hasPorts == true }
         var earlier: [String: Set<String>] = [:]
         for service in stack.services {
-            let ports = service.spec.endpointSpec?.ports ?? []
-            let holders = stack.services.filter { other in
-                other.key != service.key && ports.contains { present[other.spec.name ?? ""]?.blocks($0) == true }
+            let holders = (service.spec.endpointSpec?.ports ?? []).flatMap { port in
+                publishing.filter { $0.key != service.key && present[$0.name]?.blocks(port) == true }
             }
-            let takers = present[service.spec.name ?? ""].map { RouteHandover.takers(from: $0, in: stack) } ?? []
+            let takers = present[service.name].map(routes.takers) ?? []
             earlier[service.key] = Set(service.dependencies.keys).union((holders + takers).map(\.key))
         }
-        var waiting = stack.services
+        var waiting = stack.services[...]
         var placed: Set<String> = []
         var result: [StackService] = []
         while !waiting.isEmpty {
             // In a circle the first one goes on: its dependencies are placed.
-            let next = waiting.remove(at: waiting.firstIndex { earlier[$0.key, default: []].isSubset(of: placed) } ?? 0)
+            let index = waiting.firstIndex { earlier[$0.key, default: []].isSubset(of: placed) } ?? waiting.startIndex
+            let next = index == waiting.startIndex ? waiting.removeFirst() : waiting.remove(at: index)
             placed.insert(next.key)
             result.append(next)
         }
@@ -94,16 +96,16 @@ struct StackPorts {
 
     /// Has services give up ports ahead of their own change where an earlier service needs them. No order helps if two services swap
     /// ports, or if the one that has the port depends on the other.
-    static func addReleases(to changes: inout [StackChanges.ServiceChange]) {
+    static func addHandovers(to changes: inout [StackChanges.ServiceChange]) {
         for later in changes.indices {
             let holder = changes[later]
-            guard var present = holder.existing else { continue }
+            guard var present = holder.existing, present.spec.endpointSpec?.ports?.isEmpty == false else { continue }
             for earlier in 0..<later {
                 let wanted = (changes[earlier].spec.endpointSpec?.ports ?? []).filter { !holder.spec.blocks($0) }
                 guard wanted.contains(where: present.spec.blocks) else { continue }
                 var spec = present.spec
                 spec.endpointSpec?.ports?.removeAll { wanted.contains(where: $0.conflicts) }
-                changes[earlier].releases.append(
+                changes[earlier].portHandovers.append(
                     .init(service: holder.service, existing: present, spec: spec, differences: []))
                 present.spec = spec
             }
@@ -121,12 +123,14 @@ extension PortConfig {
 
 extension ServiceSpec {
     /// Whether it asks for a port that keeps other services from publishing this one.
-    func blocks(_ port: PortConfig) -> Bool { (endpointSpec?.ports ?? []).contains(where: port.conflicts) }
+    package func blocks(_ port: PortConfig) -> Bool { (endpointSpec?.ports ?? []).contains(where: port.conflicts) }
 }
 
 extension Service {
+    fileprivate var hasPorts: Bool { endpoint.ports?.isEmpty == false || spec.endpointSpec?.ports?.isEmpty == false }
+
     /// Whether it has, or asks for, a port that keeps other services from publishing this one.
-    func blocks(_ port: PortConfig) -> Bool {
+    package func blocks(_ port: PortConfig) -> Bool {
         spec.blocks(port) || (endpoint.ports ?? []).contains(where: port.conflicts)
     }
 }

@@ -1,64 +1,81 @@
-import Compose
+package import APIClient
+package import Compose
 import HTTP
-import Model
+package import Model
 
 /// Objects of a cluster that matter for a stack.
-struct StackState: Sendable {
-    var networks: [Network] = []
-    var secrets: [StoredFile] = []
-    var configs: [StoredFile] = []
+package struct StackState: Sendable {
+    package var networks: [Network] = []
+    package var secrets: [StoredFile] = []
+    package var configs: [StoredFile] = []
     /// All services, with and without a stack.
-    var services: [Service] = []
-    /// IDs of the stack's services whose tasks have all failed and are not restarted. A deployment runs them again.
-    var failed: Set<String> = []
+    package var services: [Service] = []
+    /// IDs of the stack's services whose tasks are replaced although nothing differs, for example because all have failed.
+    package var failed: Set<String> = []
+    /// The stack's releases, the oldest first; nil if the managers keep none.
+    package var releases: [StackRelease]?
 
-    static func load(_ session: Session) async throws -> StackState {
+    package static func load(_ engine: EngineClient) async throws -> StackState {
         var state = StackState()
-        state.networks = try await session.clusterNetworks()
-        state.secrets = try await StoredFiles.load(.secret, session).all
-        state.configs = try await StoredFiles.load(.config, session).all
-        state.services = try await session.engine.fetch([Service].self, ["services"], query: [("status", "true")])
+        state.networks = try await engine.clusterNetworks()
+        try await state.loadFiles(engine)
+        state.services = try await engine.fetch([Service].self, ["services"], query: [("status", "true")])
         return state
     }
 
-    /// The same, with `failed`.
-    static func load(_ session: Session, withFailuresOf stack: Stack) async throws -> StackState {
-        var state = try await load(session)
-        for service in state.services(of: stack.name) where service.mayHaveGivenUp {
-            guard let (current, tasks, nodes) = try? await ConvergenceWait.read(service.id, session) else { continue }
-            // Tasks that have completed must not run twice, so one of them prevents the repetition.
-            let lines = Convergence(service: current, tasks: tasks, nodes: nodes).lines
-            if !lines.isEmpty, lines.allSatisfy(\.hasFailed) { state.failed.insert(service.id) }
+    /// The same, with `failed` and `releases`.
+    package static func load(_ engine: EngineClient, of stack: String) async throws -> StackState {
+        var state = try await load(engine)
+        state.releases = try await engine.releasesIfKept(of: stack)
+        let suspects = state.services(of: stack).filter(\.mayHaveGivenUp).map(\.id)
+        guard !suspects.isEmpty, let readings = try? await ServiceReading.load(suspects, of: stack, engine) else {
+            return state
         }
+        // Tasks that have completed must not run twice, so one of them prevents the repetition.
+        state.failed = Set(
+            suspects.filter { id in
+                let lines = readings[id]?.convergence().lines ?? []
+                return !lines.isEmpty && lines.allSatisfy(\.hasFailed)
+            })
         return state
     }
 
-    func files(_ kind: FileKind) -> StoredFiles { StoredFiles(kind: kind, all: kind == .secret ? secrets : configs) }
+    mutating func loadFiles(_ engine: EngineClient) async throws {
+        secrets = try await StoredFiles.load(.secret, engine).all
+        configs = try await StoredFiles.load(.config, engine).all
+    }
 
-    func services(of stack: String) -> [Service] {
+    package func files(_ kind: FileKind) -> StoredFiles {
+        StoredFiles(kind: kind, all: kind == .secret ? secrets : configs)
+    }
+
+    package func services(of stack: String) -> [Service] {
         services.filter { $0.spec.labels?[Stack.nameLabel] == stack }.sorted { ($0.name ?? "") < ($1.name ?? "") }
     }
 
     /// Whether a secret or config that belongs to the stack is not there.
     func lacksFiles(of stack: Stack) -> Bool {
-        stack.files.contains { file in
-            !file.isExternal && !files(FileKind(file.kind)).all.contains { $0.spec.name == file.spec.name }
-        }
+        let names = ObjectNames(self)
+        return stack.files.contains { !$0.isExternal && names.files(FileKind($0.kind)).named($0.spec.name) == nil }
     }
 
     /// Secrets and configs that `stack deploy` made for content which no service needs now, nor after a rollback.
-    func outdatedFiles(of stack: Stack) -> [(kind: FileKind, file: StoredFile)] {
-        let wanted = Set(stack.files.map(\.spec.name))
+    package func outdatedFiles(of stack: Stack) -> [(kind: FileKind, file: StoredFile)] {
+        let wanted = Set(stack.files.map(\.spec.name) + (releases ?? []).flatMap(\.files))
         return [FileKind.secret, .config].flatMap { kind in
             files(kind).all.filter { file in
                 file.spec.labels?[Stack.nameLabel] == stack.name && file.spec.labels?[Stack.fileLabel] != nil
                     && !wanted.contains(file.spec.name)
                     && !services.contains {
-                        FileUpdate.uses(kind, $0.spec, file) || FileUpdate.uses(kind, $0.previousSpec, file)
+                        file.isUsed(as: kind, by: $0.spec) || file.isUsed(as: kind, by: $0.previousSpec)
                     }
             }.map { (kind, $0) }
         }
     }
+}
+
+extension [Service] {
+    package var byName: [String: Service] { Dictionary(map { ($0.name ?? "", $0) }) { first, _ in first } }
 }
 
 extension Service {
@@ -66,11 +83,15 @@ extension Service {
     fileprivate var mayHaveGivenUp: Bool {
         let policy = spec.taskTemplate.restartPolicy
         let isLimited = policy?.condition == RestartPolicy.Condition.none || (policy?.maxAttempts ?? 0) > 0
-        let waitsForTrigger = ["martlet.schedule", "martlet.job.parameters"].contains { spec.labels?[$0] != nil }
-        return serviceStatus?.runningTasks == 0 && isLimited && !waitsForTrigger && spec.group == nil
+        return serviceStatus?.runningTasks == 0 && isLimited && !spec.waitsForTrigger && spec.group == nil
     }
 }
 
+extension ServiceSpec {
+    /// Whether a schedule or a command starts the job, and not a deployment.
+    var waitsForTrigger: Bool { ["martlet.schedule", "martlet.job.parameters"].contains { labels?[$0] != nil } }
+}
+
 extension FileKind {
-    init(_ kind: StackFile.Kind) { self = kind == .secret ? .secret : .config }
+    package init(_ kind: StackFile.Kind) { self = kind == .secret ? .secret : .config }
 }

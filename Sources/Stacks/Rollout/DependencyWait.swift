@@ -1,66 +1,60 @@
+import APIClient
 import Compose
 import Model
 import Platform
 
-/// Waits for the services that another one depends on, by the conditions of `depends_on`.
-enum DependencyWait {
-    private static let interval: Duration = .milliseconds(200)
+/// Waits for a service that another one needs, by the conditions of `depends_on`.
+struct DependencyWait {
+    private static let firstInterval: Duration = .milliseconds(20)
+    private static let longestInterval: Duration = .milliseconds(200)
 
-    /// - Parameter updated: the names of the services that this deployment has updated.
-    /// - Throws: `Failure` where one of them does not come to what is waited for.
-    static func run(
-        for service: StackService, in stack: Stack, updated: Set<String>, _ arguments: Arguments, _ session: Session
-    ) async throws {
-        for (key, condition) in service.dependencies.sorted(by: { $0.key < $1.key }) where condition != .started {
-            guard let name = stack.services.first(where: { $0.key == key })?.spec.name else { continue }
-            try await wait(
-                for: name, condition, isUpdated: updated.contains(name), service.spec.name ?? "", arguments, session)
-        }
-    }
+    let engine: EngineClient
+    let clock: any TimeSource
+    let timeout: Duration
+    let report: @Sendable (ReleaseProgress.Line) -> Void
 
-    /// Waits for one service.
-    static func wait(
-        for name: String, _ condition: StackService.Condition, isUpdated: Bool, _ dependent: String,
-        _ arguments: Arguments, _ session: Session
-    ) async throws {
-        let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 300_000_000_000)
-        let id = try await session.engine.fetch(Service.self, ["services", name]).id
-        let start = ContinuousClock.now
-        var isTold = false
+    /// - Parameter isUpdated: whether this deployment has updated the service.
+    /// - Throws: `Failure` if the service does not come to meet the condition.
+    func run(for name: String, _ condition: StackService.Condition, isUpdated: Bool, dependent: String) async throws {
+        let id = try await engine.fetch(Service.self, ["services", name]).id
+        let start = clock.monotonic
+        var interval = Self.firstInterval
         var former: Set<String>?
         while true {
-            let answer: (Service, [ClusterTask], [String: String])
+            let isOver = clock.monotonic - start >= timeout
+            let readings: [String: ServiceReading]
             do {
-                answer = try await ConvergenceWait.read(id, session)
-            } catch let error as EngineError where error.isWithoutLeader && ContinuousClock.now - start < timeout {
-                try await Task.sleep(for: interval)
+                readings = try await ServiceReading.load([id], engine)
+            } catch let error as EngineError where error.isWithoutLeader && !isOver {
+                try await clock.pause(for: Self.longestInterval)
                 continue
             }
-            let (service, tasks, nodes) = answer
+            guard let reading = readings[id] else { throw Failure("the service \(name) was removed in the meantime") }
+            let isFirstReading = former == nil
             // What failed before is no news.
-            former = former ?? Convergence.ended(tasks)
-            let convergence = Convergence(service: service, tasks: tasks, nodes: nodes, former: former ?? [])
+            former = former ?? Convergence.ended(reading.tasks)
+            let convergence = reading.convergence(former: former ?? [])
             var problem: String?
-            if isMet(condition, convergence) {
+            if Self.isMet(condition, convergence) {
                 // What runs then is not what the dependent service needs.
-                guard isUpdated, service.updateStatus?.state == "rollback_completed" else { return }
+                guard isUpdated, reading.service.updateStatus?.state == "rollback_completed" else { return }
                 problem = "it was rolled back, because new tasks failed"
             }
             if case .stuck(let why) = convergence.verdict { problem = why }
-            if problem == nil, ContinuousClock.now - start >= timeout {
-                problem = "it is not \(word(condition)) after \(DurationText.human(timeout).firstLowercased)"
+            if problem == nil, isOver {
+                problem = "it is not \(Self.word(condition)) after \(DurationText.human(timeout).firstLowercased)"
             }
             if let problem {
-                let log = await LastWords.of(convergence, session)
+                let log = await LastWords.of(convergence, engine)
                 throw Failure(
                     "\(dependent) does not start, because it depends on \(name): \(problem)\(log)",
                     hint: "Run 'clusterctl service logs \(name)' for details. Correct it and deploy again.")
             }
-            if !isTold, !arguments.flag("quiet") {
-                session.console.line("\(dependent) waits for \(name) to be \(word(condition))")
-                isTold = true
+            if isFirstReading {
+                report(.init("\(dependent) waits for \(name) to be \(Self.word(condition))", isProgress: true))
             }
-            try await Task.sleep(for: interval)
+            try await clock.pause(for: interval)
+            interval = min(interval * 2, Self.longestInterval)
         }
     }
 

@@ -47,6 +47,8 @@ public enum CommandLevel {
     public static let volumes = 13
     /// The level from which managers plan routes and keep their certificates.
     public static let routes = 13
+    /// The level from which managers keep the releases of stacks and roll them out.
+    public static let releases = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -1,3 +1,4 @@
+import APIClient
 import Channels
 import DockerAPI
 import HTTP
@@ -7,7 +8,7 @@ import Platform
 /// Adds the next step to errors of the daemon.
 enum Advice {
     static func failure(for error: EngineError, session: Session) async -> Failure {
-        let message = plain(error.message)
+        let message = error.plainMessage
         switch error.reason {
         case .notAManager, .notAMember: return await notAManager(session)
         case .alreadyAMember:
@@ -104,11 +105,5 @@ enum Advice {
             "this node is a worker",
             hint: "Run the command on a manager, or use --host to connect to one."
                 + (managers.isEmpty ? "" : "\nManagers of this cluster: \(managers)"))
-    }
-
-    /// The message without the gRPC prefix that Docker's clients expect.
-    static func plain(_ message: String) -> String {
-        guard message.hasPrefix("rpc error:"), let words = message.firstRange(of: "desc = ") else { return message }
-        return String(message[words.upperBound...])
     }
 }

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Platform
 
@@ -23,14 +24,14 @@ struct DiscoveryQuery: Sendable {
 
     /// - Parameter index: that of the last answer; 0 answers at once.
     /// - Throws: `EngineError` or `Failure`.
-    func answer(after index: UInt64 = 0, from engine: Engine) async throws -> Answer {
+    func answer(after index: UInt64 = 0, from engine: EngineClient) async throws -> Answer {
         var query = parameters
         if index > 0 { query += [("index", "\(index)"), ("wait", "\(Limits.wait)s")] }
         do {
             return try await withTimeLimit(Limits.request) { [query] in
                 let response = try await engine.open(
                     .get, path, query: query, api: KeyValueStore.api, accepting: [404])
-                let body = try await response.body.collect(upTo: Engine.answerLimit)
+                let body = try await response.body.collect(upTo: EngineClient.answerLimit)
                 let index = response.headers["X-Consul-Index"].flatMap { UInt64($0) } ?? 0
                 guard response.status == .notFound else { return Answer(index: index, body: body) }
                 // An empty answer says that there is nothing, a text that there is no such path.
@@ -41,7 +42,7 @@ struct DiscoveryQuery: Sendable {
                 return Answer(index: index, body: Array(absent.utf8))
             }
         } catch is TimeLimitPassed {
-            throw Failure("\(engine.endpoint) does not answer", exitStatus: Failure.Exit.unreachable)
+            throw Failure("\(engine.peer) does not answer", exitStatus: Failure.Exit.unreachable)
         }
     }
 }
@@ -75,7 +76,7 @@ struct QueryFollower {
     }
 
     let query: DiscoveryQuery
-    private let engine: Engine
+    private let engine: EngineClient
     /// Is told of a connection that is lost, once, and of its return.
     private let warn: @Sendable (String) -> Void
     /// Whether already the first request is tried again.
@@ -84,7 +85,8 @@ struct QueryFollower {
     private var last: [UInt8]?
 
     init(
-        _ query: DiscoveryQuery, engine: Engine, isPatient: Bool = false, warn: @escaping @Sendable (String) -> Void
+        _ query: DiscoveryQuery, engine: EngineClient, isPatient: Bool = false,
+        warn: @escaping @Sendable (String) -> Void
     ) {
         self.isPatient = isPatient
         self.query = query

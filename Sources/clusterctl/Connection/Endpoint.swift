@@ -4,28 +4,49 @@ import Platform
 struct Endpoint: Sendable, CustomStringConvertible {
     static let defaultHost = "unix:///run/clusterd/clusterd.sock"
 
-    let address: SocketAddress
+    /// How a daemon is reached.
+    enum Way: Sendable {
+        case socket(SocketAddress)
+        case ssh(SSHHost)
+    }
+
+    let way: Way
     private let text: String
 
-    /// `unix:///run/x.sock`, `tcp://10.0.0.1:2375` or a bare path.
+    /// `unix:///run/x.sock`, `tcp://10.0.0.1:2375`, `ssh://user@host` or a bare path.
     ///
     /// - Throws: `UsageError` that says what is wrong with it.
     init(_ host: String) throws(UsageError) {
         let full = host.hasPrefix("/") ? "unix://" + host : host
+        text = full
+        if let rest = full.after(bytes: SSHHost.scheme) {
+            guard let remote = SSHHost(rest) else {
+                throw UsageError("the host must be ssh://[USER@]HOST[:PORT][/SOCKET], not '\(host)'")
+            }
+            way = .ssh(remote)
+            return
+        }
         guard let address = SocketAddress.parse(full) else {
             if full.hasPrefix("unix://"), full.utf8.count > SocketAddress.unixPathLimit + 7 {
                 throw UsageError(
                     "the socket path '\(host)' is longer than \(SocketAddress.unixPathLimit) bytes. Use a relative path from a "
                         + "directory near it")
             }
-            throw UsageError("the host must be unix://PATH or tcp://IP:PORT, not '\(host)'")
+            throw UsageError("the host must be unix://PATH, tcp://IP:PORT or ssh://USER@HOST, not '\(host)'")
         }
-        self.address = address
-        text = full
+        way = .socket(address)
     }
 
-    /// Whether it is reached over TCP.
-    var isRemote: Bool { if case .unix = address { false } else { true } }
+    /// Whether the daemon may be on another machine.
+    var isRemote: Bool { if case .socket(.unix) = way { false } else { true } }
+
+    /// The address for a connection with TLS.
+    ///
+    /// - Throws: `UsageError` for a daemon that is reached through ssh.
+    func securedAddress() throws(UsageError) -> SocketAddress {
+        guard case .socket(let address) = way else { throw UsageError("TLS files cannot be used with an ssh:// host") }
+        return address
+    }
 
     var description: String { text }
 }

@@ -1,9 +1,10 @@
+import APIClient
 import FoundationEssentials
 import HTTP
 
 /// The key-value store as the commands call it: Consul's HTTP API, which the daemon serves beside the Engine API.
 struct KeyValueStore: Sendable {
-    let engine: Engine
+    let engine: EngineClient
 
     /// One key with its value.
     struct Entry: Sendable {

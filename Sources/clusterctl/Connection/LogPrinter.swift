@@ -1,3 +1,4 @@
+import APIClient
 import DockerAPI
 import HTTP
 import Model
@@ -39,8 +40,12 @@ struct LogPrinter {
     }
 
     mutating func feed(_ piece: [UInt8]) throws(Failure) {
+        try print(try demultiplexer.feed(piece))
+    }
+
+    mutating func print(_ frames: [LogDemultiplexer.Frame]) throws(Failure) {
         defer { flush() }
-        for frame in try demultiplexer.feed(piece) {
+        for frame in frames {
             switch frame.stream {
             case .system: throw Failure(String(decoding: frame.bytes, as: UTF8.self))
             case .error: print(frame.bytes, to: .error)

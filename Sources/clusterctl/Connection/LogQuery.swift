@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// The options of everything that prints logs, and the query they make.

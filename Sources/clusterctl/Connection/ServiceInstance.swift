@@ -1,3 +1,5 @@
+import APIClient
+
 /// One instance of a service, as `/v1/health/service` tells of it.
 struct ServiceInstance: Sendable {
     /// From best to worst.

@@ -1,10 +1,14 @@
+import APIClient
 import HTTP
 import Model
 import Platform
 
 /// The surroundings of a command: the daemon it asks and the console it prints to.
 struct Session: Sendable {
-    let engine: Engine
+    let endpoint: Endpoint
+    let engine: EngineClient
+    /// Sends a request that asks for a raw stream.
+    let upgrader: @Sendable (HTTPRequest) async throws -> HTTPUpgrade
     var console: Console
     /// The input for commands in containers.
     let input: Input
@@ -36,7 +40,7 @@ struct Session: Sendable {
                 try await body(name)
             } catch {
                 if names.count > 1 {
-                    let words = (error as? EngineError).map { Advice.plain($0.message) } ?? "\(error)"
+                    let words = (error as? EngineError).map { $0.plainMessage } ?? "\(error)"
                     console.warn("\(name): \(words)")
                 }
                 failures.append(error)
@@ -46,33 +50,13 @@ struct Session: Sendable {
         throw names.count == 1 ? first : Failure("\(failures.count) of \(names.count) failed")
     }
 
-    /// The nodes that the caller may read.
-    func nodes() async throws -> [Node] { try await engine.fetch([Node].self, ["nodes"]) }
-
-    /// Their names by ID.
-    func nodeNames() async throws -> [String: String] { try await nodes().namesByID }
-
-    /// The networks of the cluster. Those of one node alone are other objects.
-    func clusterNetworks() async throws -> [Network] {
-        try await engine.fetch([Network].self, ["networks"], query: [Engine.filters(["scope": ["swarm"]])])
-    }
-
-    /// The names of the cluster's networks by ID. Services know their networks by ID, users by name.
-    func networkNames() async throws -> [String: String] { try await clusterNetworks().namesByID }
-}
-
-extension [Network] {
-    var namesByID: [String: String] { Dictionary(map { ($0.id, $0.networkName) }) { first, _ in first } }
-}
-
-extension [Node] {
-    var namesByID: [String: String] { Dictionary(map { ($0.id, $0.displayName) }) { first, _ in first } }
-}
-
-extension Node {
-    /// The name its user gave it, or else the host's.
-    var displayName: String {
-        if let name = spec.name, !name.isEmpty { return name }
-        return description.hostname
+    /// Connects to a program in a container.
+    ///
+    /// - Parameter hasTerminal: whether the program has one. Its output then comes without frames.
+    func connect(
+        _ path: [String], query: [(String, String?)] = [], json: (any Encodable & Sendable)? = nil, hasTerminal: Bool
+    ) async throws -> ContainerStream {
+        let stream = try await engine.upgrade(path, query: query, json: json, by: upgrader)
+        return ContainerStream(stream: stream, isFramed: !hasTerminal)
     }
 }

@@ -1,3 +1,4 @@
+import APIClient
 import Channels
 import FoundationEssentials
 import HTTP

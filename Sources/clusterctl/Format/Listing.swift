@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// A list of objects of one kind, printed in whichever format is wanted.
@@ -61,12 +62,4 @@ struct Listing {
 
     /// Only the ids, for scripts.
     var ids: String { rows.map { $0.id + "\n" }.joined() }
-}
-
-extension String {
-    /// The first twelve characters of an id, which is what people can read.
-    var shortened: String {
-        let plain = hasPrefix("sha256:") ? dropFirst(7) : self[...]
-        return String(plain.prefix(12))
-    }
 }

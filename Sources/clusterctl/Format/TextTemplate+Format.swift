@@ -1,3 +1,5 @@
+import APIClient
+
 /// Templates of `--format`, such as `{{.ID}}\t{{.Spec.Name}}` or `{{json .}}`.
 extension TextTemplate {
     /// - Throws: `UsageError` that names the place of a mistake.

@@ -1,3 +1,4 @@
+import APIClient
 import DockerAPI
 import Glibc
 import HTTP
@@ -16,10 +17,15 @@ struct AttachedProgram: Sendable {
     let keys: DetachKeys
 
     /// Starts the container and returns its exit status; 0 once the user has left it.
-    func run(reads: Bool, streams: [String], passesSignals: Bool, removesItself: Bool) async throws -> Int32 {
+    ///
+    /// - Parameter start: starts it in another way than by the container's own route.
+    func run(
+        reads: Bool, streams: [String], passesSignals: Bool, removesItself: Bool,
+        start: (() async throws -> Void)? = nil
+    ) async throws -> Int32 {
         let stream = try await attach(reads: reads, streams: streams)
         let exit = try await ExitStatusWait(session, id, condition: removesItself ? "removed" : "next-exit")
-        do { try await ContainerRun.start(id, in: session) } catch {
+        do { if let start { try await start() } else { try await ContainerRun.start(id, in: session) } } catch {
             stream.stream.close()
             throw error
         }
@@ -39,7 +45,7 @@ struct AttachedProgram: Sendable {
         where streams.isEmpty || streams.contains(where: { $0.lowercased() == name }) {
             if name != "stdin" || reads { query.append((name, "1")) }
         }
-        return try await session.engine.connect(["containers", id, "attach"], query: query, hasTerminal: hasTerminal)
+        return try await session.connect(["containers", id, "attach"], query: query, hasTerminal: hasTerminal)
     }
 
     private func follow(

@@ -1,3 +1,4 @@
+import APIClient
 import FoundationEssentials
 import Glibc
 import HTTP
@@ -15,7 +16,7 @@ struct LockRequests: Sendable {
         static let release = Duration.seconds(10)
     }
 
-    let engine: Engine
+    let engine: EngineClient
     let keys: LockKeys
     let times: LockTimes
 
@@ -155,7 +156,7 @@ struct LockRequests: Sendable {
                 accepting: method == .get ? [404] : statuses)
             // The rest of the answer is part of what may take so long.
             var whole = response
-            whole.body = HTTPBody(try await response.body.collect(upTo: Engine.answerLimit))
+            whole.body = HTTPBody(try await response.body.collect(upTo: EngineClient.answerLimit))
             return whole
         }
     }

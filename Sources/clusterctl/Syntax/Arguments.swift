@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// A parsed command line. Each reader validates the value it returns and names the option in its error.

@@ -16,7 +16,9 @@ struct Syntax: Sendable {
 
     /// Options that every command accepts.
     static let globals: [Option] = [
-        .value("host", short: "H", "HOST", "Daemon to connect to, unix://PATH or tcp://IP:PORT ($CLUSTER_HOST)"),
+        .value(
+            "host", short: "H", "HOST",
+            "Daemon to connect to, unix://PATH, tcp://IP:PORT or ssh://USER@HOST ($CLUSTER_HOST)"),
         .value("context", "NAME", "Context to use, see 'clusterctl context' ($CLUSTER_CONTEXT)"),
         .value(
             "tls", "DIR", "Directory with ca.pem, cert.pem and key.pem for connections over TCP ($CLUSTER_CERT_PATH)"),

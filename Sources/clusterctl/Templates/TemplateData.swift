@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Platform
 import Synchronization
@@ -11,12 +12,12 @@ final class TemplateData: Sendable {
     }
 
     private let state = Mutex(State())
-    private let engine: Engine
+    private let engine: EngineClient
     private let warn: @Sendable (String) -> Void
     /// Wakes who waits for another value.
     let changes = Signal()
 
-    init(engine: Engine, warn: @escaping @Sendable (String) -> Void) {
+    init(engine: EngineClient, warn: @escaping @Sendable (String) -> Void) {
         self.engine = engine
         self.warn = warn
     }

@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// Something of the cluster that a template reads.

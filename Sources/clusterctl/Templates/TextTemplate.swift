@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// A template in Go's syntax, ready to be rendered as often as its data changes.

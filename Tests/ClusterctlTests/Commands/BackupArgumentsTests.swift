@@ -3,6 +3,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct BackupArgumentsTests {

@@ -5,6 +5,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct BackupFileTests {

@@ -2,6 +2,7 @@ import DockerAPI
 import Foundation
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// What `run` and `create` make of their command lines.

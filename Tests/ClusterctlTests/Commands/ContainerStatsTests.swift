@@ -1,6 +1,7 @@
 import HTTP
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ContainerStatsTests {

@@ -2,6 +2,7 @@ import Model
 import Platform
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ConvergenceTests {
@@ -64,7 +65,7 @@ import Testing
         let convergence = Convergence(service: web, tasks: tasks, nodes: nodes, former: ["a"])
         #expect(ConvergenceView.plain(convergence).first == "web.1  starting on host2")
         #expect(ConvergenceView.screen(convergence).last == "  web.1  starting on host2")
-        let failure = ConvergenceWait.failure(web, convergence, "is not running")
+        let failure = ConvergenceFailure.make(web, convergence, "is not running")
         #expect(failure.message.hasSuffix("web.1  starting on host2, an earlier task failed: exit status 3"))
     }
 
@@ -85,7 +86,7 @@ import Testing
         let progress = ConvergenceView.plain(convergence) + ConvergenceView.screen(convergence)
         #expect(!progress.contains { $0.contains("No such image") })
         for what in ["failed to start: No such image", "is not running"] {
-            #expect(ConvergenceWait.failure(web, convergence, what).message.ranges(of: "No such image").count == 1)
+            #expect(ConvergenceFailure.make(web, convergence, what).message.ranges(of: "No such image").count == 1)
         }
     }
 
@@ -144,11 +145,11 @@ import Testing
         let often = judge(service, exits + [next])
         #expect(
             often.verdict == .stuck("web.1 exited 3 times with status 0, its command does not keep running"))
-        let failure = ConvergenceWait.failure(service, often, "failed to start")
+        let failure = ConvergenceFailure.make(service, often, "failed to start")
         #expect(failure.hint?.contains("--restart-condition none") == true)
         var stacked = service
         stacked.spec.labels = ["com.docker.stack.namespace": "shop"]
-        let hint = ConvergenceWait.failure(stacked, often, "failed to start").hint ?? ""
+        let hint = ConvergenceFailure.make(stacked, often, "failed to start").hint ?? ""
         #expect(hint.contains("set 'restart: \"no\"' in the Compose file") && !hint.contains("--restart-condition"))
         // What ended before anybody waited does not count, nor does work that is meant to end.
         let later = Convergence(
@@ -159,19 +160,19 @@ import Testing
 
     @Test func tasksAreWatchedAsLongAsDockerDoes() {
         var service = service(.replicated(1))
-        #expect(ConvergenceWait.watchTime(for: service) == .seconds(5))
+        #expect(ConvergenceWatch.watchTime(for: service) == .seconds(5))
         service.spec.updateConfig = UpdateConfig(parallelism: 1, monitor: 20_000_000_000)
-        #expect(ConvergenceWait.watchTime(for: service) == .seconds(20))
+        #expect(ConvergenceWatch.watchTime(for: service) == .seconds(20))
         // The managers did so already.
         service.updateStatus = UpdateStatus(state: "completed")
-        #expect(ConvergenceWait.watchTime(for: service) == .zero)
+        #expect(ConvergenceWatch.watchTime(for: service) == .zero)
     }
 
     /// A reading that had to wait for a new leader was followed by minutes of silence.
     @Test func aSlowReadingIsFollowedByAShortPause() {
-        #expect(ConvergenceWait.pause(after: .milliseconds(2), .milliseconds(20)) == .milliseconds(20))
-        #expect(ConvergenceWait.pause(after: .milliseconds(300), .milliseconds(250)) == .milliseconds(1_500))
-        #expect(ConvergenceWait.pause(after: .seconds(30), .milliseconds(250)) == .seconds(5))
+        #expect(ConvergenceWatch.pause(after: .milliseconds(2), .milliseconds(20)) == .milliseconds(20))
+        #expect(ConvergenceWatch.pause(after: .milliseconds(300), .milliseconds(250)) == .milliseconds(1_500))
+        #expect(ConvergenceWatch.pause(after: .seconds(30), .milliseconds(250)) == .seconds(5))
     }
 
     /// docs/scenarios.md, Updates and rollbacks, 4: a deployment that waits says why its update failed.
@@ -179,15 +180,15 @@ import Testing
         var service = service(.replicated(3))
         service.updateStatus = UpdateStatus(state: "paused", message: "update paused")
         let convergence = judge(service, [task("new", 1, .failed, on: "n1", desired: .shutdown)])
-        let first = ConvergenceWait.failure(service, convergence, "failed to start")
+        let first = ConvergenceFailure.make(service, convergence, "failed to start")
         #expect(first.hint?.contains("clusterctl service rm web") == true)
         service.previousSpec = service.spec
-        let failure = ConvergenceWait.failure(service, convergence, "failed to start", serving: 2)
+        let failure = ConvergenceFailure.make(service, convergence, "failed to start", serving: 2)
         #expect(failure.message.contains("0 of 3 running, 2 with the previous settings still running"))
         #expect(failure.hint?.contains("clusterctl service rollback web") == true)
         #expect(failure.hint?.contains("service rm") == false)
         // Back and forth between two that fail helps nobody.
-        let back = ConvergenceWait.failure(service, convergence, "failed to start", isRollback: true)
+        let back = ConvergenceFailure.make(service, convergence, "failed to start", isRollback: true)
         #expect(back.hint?.contains("service rollback") == false)
     }
 
@@ -259,7 +260,7 @@ import Testing
     @Test func failureNamesReasonAndNextStep() {
         let convergence = judge(
             service(.replicated(2)), [task("a", 1, .pending, message: "no suitable node (2 nodes: drained)")])
-        let failure = ConvergenceWait.failure(service(.replicated(2)), convergence, "is not running after 5 seconds")
+        let failure = ConvergenceFailure.make(service(.replicated(2)), convergence, "is not running after 5 seconds")
         #expect(failure.message.contains("web is not running after 5 seconds\n0 of 2 running"))
         #expect(failure.message.contains("web.1  pending: no suitable node (2 nodes: drained)"))
         #expect(failure.hint?.contains("clusterctl service ps web") == true)
@@ -290,7 +291,7 @@ import Testing
                 serviceID: "s", serviceName: "web", priority: 50, taskName: nil, tasks: [],
                 nodes: [.init(nodeID: "n1", node: "host1", rank: rank, reasons: ["is drained"])], sections: [])
         }
-        #expect(ConvergenceWait.objections(report(nil)) == "\nNo node takes its tasks:\n  host1: is drained")
-        #expect(ConvergenceWait.objections(report(1)) == "")
+        #expect(ConvergenceFailure.objections(report(nil)) == "\nNo node takes its tasks:\n  host1: is drained")
+        #expect(ConvergenceFailure.objections(report(1)) == "")
     }
 }

@@ -5,6 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite(.timeLimit(.minutes(15))) final class EncryptedBackupTests: Sendable {

@@ -2,6 +2,7 @@ import Model
 import Platform
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 struct ExplainTests {

@@ -4,6 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Secrets and their versions, over a real unix socket.

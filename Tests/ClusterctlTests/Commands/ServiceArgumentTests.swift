@@ -1,6 +1,7 @@
 import Model
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ServiceArgumentTests {

@@ -2,6 +2,7 @@ import DockerAPI
 import Model
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ServiceSpecTests {

@@ -3,6 +3,7 @@ import Platform
 import Synchronization
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Versions, canaries and plans, as users see them.

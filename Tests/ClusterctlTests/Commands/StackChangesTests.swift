@@ -3,6 +3,8 @@ import Model
 import Platform
 import Testing
 
+@testable import APIClient
+@testable import Stacks
 @testable import clusterctl
 
 /// What a deployment would change. Scenarios are those of docs/scenarios.md, Compose files.
@@ -263,7 +265,7 @@ struct StackChangesTests {
         let dependent = moved.replacing("image: b", with: "image: b, depends_on: [a]")
         #expect(try StackChanges(try stack(dependent), from: state).services.map(\.service.key) == ["a", "b"])
         let releases = { (text: String) in
-            try StackChanges(try stack(text), from: state).services.flatMap(\.releases).map(\.service.key)
+            try StackChanges(try stack(text), from: state).services.flatMap(\.portHandovers).map(\.service.key)
         }
         #expect(try releases(moved).isEmpty)
         #expect(try releases(dependent) == ["b"])

@@ -5,6 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// What the stack commands say when something needs a person, and that they are quiet otherwise.
@@ -90,16 +91,16 @@ import Testing
     @Test(arguments: [("No such image: web:12 on any node", false), ("No such image: web:1 on any node", true)])
     func aMissingImageIsWarnedOfUnlessTheFailureNamesIt(failure: String, warns: Bool) async throws {
         let recording = RecordingConsole()
-        let engine = Engine(endpoint: try Endpoint("unix:///x"), isSecured: false, token: nil) { _ in
-            throw Failure("no request is expected")
-        } upgrader: { _ in
+        let engine = EngineClient(endpoint: try Endpoint("unix:///x"), isSecured: false, token: nil) { _ in
             throw Failure("no request is expected")
         }
         let input = Input(
             isTerminal: false, pieces: ThreadedPieces(named: "input") { _ in }, size: { nil }, resized: {},
             signal: { $0[0] })
         let session = Session(
-            engine: engine, console: recording.console, input: input, format: .table, host: nil, environment: [:])
+            endpoint: try Endpoint("unix:///x"), engine: engine,
+            upgrader: { _ in throw Failure("no request is expected") }, console: recording.console, input: input,
+            format: .table, host: nil, environment: [:])
         await #expect(throws: Failure.self) {
             try await MissingImageWarnings.deferring(Arguments(path: ["stack", "deploy"]), session) { inner in
                 inner.console.warn(of: ["No node has the image web:12, and its registry does not provide it", "other"])

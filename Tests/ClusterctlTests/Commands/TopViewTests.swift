@@ -2,6 +2,7 @@ import HTTP
 import Model
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 struct TopViewTests {

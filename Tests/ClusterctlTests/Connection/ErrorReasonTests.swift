@@ -1,6 +1,7 @@
 import DockerAPI
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// What the command knows of an error that the daemon answered with.

@@ -2,6 +2,7 @@ import Channels
 import Synchronization
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct LogStreamTests {

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ProgressMessagesTests {

@@ -1,6 +1,7 @@
 import Platform
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct DurationTextTests {

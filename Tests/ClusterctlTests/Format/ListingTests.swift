@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 @Suite struct ListingTests {

@@ -2,6 +2,7 @@ import HTTP
 import Platform
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// The keys of a lock for several commands, as Consul's clients write and read them.

@@ -5,6 +5,7 @@ import Platform
 import TestSupport
 import Testing
 
+@testable import APIClient
 @testable import clusterctl
 
 /// Logins are shared with docker: its configuration file is read and written as it does.

@@ -75,6 +75,10 @@ struct Draft {
         do { try transaction.remove(task) } catch { preconditionFailure("a planner renamed a network: \(error)") }
     }
 
+    mutating func delete(service: Service) {
+        do { try transaction.remove(service) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
     /// Notes that addresses are given up.
     mutating func rest(_ addresses: [(networkID: String, address: String)]) {
         do { try transaction.rest(addresses) } catch { preconditionFailure("a planner renamed a network: \(error)") }

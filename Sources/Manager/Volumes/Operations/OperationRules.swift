@@ -14,7 +14,9 @@ struct OperationRules {
     /// - Parameter node: the node that has it, if the caller has named one.
     func record(named name: String, on node: String?, for access: AccessPolicy.Access) throws -> ClusterVolume {
         let former = snapshot.awaitedVolumes.first { $0.volume.shortName == name && $0.hostname == node }?.nodeID
-        let nodeID = try former ?? node.map { try view.findNode($0).id }
+        // A token that may not read nodes knows the ID from its list of volumes.
+        let listed = snapshot.volumes(named: name).first { $0.nodeID == node && view.shows($0) }?.nodeID
+        let nodeID = try former ?? listed ?? node.map { try view.findNode($0).id }
         // Messages show the beginning of the name of an anonymous volume.
         let named = snapshot.volumes(named: name)
         let all = (named.isEmpty ? snapshot.all(ClusterVolume.self) { $0.volume.shortName == name } : named).filter {

@@ -1,3 +1,4 @@
+import APIClient
 import FoundationEssentials
 import Glibc
 import HTTP
@@ -40,15 +41,20 @@ enum Build: Command {
     private static let secretLimit = 40 << 10
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        let id = try await build(arguments, at: ["build"], in: session)
+        if let path = arguments.value("iidfile"), let id {
+            do { try Files.write(path, Array(id.utf8)) } catch { throw Failure("\(path): \(error.reason)") }
+        }
+    }
+
+    /// Sends a build to a route of the API, prints its output and returns the image's ID.
+    static func build(_ arguments: Arguments, at path: [String], in session: Session) async throws -> String? {
         let files = try BuildFiles(context: arguments.positionals[0], file: arguments.value("file"))
         var headers: HTTPHeaders = ["Content-Type": "application/x-tar"]
         if let secrets = try secrets(arguments) { headers["X-Martlet-Build-Secrets"] = secrets }
         let response = try await session.engine.open(
-            .post, ["build"], query: try query(arguments, files), headers: headers, body: files.body)
-        let id = try await BuildOutput.print(response, to: session.console)
-        if let path = arguments.value("iidfile"), let id {
-            do { try Files.write(path, Array(id.utf8)) } catch { throw Failure("\(path): \(error.reason)") }
-        }
+            .post, path, query: try query(arguments, files), headers: headers, body: files.body)
+        return try await BuildOutput.print(response, to: session.console)
     }
 
     private static func query(_ arguments: Arguments, _ files: BuildFiles) throws -> [(String, String?)] {

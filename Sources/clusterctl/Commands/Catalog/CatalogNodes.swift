@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Lists the nodes of the catalog.

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Adds an instance of a service that runs outside of the cluster.
 enum CatalogRegister: Command {
     static let syntax = Syntax(

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -7,7 +8,7 @@ struct JoinCommand {
     /// The cluster address of a manager.
     var address: String
 
-    static func load(_ engine: Engine) async throws -> JoinCommand {
+    static func load(_ engine: EngineClient) async throws -> JoinCommand {
         let swarm = try await engine.fetch(SwarmTokens.self, ["swarm"])
         let info = try await engine.fetch(SystemInfo.self, ["info"])
         let own = info.swarm.remoteManagers?.first { $0.nodeID == info.swarm.nodeID }?.address

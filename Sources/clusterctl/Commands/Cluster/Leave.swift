@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Removes this node from its cluster.

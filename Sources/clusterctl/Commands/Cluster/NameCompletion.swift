@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import HTTP
 import Model
@@ -56,7 +57,7 @@ enum NameCompletion: Command {
             return try await list(kind.rawValue + "s").compactMap { $0["Spec"]?["Name"]?.text }
         case .stack:
             return Set(try await list("services").compactMap { $0["Spec"]?["Labels"]?[Stack.nameLabel]?.text }).sorted()
-        case .node: return Array(try await session.nodeNames().values) + ["self"]
+        case .node: return Array(try await session.engine.nodeNames().values) + ["self"]
         case .network: return try await list("networks").compactMap { $0["Name"]?.text }
         case .image: return try await list("images/json").flatMap { $0["RepoTags"]?.array ?? [] }.compactMap(\.text)
         case .volume:

@@ -1,3 +1,4 @@
+import APIClient
 import Model
 
 /// The lines of `status` about services, jobs and updates. For services that were read with `status=true`.

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -43,13 +44,16 @@ enum Status: Command {
             nodes.isEmpty ? [] : (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         let routes = services.contains { RouteSet.mayBeIn($0.value.spec) } ? try? await session.routes().value : nil
         let backups = nodes.isEmpty ? nil : try? await session.backups()
+        let stacks = (try? await session.engine.fetch([String].self, ["cluster", "git", "warnings"])) ?? []
         session.console.write(
-            text(info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes, backups: backups))
+            text(
+                info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes, backups: backups,
+                stacks: stacks))
     }
 
     static func text(
         _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary],
-        routes: RouteListing? = nil, backups: BackupListing? = nil
+        routes: RouteListing? = nil, backups: BackupListing? = nil, stacks: [String] = []
     ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
@@ -99,7 +103,7 @@ enum Status: Command {
         let warnings =
             warnings(info).filter { !reported.contains($0) }
             + ClusterWarnings(nodes: nodes, services: services, volumes: volumes).lines
-            + ((routes?.warnings ?? []) + (backups?.warnings ?? [])).map { Terminal.harmless($0) }
+            + ((routes?.warnings ?? []) + (backups?.warnings ?? []) + stacks).map { Terminal.harmless($0) }
         if !warnings.isEmpty { text += "\n" + warnings.map { "Warning: \($0)\n" }.joined() }
         return text
     }

@@ -1,3 +1,4 @@
+import APIClient
 import DockerAPI
 import Glibc
 import HTTP

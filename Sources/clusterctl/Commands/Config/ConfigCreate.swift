@@ -1,3 +1,5 @@
+import APIClient
+
 /// Creates a config.
 enum ConfigCreate: Command {
     static let syntax = Syntax(

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Shows details of configs.
 enum ConfigInspect: Command {
     static let syntax = Syntax(

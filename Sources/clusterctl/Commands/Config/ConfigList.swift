@@ -1,3 +1,5 @@
+import APIClient
+
 /// Lists configs.
 enum ConfigList: Command {
     static let syntax = Syntax(path: ["config", "ls"], summary: "List configs", options: FileCommands.listOptions)

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Removes configs.
 enum ConfigRemove: Command {
     static let syntax = Syntax(

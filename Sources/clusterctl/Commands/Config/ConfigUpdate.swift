@@ -1,3 +1,5 @@
+import APIClient
+
 /// Changes the value of a config and updates the services that use it.
 enum ConfigUpdate: Command {
     static let syntax = Syntax(

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Commands that make one call for each container, and print its name as docker does.

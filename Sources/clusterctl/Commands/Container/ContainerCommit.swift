@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Makes an image of a container's files.

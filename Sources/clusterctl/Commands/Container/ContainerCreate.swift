@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Platform
 
@@ -50,7 +51,7 @@ enum ContainerCreate: Command {
         } catch let error as EngineError where error.isNotFound && error.message.lowercased().contains("image") {
             guard policy == "missing" else {
                 throw Failure(
-                    Advice.plain(error.message), hint: "Run 'clusterctl image ls' to list the images of this node.")
+                    error.plainMessage, hint: "Run 'clusterctl image ls' to list the images of this node.")
             }
             session.console.warn("Unable to find image '\(image)' on this node, pulling it")
             try await pull()

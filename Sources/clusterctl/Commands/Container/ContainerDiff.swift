@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Lists files that a container has changed.

@@ -1,12 +1,14 @@
+import APIClient
 import DockerAPI
 import HTTP
+import Model
 import Platform
 
 /// Runs a command in a container that runs.
 enum ContainerExec: Command {
     static let syntax = Syntax(
         path: ["exec"], summary: "Run a command in a running container or task, on whichever node it is",
-        positionals: [.init("CONTAINER", "Container name or ID, or a task such as web.1")],
+        positionals: [.init("CONTAINER", "Container name or ID, a task such as web.1, or a service")],
         options: [
             .flag("interactive", short: "i", "Pass standard input on"),
             .flag("tty", short: "t", "Give the command a terminal"),
@@ -56,10 +58,7 @@ enum ContainerExec: Command {
             let size = JSONValue.array([.integer(Int64(rows)), .integer(Int64(columns))])
             (request["ConsoleSize"], start["ConsoleSize"]) = (size, size)
         }
-        let answer = try await session.engine.fetch(
-            JSONValue.self, ["containers", arguments.positionals[0], "exec"], method: .post,
-            json: JSONValue.object(request))
-        let id = answer["Id"]?.text ?? ""
+        let id = try await create(.object(request), in: arguments.positionals[0], session)
         if isDetached {
             try await session.engine.call(.post, ["exec", id, "start"], json: JSONValue.object(start))
             return
@@ -67,10 +66,32 @@ enum ContainerExec: Command {
         try await follow(id, .object(start), reads: reads, hasTerminal: hasTerminal, keys, session)
     }
 
+    /// Creates the command in a container, or else in a running task of the service with that name.
+    private static func create(_ request: JSONValue, in name: String, _ session: Session) async throws -> String {
+        let create = { (container: String) in
+            try await session.engine.fetch(
+                JSONValue.self, ["containers", container, "exec"], method: .post, json: request)["Id"]?.text ?? ""
+        }
+        do { return try await create(name) } catch let error as EngineError where error.isNotFound {
+            guard let service = try? await session.engine.fetch(Service.self, ["services", name]), service.name == name
+            else { throw error }
+            let filters = EngineClient.filters(["service": [service.id], "desired-state": ["running"]])
+            let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters]).filter {
+                $0.status.state == .running
+            }
+            guard let container = tasks.min(by: { $0.slot ?? 0 < $1.slot ?? 0 })?.status.containerStatus?.containerID
+            else {
+                throw Failure(
+                    "the service \(name) has no running task", hint: "Run 'clusterctl service ps \(name)' to see why.")
+            }
+            return try await create(container)
+        }
+    }
+
     private static func follow(
         _ id: String, _ start: JSONValue, reads: Bool, hasTerminal: Bool, _ keys: DetachKeys, _ session: Session
     ) async throws {
-        let stream = try await session.engine.connect(["exec", id, "start"], json: start, hasTerminal: hasTerminal)
+        let stream = try await session.connect(["exec", id, "start"], json: start, hasTerminal: hasTerminal)
         let end = try await TerminalSession.run(session, isTerminal: hasTerminal && reads) { rows, columns in
             try await session.engine.call(
                 .post, ["exec", id, "resize"], query: [("h", "\(rows)"), ("w", "\(columns)")])

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Writes the files of a container to a tar archive.

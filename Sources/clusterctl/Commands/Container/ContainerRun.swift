@@ -1,3 +1,4 @@
+import APIClient
 import DockerAPI
 import Glibc
 import HTTP
@@ -51,7 +52,7 @@ enum ContainerRun: Command {
                 case .programNotExecutable: Failure.Exit.notExecutable
                 default: Failure.Exit.notRun
                 }
-            throw Failure(Advice.plain(error.message), exitStatus: status)
+            throw Failure(error.plainMessage, exitStatus: status)
         }
     }
 }

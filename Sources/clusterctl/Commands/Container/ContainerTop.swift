@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Lists the processes of a container: `clusterctl top CONTAINER`.

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Changes the limits of containers.

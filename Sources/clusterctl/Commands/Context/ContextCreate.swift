@@ -14,13 +14,16 @@ enum ContextCreate: Command {
         examples: [
             .init(
                 "clusterctl context create prod --host tcp://192.0.2.1:2376 --tls jane/ --use",
-                "Connect to a remote cluster by default")
+                "Connect to a remote cluster by default"),
+            .init(
+                "clusterctl context create prod --host ssh://deploy@manager1",
+                "Connect through ssh, without a certificate"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
         guard let host = arguments.value("host") else {
-            throw arguments.usage("missing required option --host tcp://IP:PORT")
+            throw arguments.usage("missing required option --host, such as tcp://IP:PORT or ssh://USER@HOST")
         }
         let isPlain = name.utf8.allSatisfy { $0.isAlphanumeric || [45, 46, 95].contains($0) }
         guard !name.isEmpty, isPlain, name != Contexts.local else {
@@ -30,7 +33,7 @@ enum ContextCreate: Command {
         var contexts = try Contexts.load(session.environment)
         let endpoint = try Endpoint(host)
         let files = try Destination.tls(arguments).map(absolute)
-        if let files { _ = try files.context(for: endpoint.address) }
+        if let files { _ = try files.context(for: endpoint.securedAddress()) }
         contexts.contexts[name] = .init(host: host, tls: files)
         if arguments.flag("use") { contexts.current = name }
         try contexts.save(session.environment)

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Lists contexts.
 enum ContextList: Command {
     static let syntax = Syntax(

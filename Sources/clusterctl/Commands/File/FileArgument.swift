@@ -1,3 +1,4 @@
+import APIClient
 import Model
 import Platform
 
@@ -72,7 +73,7 @@ extension ServiceSpec {
             guard var container = taskTemplate.containerSpec else { return }
             let references = kind.references(container)
             guard references.contains(where: { $0.id == nil }) else { continue }
-            let files = try await StoredFiles.load(kind, session)
+            let files = try await StoredFiles.load(kind, session.engine)
             kind.set(
                 try references.map { reference in
                     guard reference.id == nil else { return reference }
@@ -86,7 +87,7 @@ extension ServiceSpec {
     /// Has routes name the newest versions of their secrets and configs. The managers refuse those that are missing.
     private mutating func findRouteFiles(_ session: Session) async throws {
         for kind in [FileKind.secret, .config] where !kind.names(inRoutesOf: self).isEmpty {
-            let files = try await StoredFiles.load(kind, session)
+            let files = try await StoredFiles.load(kind, session.engine)
             kind.rename(inRoutesOf: &self) { files.versions(of: $0).last?.spec.name ?? $0 }
         }
     }
@@ -97,7 +98,7 @@ extension ServiceSpec {
         for kind in [FileKind.secret, .config] {
             let (added, removed) = (arguments.values(kind.rawValue + "-add"), arguments.values(kind.rawValue + "-rm"))
             guard !added.isEmpty || !removed.isEmpty, var container = taskTemplate.containerSpec else { continue }
-            let files = try await StoredFiles.load(kind, session)
+            let files = try await StoredFiles.load(kind, session.engine)
             var references = kind.references(container)
             for word in removed {
                 let ids = Set(files.versions(of: word).map(\.id))

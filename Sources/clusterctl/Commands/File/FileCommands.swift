@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -15,7 +16,7 @@ enum FileCommands {
         let name = arguments.positionals[0]
         let spec = FileSpec(
             name: name, labels: try arguments.pairs("label") ?? [:], data: try data(kind, arguments.positionals[1]))
-        if let newest = try await StoredFiles.load(kind, session).versions(of: name).last {
+        if let newest = try await StoredFiles.load(kind, session.engine).versions(of: name).last {
             throw Failure(
                 "the \(kind.rawValue) \(name) already exists" + (newest.number > 1 ? " (as \(newest.spec.name))" : ""),
                 hint: "Run 'clusterctl \(kind.rawValue) update \(name) FILE' to change its value.")
@@ -67,7 +68,7 @@ enum FileCommands {
     }
 
     static func inspect(_ kind: FileKind, _ arguments: Arguments, _ session: Session) async throws {
-        let files = try await StoredFiles.load(kind, session)
+        let files = try await StoredFiles.load(kind, session.engine)
         var objects: [JSONValue] = []
         for name in arguments.positionals {
             objects.append(try await session.engine.fetch(JSONValue.self, [kind.plural, try files.find(name).id]))
@@ -78,13 +79,13 @@ enum FileCommands {
     /// The name of a file stands for all its versions; that of a later version, or an ID, for this one.
     static func remove(_ kind: FileKind, _ arguments: Arguments, _ session: Session) async throws {
         try await session.forEach(arguments.positionals) { name in
-            let versions = try await StoredFiles.load(kind, session).versions(of: name)
+            let versions = try await StoredFiles.load(kind, session.engine).versions(of: name)
             guard versions.count > 1 || versions.first.map({ $0.spec.name != name }) == true else {
                 try await session.engine.call(.delete, [kind.plural, name])
                 return session.console.line(name)
             }
             let services = try await session.engine.fetch([Service].self, ["services"])
-                .filter { service in versions.contains { FileUpdate.uses(kind, service.spec, $0) } }.map {
+                .filter { service in versions.contains { $0.isUsed(as: kind, by: service.spec) } }.map {
                     $0.name ?? $0.id
                 }
             guard services.isEmpty else {

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -23,7 +24,7 @@ enum FileUpdate {
     }
 
     static func run(_ kind: FileKind, _ arguments: Arguments, in session: Session) async throws {
-        let newest = try await StoredFiles.load(kind, session).find(arguments.positionals[0])
+        let newest = try await StoredFiles.load(kind, session.engine).find(arguments.positionals[0])
         var labels = (newest.spec.labels ?? [:]).merging(try arguments.pairs("label-add") ?? [:]) { $1 }
         for name in arguments.values("label-rm") { labels[name] = nil }
         guard let path = arguments.positionals.dropFirst().first else {
@@ -52,12 +53,12 @@ enum FileUpdate {
         _ kind: FileKind, _ base: String, to new: (id: String, name: String, number: Int), _ arguments: Arguments,
         _ session: Session
     ) async throws {
-        let known = try await StoredFiles.load(kind, session).versions(of: base)
+        let known = try await StoredFiles.load(kind, session.engine).versions(of: base)
         let former = known.filter { $0.number <= new.number && $0.id != new.id }
         if kind == .secret { try await VolumeSecrets.replace(former, by: new.name, in: session) }
         let versions = Set(former.map(\.id))
         let services = try await session.engine.fetch([Service].self, ["services"])
-            .filter { service in former.contains { uses(kind, service.spec, $0) } }
+            .filter { service in former.contains { $0.isUsed(as: kind, by: service.spec) } }
             .sorted { ($0.name ?? "") < ($1.name ?? "") }
         for service in services {
             try await Retry.outOfSequence {
@@ -78,17 +79,12 @@ enum FileUpdate {
         try await ConvergenceWait.run(services.map(\.id), arguments, in: session)
     }
 
-    /// Whether the containers or the routes of a specification use a file.
-    static func uses(_ kind: FileKind, _ spec: ServiceSpec?, _ file: StoredFile) -> Bool {
-        kind.references(spec?.taskTemplate.containerSpec).contains { $0.id == file.id }
-            || kind.names(inRoutesOf: spec).contains(file.spec.name)
-    }
-
     private static func prune(_ kind: FileKind, _ base: String, before number: Int, _ session: Session) async throws {
         let services = try await session.engine.fetch([Service].self, ["services"])
-        for version in try await StoredFiles.load(kind, session).versions(of: base) where version.number < number {
+        for version in try await StoredFiles.load(kind, session.engine).versions(of: base) where version.number < number
+        {
             let isUsed = services.contains {
-                uses(kind, $0.spec, version) || uses(kind, $0.previousSpec, version)
+                version.isUsed(as: kind, by: $0.spec) || version.isUsed(as: kind, by: $0.previousSpec)
             }
             guard !isUsed else { continue }
             try await session.engine.call(.delete, [kind.plural, version.id])

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -15,7 +16,7 @@ enum ImageList: Command {
         if arguments.flag("cluster") {
             let images = try await session.engine.fetch([Fetched<ClusterImage>].self, ["cluster", "images"])
             let listing = clusterListing(
-                images, nodes: try await session.nodeNames(), isTruncated: !arguments.flag("no-trunc"))
+                images, nodes: try await session.engine.nodeNames(), isTruncated: !arguments.flag("no-trunc"))
             if arguments.flag("quiet") { return session.console.write(listing.ids) }
             return try session.show(listing)
         }

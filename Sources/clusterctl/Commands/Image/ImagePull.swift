@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Brings images from their registries to a node.

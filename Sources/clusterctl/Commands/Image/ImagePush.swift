@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Brings an image of a node to its registry.

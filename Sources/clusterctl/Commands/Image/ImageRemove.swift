@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Removes images from the node that is asked.

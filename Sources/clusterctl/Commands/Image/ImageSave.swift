@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Writes images to a tar archive.

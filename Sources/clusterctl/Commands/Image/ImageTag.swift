@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Adds a name to an image.

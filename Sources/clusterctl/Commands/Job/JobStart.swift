@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -44,7 +45,7 @@ enum JobStart: Command {
         if let attempts = run.attempts, attempts > 1 { message += " after \(attempts) attempts" }
         if let reason = run.message { message += ": \(Terminal.harmless(reason))" }
         if let task = run.taskID {
-            let lines = await LastWords.of(task, session)
+            let lines = await LastWords.of(task, session.engine)
             if !lines.isEmpty { message += "\nLast lines of its log:" + lines.map { "\n  | \($0)" }.joined() }
         }
         throw Failure(message, hint: "Run 'clusterctl job history \(name)' for its tasks.")

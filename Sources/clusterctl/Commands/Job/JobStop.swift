@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Ends a run of a job.

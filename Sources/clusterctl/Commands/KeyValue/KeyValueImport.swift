@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Platform
 
@@ -56,7 +57,7 @@ enum KeyValueImport: Command {
         }
 
         /// - Returns: how many keys were set.
-        func send(_ path: String, _ engine: Engine) async throws -> Int {
+        func send(_ path: String, _ engine: EngineClient) async throws -> Int {
             guard !operations.isEmpty else { return 0 }
             let response = try await engine.open(
                 .put, ["txn"], headers: ["Content-Type": "application/json"],

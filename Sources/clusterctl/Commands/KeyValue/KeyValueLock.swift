@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// Runs a command while it holds a lock.

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -30,7 +31,7 @@ enum ManagerRestore: Command {
             ].filter { $0.1 != nil }, headers: ["Content-Type": "application/octet-stream"],
             body: body)
         let answer = try HTTPJSON.decode(
-            RestoreAnswer.self, from: await response.body.collect(upTo: Engine.answerLimit))
+            RestoreAnswer.self, from: await response.body.collect(upTo: EngineClient.answerLimit))
         let join = try await JoinCommand.load(session.engine)
         let others =
             answer.hasNewRoot == true

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -47,7 +48,7 @@ enum DrainWait {
 
     private static func tasks(on nodes: [Node], in session: Session) async throws -> [ClusterTask] {
         try await session.engine.fetch(
-            [ClusterTask].self, ["tasks"], query: [Engine.filters(["node": nodes.map(\.id)])])
+            [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["node": nodes.map(\.id)])])
     }
 
     private static func names(of nodes: [Node]) -> [String: String] {

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -21,7 +22,7 @@ enum Explain: Command {
         var report = try await session.engine.fetch(PlacementReport.self, path)
         // A token may have the right to read services but not tasks.
         let tasks = try? await session.engine.fetch(
-            [ClusterTask].self, ["tasks"], query: [Engine.filters(["service": [report.serviceID]])])
+            [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["service": [report.serviceID]])])
         let checks = failingChecks(tasks ?? [], in: report)
         if !checks.isEmpty { report.sections.insert(.init("Failing health checks", checks), at: 0) }
         session.console.write(text(of: report, width: session.console.width))

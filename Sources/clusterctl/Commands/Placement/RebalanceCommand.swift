@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -35,7 +36,7 @@ enum RebalanceCommand: Command {
             return session.console.line("no more tasks will be moved")
         }
         let moves = try await session.engine.fetch([TaskMove].self, path + ["plan"])
-        let nodes = try await session.nodeNames()
+        let nodes = try await session.engine.nodeNames()
         if moves.isEmpty, case .table = session.format {
             return session.console.warn("No move would clearly improve anything.")
         }

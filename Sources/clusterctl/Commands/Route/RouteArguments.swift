@@ -51,15 +51,3 @@ enum RouteArguments {
         return labels.filter { $0.key != RouteLabels.main && !$0.key.hasPrefix(bytes: prefix) }
     }
 }
-
-extension FileKind {
-    /// The files of this kind that the routes of a service name.
-    func names(inRoutesOf spec: ServiceSpec?) -> [String] {
-        RouteLabels.files(self == .secret ? .secret : .config, in: spec?.labels)
-    }
-
-    /// Has the routes of a service name other files of this kind.
-    func rename(inRoutesOf spec: inout ServiceSpec, _ rename: (String) -> String) {
-        spec.labels = spec.labels.map { RouteLabels.renaming(self == .secret ? .secret : .config, in: $0, rename) }
-    }
-}

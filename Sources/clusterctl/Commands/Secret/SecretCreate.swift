@@ -1,3 +1,5 @@
+import APIClient
+
 /// Creates a secret.
 enum SecretCreate: Command {
     static let syntax = Syntax(

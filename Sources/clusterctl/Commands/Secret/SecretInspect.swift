@@ -1,3 +1,5 @@
+import APIClient
+
 /// Shows details of secrets.
 enum SecretInspect: Command {
     static let syntax = Syntax(

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Lists secrets.
 enum SecretList: Command {
     static let syntax = Syntax(path: ["secret", "ls"], summary: "List secrets", options: FileCommands.listOptions)

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Removes secrets.
 enum SecretRemove: Command {
     static let syntax = Syntax(

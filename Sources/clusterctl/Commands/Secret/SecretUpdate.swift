@@ -1,3 +1,5 @@
+import APIClient
+
 /// Changes the value of a secret and updates the services that use it.
 enum SecretUpdate: Command {
     static let syntax = Syntax(

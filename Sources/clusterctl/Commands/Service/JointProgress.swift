@@ -1,34 +1,41 @@
+import APIClient
 import Platform
-import Synchronization
 
-/// One display for several waits that go on at the same time.
-final class JointProgress: Sendable {
-    /// The progress of one service.
-    struct Part: Sendable {
-        var show: @Sendable ([String]) -> Void
-        /// Leaves its last lines there.
-        var finish: @Sendable () -> Void
-    }
+/// One display for the progress of several services.
+struct JointProgress {
+    /// The most services that a terminal shows at once.
+    private static let screenful = 10
 
     private let progress: Progress
-    private let lines = Mutex<[Int: [String]]>([:])
+    private let isInteractive: Bool
+    /// The IDs of the services that are still waited for, in the order of the display.
+    private var ids: [String]
+    private var lines: [String: [String]] = [:]
 
-    init(_ progress: Progress) { self.progress = progress }
-
-    /// The lines of a wait stand in the order of their numbers.
-    func part(_ number: Int) -> Part {
-        Part { [self] text in
-            show { $0[number] = text }
-        } finish: { [self] in
-            show { $0[number] = nil }
-        }
+    init(_ progress: Progress, of ids: [String], isInteractive: Bool) {
+        self.progress = progress
+        self.ids = ids
+        self.isInteractive = isInteractive
     }
 
-    private func show(_ change: (inout [Int: [String]]) -> Void) {
-        let all = lines.withLock { lines in
-            change(&lines)
-            return lines.sorted { $0.key < $1.key }.flatMap(\.value)
+    mutating func show(_ convergence: Convergence, of id: String) {
+        let text = isInteractive ? ConvergenceView.screen(convergence) : ConvergenceView.plain(convergence)
+        let former = lines.updateValue(text, forKey: id) ?? []
+        guard text != former else { return }
+        guard isInteractive else {
+            let known = Set(former)
+            progress.show(text.filter { !known.contains($0) })
+            return progress.finish()
         }
-        progress.show(all)
+        let rest = ids.count > Self.screenful ? ["and \(ids.count - Self.screenful) more services"] : []
+        progress.show(ids.prefix(Self.screenful).flatMap { lines[$0] ?? [] } + rest)
+    }
+
+    /// Takes a service off the display, and clears the terminal for a line about its end.
+    mutating func remove(_ id: String) {
+        ids.removeAll { $0 == id }
+        progress.clear()
+        // The next reading draws the other services again.
+        if isInteractive { lines = [:] }
     }
 }

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -11,7 +12,7 @@ enum LostConnections {
     static func confirm(_ service: Service, _ spec: ServiceSpec, _ session: Session) async throws {
         var networks: [String: String] = [:]
         if !service.spec.attachedNetworks.isEmpty, spec.attachedNetworks.isEmpty {
-            networks = try await session.networkNames()
+            networks = try await session.engine.networkNames()
         }
         let lost = list(service.spec, spec, networks: networks)
         guard !lost.isEmpty else { return }

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -9,19 +10,11 @@ enum PlannedChange {
 
     /// - Parameter existing: nil for a service that would be created.
     static func show(_ spec: ServiceSpec, of existing: Service?, in session: Session) async throws {
-        let plan = try await plan(spec, of: existing, in: session)
-        let names = try await session.networkNames()
+        let plan = try await session.engine.plan(spec, of: existing, headers: await spec.imageLogin(session))
+        let names = try await session.engine.networkNames()
         let changes = try existing.map { try differences(from: $0.spec, to: spec, networks: names) } ?? []
         for line in lines(plan, spec, existing: existing, changes) { session.console.line(line) }
         session.console.warn(of: plan.warnings + [plan.imageWarning].compactMap(\.self))
-    }
-
-    static func plan(_ spec: ServiceSpec, of existing: Service?, in session: Session) async throws -> ServicePlan {
-        var query: [(String, String?)] = []
-        if let existing { query.append(("service", existing.id)) }
-        return try await session.engine.fetch(
-            ServicePlan.self, ["cluster", "services", "plan"], query: query, method: .post, json: spec,
-            headers: await spec.imageLogin(session))
     }
 
     /// - Parameter networks: names by ID.
@@ -78,32 +71,5 @@ enum PlannedChange {
         case .replace:
             return "~ \(step.task)  is replaced, and moves from \(step.formerNode ?? "no node") to \(node)\(reason)"
         }
-    }
-}
-
-extension ServicePlan {
-    /// Nil unless new tasks need an image for which the managers have found no digest. For the plan of a single service.
-    var imageWarning: String? {
-        guard let image, PinnedImage(image).digest == nil,
-            steps.isEmpty || steps.contains(where: { $0.action != .stay && $0.action != .stop })
-        else { return nil }
-        return
-            "the image \(image) was found neither on a node nor in its registry, so new tasks may not start. Check its name and "
-            + "tag, and your login at the registry"
-    }
-}
-
-extension ServiceSpec {
-    /// With networks by name, as users know them.
-    func naming(_ networks: [String: String]) -> ServiceSpec {
-        var spec = self
-        let attached = attachedNetworks.map { attachment in
-            var attachment = attachment
-            attachment.target = networks[attachment.target] ?? attachment.target
-            return attachment
-        }
-        spec.taskTemplate.networks = attached.isEmpty ? nil : attached
-        spec.networks = nil
-        return spec
     }
 }

@@ -1,9 +1,10 @@
+import APIClient
 import Model
 import Platform
 
 /// Messages about services whose number of replicas the managers choose.
 enum ScalingText {
-    fileprivate static let prefix = "martlet.scale."
+    private static let prefix = ServiceSpec.scalePrefix
 
     /// A warning if the managers will change the number that a user sets; nil if it stays.
     static func afterScaling(_ service: Service, to replicas: UInt64) -> String? {
@@ -28,34 +29,5 @@ enum ScalingText {
         guard let scaling = service.scaling else { return [] }
         return (scaling.now.map { [["Scaling", $0]] } ?? [])
             + scaling.decisions.map { ["Scaled", "\($0.at): \($0.from) to \($0.to), \($0.reason)"] }
-    }
-}
-
-extension ServiceSpec {
-    /// Whether the managers choose the number of replicas.
-    var isScaled: Bool { labels?.keys.contains { $0.hasPrefix(bytes: ScalingText.prefix) } ?? false }
-
-    /// The spec as managers keep it after a deployment: a number of replicas that they have chosen stays.
-    func keepingScale(of former: ServiceSpec) -> ServiceSpec {
-        guard isScaled, former.isScaled, mode?.replicated != nil, former.mode?.replicated != nil else { return self }
-        var spec = self
-        spec.mode = former.mode
-        return spec
-    }
-}
-
-extension Service {
-    /// Why deploying the job runs nothing yet; nil if it does.
-    var reasonToWait: String? {
-        if let member = spec.group, member.role == .before {
-            return "\(name ?? id) runs before the tasks of \(member.service) start"
-        }
-        guard spec.isJob, let status = jobStatus, status.iteration.index == 0, status.lastExecution == nil else {
-            return nil
-        }
-        let name = name ?? id
-        if let schedule = spec.labels?["martlet.schedule"] { return "\(name) runs when its schedule says: \(schedule)" }
-        guard spec.labels?["martlet.job.parameters"] != nil else { return nil }
-        return "\(name) waits for 'clusterctl job run \(name)'"
     }
 }

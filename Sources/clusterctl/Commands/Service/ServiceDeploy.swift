@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -88,33 +89,12 @@ enum ServiceDeploy: Command {
     }
 }
 
-/// The answer to a creation.
-struct Created: Decodable, Sendable {
-    var id: String
-    var warnings: [String]?
-
-    enum CodingKeys: String, CodingKey {
-        case id = "ID"
-        case warnings = "Warnings"
-    }
-}
-
-/// The answer to an update.
-private struct Updated: Decodable, Sendable {
-    var warnings: [String]?
-
-    enum CodingKeys: String, CodingKey { case warnings = "Warnings" }
-}
-
 extension Service {
     /// Writes another specification, naming the version this one was read at, and shows what the managers warn of.
     func update(
         to spec: ServiceSpec, _ session: Session, query: [(String, String?)] = [], headers: HTTPHeaders = HTTPHeaders()
     ) async throws {
-        let answer = try await session.engine.fetch(
-            Updated.self, ["services", id, "update"], query: [("version", "\(version.index)")] + query, method: .post,
-            json: spec, headers: headers)
-        session.console.warn(of: answer.warnings)
+        session.console.warn(of: try await session.engine.update(self, to: spec, query: query, headers: headers))
     }
 }
 

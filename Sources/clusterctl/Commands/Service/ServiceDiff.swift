@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -30,7 +31,7 @@ enum ServiceDiff: Command {
             return version
         }
         let (old, new) = (try find(earlier), try find(later))
-        let names = try await session.networkNames()
+        let names = try await session.engine.networkNames()
         var (before, after) = (old.spec.naming(names), new.spec.naming(names))
         // The number of replicas is no part of a version.
         (before.mode, after.mode) = (nil, nil)

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -18,13 +19,13 @@ enum ServiceTasks: Command {
         for name in arguments.positionals {
             let service = try await session.engine.fetch(Service.self, ["services", name])
             services += try await session.engine.fetch(
-                [Service].self, ["services"], query: [("status", "true"), Engine.filters(["id": [service.id]])]
+                [Service].self, ["services"], query: [("status", "true"), EngineClient.filters(["id": [service.id]])]
             ).filter { $0.id == service.id }
             tasks += try await session.engine.fetch(
-                [Fetched<ClusterTask>].self, ["tasks"], query: [Engine.filters(["service": [service.id]])])
+                [Fetched<ClusterTask>].self, ["tasks"], query: [EngineClient.filters(["service": [service.id]])])
         }
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
-        let nodes = try await session.nodes()
+        let nodes = try await session.engine.nodes()
         let listing = TaskListing.listing(
             tasks, nodes: nodes, now: session.now, isTruncated: !arguments.flag("no-trunc"), services: services)
         if arguments.flag("quiet") { return session.console.write(listing.ids) }

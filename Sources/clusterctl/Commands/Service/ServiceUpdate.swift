@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -41,7 +42,7 @@ enum ServiceUpdate: Command {
                 Service.self, ["services", name], query: [("insertDefaults", "false")])
             var spec = service.spec
             let namesNetworks = arguments.flag("network-add") || arguments.flag("network-rm")
-            let names = namesNetworks ? try await session.networkNames() : [:]
+            let names = namesNetworks ? try await session.engine.networkNames() : [:]
             try spec.edit(with: arguments, networks: names)
             try await spec.editFiles(with: arguments, session)
             if arguments.flag("plan") {

@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import HTTP
 import Model
@@ -48,9 +49,9 @@ struct NetworkRemoval {
     private func remove(_ networks: [Network]) async throws -> [(network: Network, obstacle: Obstacle)] {
         guard !networks.isEmpty else { return [] }
         // A token may lack the right to list them. The managers' refusal is all that is known then.
-        let filters = Engine.filters(["label": ["\(Stack.nameLabel)=\(stack)"]])
+        let filters = EngineClient.filters(["label": ["\(Stack.nameLabel)=\(stack)"]])
         let tasks = (try? await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters])) ?? []
-        let nodes = (try? await session.nodes()) ?? []
+        let nodes = (try? await session.engine.nodes()) ?? []
         var blocked: [(network: Network, obstacle: Obstacle)] = []
         for network in networks {
             if let obstacle = obstacle(to: network, tasks, nodes) {
@@ -62,7 +63,7 @@ struct NetworkRemoval {
                 session.console.line("network \(network.networkName) removed")
             } catch let error as EngineError {
                 guard !error.isNotFound else { continue }
-                blocked.append((network, Obstacle(text: Terminal.harmless(Advice.plain(error.message)))))
+                blocked.append((network, Obstacle(text: Terminal.harmless(error.plainMessage))))
             }
         }
         return blocked

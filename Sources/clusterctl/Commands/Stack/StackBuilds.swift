@@ -1,20 +1,22 @@
+import APIClient
 import Compose
 import Model
 import Platform
+import Stacks
 
 /// Builds the images of a stack on the node that is asked.
 enum StackBuilds {
-    /// Builds the images that are missing, or all with `--build`.
+    /// Builds the images that are missing, or all.
     ///
     /// - Returns: the names of the images that were built, as nodes list them.
     static func run(
-        _ stack: Stack, _ state: StackState, _ arguments: Arguments, _ session: Session
+        _ stack: Stack, _ state: StackState, all: Bool, _ session: Session
     ) async throws -> Set<String> {
-        if arguments.flag("build") { try await checkSharing(of: stack, session) }
+        if all { try await checkSharing(of: stack, session) }
         // Several services may use one image.
         var built: [StackBuild] = []
         for build in stack.services.compactMap(\.build) where !built.contains(build) {
-            if !arguments.flag("build"), try await exists(build, of: stack, state, session) { continue }
+            if !all, try await exists(build, of: stack, state, session) { continue }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             try await Build.run(self.arguments(for: build, dockerfile: draft?.path), in: session)
@@ -77,7 +79,7 @@ enum StackBuilds {
     /// Fails if other nodes could not get the new images, and would run their own images of those names.
     private static func checkSharing(of stack: Stack, _ session: Session) async throws {
         guard let name = stack.services.compactMap(\.build).first?.names.first,
-            try await clusterImages(named: name, session) == nil, try await session.nodeNames().count > 1
+            try await clusterImages(named: name, session) == nil, try await session.engine.nodeNames().count > 1
         else { return }
         throw Failure(
             "this node runs with share-images = off, so other nodes would not get the images that --build makes",
@@ -165,14 +167,5 @@ enum StackBuilds {
 
     private static func pairs(_ values: [String: String]) -> [String] {
         values.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
-    }
-}
-
-extension ServiceSpec {
-    var pinnedImage: PinnedImage { PinnedImage(taskTemplate.containerSpec?.image ?? "") }
-
-    /// Whether its image is given without a digest, by one of these names as nodes list them.
-    func namesImage(among names: Set<String>) -> Bool {
-        pinnedImage.digest == nil && names.contains(pinnedImage.familiarName)
     }
 }

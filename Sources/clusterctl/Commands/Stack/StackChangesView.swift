@@ -1,6 +1,8 @@
+import APIClient
 import Compose
 import Model
 import Platform
+import Stacks
 
 /// The changes of a stack in words, a line for each object.
 enum StackChangesView {
@@ -11,7 +13,7 @@ enum StackChangesView {
         var lines = changes.networks.map { "+ network \($0.name)" }
         lines += changes.files.map { "+ \($0.kind.rawValue) \($0.spec.name)" }
         for change in changes.services {
-            lines += change.releases.map { "~ \(text(ofRelease: $0))" }
+            lines += change.portHandovers.map { "~ \($0.handoverText)" }
             let steps = tasks[change.spec.name ?? ""].map { PlannedChange.steps($0) } ?? []
             guard let existing = change.existing else {
                 lines += ["+ service \(change.spec.name ?? "")  \(summary(change.spec))"] + steps
@@ -33,13 +35,6 @@ enum StackChangesView {
         }
         lines += changes.outdatedFiles.map { "- \($0.kind.rawValue) \($0.file.spec.name)  no service needs it" }
         return lines
-    }
-
-    /// `service shop_web gives up port 8080`
-    static func text(ofRelease release: StackChanges.ServiceChange) -> String {
-        let ports = (release.existing?.spec.endpointSpec?.ports ?? []).filter(release.frees)
-        let numbers = ports.compactMap(\.publishedPort).map { "\($0)" }.joined(separator: ", ")
-        return "service \(release.spec.name ?? "") gives up \(ports.count == 1 ? "port" : "ports") \(numbers)"
     }
 
     /// `web:1, 3 replicas, ports 8080->80/tcp`

@@ -1,6 +1,9 @@
+import APIClient
 import Compose
 import Glibc
+import Model
 import Platform
+import Stacks
 
 /// The options of all commands that read Compose files, and what these describe.
 enum StackFileArguments {
@@ -13,13 +16,16 @@ enum StackFileArguments {
         .repeated("profile", "NAME", "Also the services of this profile, * for all ($COMPOSE_PROFILES)"),
     ]
 
-    static func project(_ arguments: Arguments, name: String?) throws -> (Project, ProjectSources) {
+    /// - Parameter variables: those of the stack. The environment takes precedence over them.
+    static func project(_ arguments: Arguments, name: String?, variables: [String: String] = [:]) throws -> (
+        Project, ProjectSources
+    ) {
         let folder = try currentFolder()
         var request = Project.Request(files: arguments.values("compose-file"), name: name)
         request.environmentFiles = arguments.values("env-file")
         request.profiles = arguments.values("profile")
         let sources = ProjectSources(folder: folder) { name in
-            getenv(name).map { String(cString: $0) }
+            getenv(name).map { String(cString: $0) } ?? variables[name]
         } read: { path, limit in
             if path == "-" { return try Upload(path: "-").bytes(upTo: limit) }
             // A folder with this name is usually a virtual environment of Python.
@@ -38,7 +44,11 @@ enum StackFileArguments {
     static func stack(_ arguments: Arguments, _ session: Session) async throws -> Stack {
         let name = try await name(arguments, session)
         try checkName(name)
-        let (project, sources) = try project(arguments, name: name)
+        var variables: [String: String] = [:]
+        do { variables = try await session.engine.settings(of: name).stack.variables.mapValues(\.value) } catch let
+            error as EngineError where error.isUnknownCall
+        {}
+        let (project, sources) = try project(arguments, name: name, variables: variables)
         if arguments.flag("prune"), let file = project.emptyFiles.first {
             throw Failure(
                 "\(file) is empty, and --prune would remove the services that it had",
@@ -57,7 +67,7 @@ enum StackFileArguments {
         let (name, former) = try defaultName(arguments)
         guard let former, former != name else { return name }
         // Under another name, the stack would start with empty volumes.
-        let state = try await StackState.load(session)
+        let state = try await StackState.load(session.engine)
         guard state.services(of: name).isEmpty, !state.services(of: former).isEmpty else { return name }
         throw Failure(
             "COMPOSE_PROJECT_NAME in the env file names a new stack \(name), but a stack \(former) exists",
@@ -89,10 +99,9 @@ enum StackFileArguments {
     }
 
     /// Checks a stack's name, with which the names of its services begin.
-    private static func checkName(_ name: String) throws(UsageError) {
-        let isPlain = name.utf8.allSatisfy { $0.isAlphanumeric || "-_".utf8.contains($0) }
-        guard isPlain, !name.isEmpty, name.utf8.first != UInt8(ascii: "-") else {
-            throw UsageError("a stack's name can have letters, digits, '-' and '_', not '\(name)'")
+    static func checkName(_ name: String) throws(UsageError) {
+        guard Stack.isName(name) else {
+            throw UsageError("a stack's name can have up to 62 letters, digits, '-' and '_', not '\(name)'")
         }
     }
 

@@ -6,7 +6,7 @@ import Platform
 enum StackFolders {
     static func create(for stack: Stack, _ session: Session) {
         // Elsewhere they are nobody's concern here.
-        guard !session.engine.endpoint.isRemote else { return }
+        guard !session.endpoint.isRemote else { return }
         let mounts = stack.services.flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }
         // Where the file says whether to create it, the nodes do.
         let sources = mounts.filter { $0.type == .bind && $0.bindOptions?.createMountpoint == nil }.compactMap(\.source)

@@ -1,6 +1,8 @@
+import APIClient
 import Compose
 import HTTP
 import Model
+import Stacks
 
 /// Lists stacks.
 enum StackList: Command {
@@ -8,21 +10,27 @@ enum StackList: Command {
         path: ["stack", "ls"], summary: "List stacks", options: [.flag("quiet", short: "q", "Print only names")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let listing = listing(try await session.engine.fetch([Service].self, ["services"]))
+        let services = try await session.engine.fetch([Service].self, ["services"])
+        var releases: [StackRelease] = []
+        do { releases = try await session.engine.fetch([StackRelease].self, ["cluster", "stacks"]) } catch let error
+            as EngineError where error.isUnknownCall
+        {}
+        let listing = listing(services, releases)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }
 
-    static func listing(_ services: [Service]) -> Listing {
-        var counts: [String: Int] = [:]
-        for service in services {
-            if let stack = service.spec.labels?[Stack.nameLabel] { counts[stack, default: 0] += 1 }
-        }
+    /// - Parameter releases: the newest one of each stack.
+    static func listing(_ services: [Service], _ releases: [StackRelease] = []) -> Listing {
+        let newest = Dictionary(releases.map { ($0.stack, $0) }) { first, _ in first }
+        var counts = newest.mapValues { _ in 0 }
+        for stack in services.compactMap(\.spec.stack) { counts[stack, default: 0] += 1 }
         return Listing(
-            ["NAME": "Name", "SERVICES": "Services"],
+            ["NAME": "Name", "SERVICES": "Services", "RELEASE": "Release"],
             rows: counts.sorted { $0.key < $1.key }.map { name, count in
-                .init(
-                    cells: [name, "\(count)"],
-                    object: .object(["Name": .string(name), "Services": .integer(Int64(count))]), id: name)
+                let release = newest[name].map { "\($0.number)" + ($0.state == .done ? "" : " (\($0.state.rawValue))") }
+                var object: [String: JSONValue] = ["Name": .string(name), "Services": .integer(Int64(count))]
+                object["Release"] = newest[name].map { .integer(Int64($0.number)) }
+                return .init(cells: [name, "\(count)", release ?? ""], object: .object(object), id: name)
             })
     }
 }
@@ -31,11 +39,32 @@ enum StackList: Command {
 enum StackServiceNames {
     /// - Throws: `Failure` where there is no such stack.
     static func load(_ stack: String, _ session: Session) async throws -> [Fetched<Service>] {
-        let filter = Engine.filters(["label": ["\(Stack.nameLabel)=\(stack)"]])
+        let filter = EngineClient.filters(["label": ["\(Stack.nameLabel)=\(stack)"]])
         let services = try await session.engine.fetch(
             [Fetched<Service>].self, ["services"], query: [("status", "true"), filter])
         guard !services.isEmpty else { throw missing(stack) }
         return services.sorted { ($0.value.name ?? "") < ($1.value.name ?? "") }
+    }
+
+    /// The services that a user names as the files do, or all without names.
+    ///
+    /// - Throws: `Failure` for an unknown stack or service.
+    static func choose(_ names: some Collection<String>, of stack: String, _ session: Session) async throws -> [Service]
+    {
+        let services = try await load(stack, session).map(\.value)
+        guard !names.isEmpty else { return services }
+        var seen: Set<String> = []
+        return try names.map { name in
+            guard
+                let service = services.first(where: { $0.name == "\(stack)_\(name)" })
+                    ?? services.first(where: { $0.name == name })
+            else {
+                throw Failure(
+                    "the stack \(stack) has no service \(name)",
+                    hint: "Run 'clusterctl stack services \(stack)' to list them.")
+            }
+            return service
+        }.filter { seen.insert($0.id).inserted }
     }
 
     static func missing(_ stack: String) -> Failure {

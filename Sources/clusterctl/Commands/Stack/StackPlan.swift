@@ -1,6 +1,8 @@
+import APIClient
 import Compose
 import Model
 import Platform
+import Stacks
 
 /// Shows what `stack deploy` would do.
 enum StackPlan: Command {
@@ -8,20 +10,24 @@ enum StackPlan: Command {
         path: ["stack", "plan"], summary: "Show what 'stack deploy' would change, without changing anything",
         positionals: [StackFileArguments.stackName],
         options: StackFileArguments.options + [
-            .flag("prune", "Also remove services that the files no longer have")
+            ProjectFiles.option,
+            .flag("prune", "Also remove services that the files no longer have"),
         ],
         notes: ["Settings that a cluster does not support are listed with the service and the line of the file."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let stack = try await StackFileArguments.stack(arguments, session)
-        let state = try await StackState.load(session, withFailuresOf: stack)
+        var stack = try await StackFileArguments.stack(arguments, session)
+        _ = try await ProjectFiles(in: &stack, try .init(arguments, session), session)
+        let state = try await StackState.load(session.engine, of: stack.name)
         let behind = await StackBuilds.leftBehind(stack, state, session)
         let changes = try StackChanges(stack, from: state) { behind.contains($0.key) }
         StackChangesView.warn(stack, changes, session)
         await HealthConditions.warn(stack, session)
         let prunes = arguments.flag("prune")
-        let tasks = try await StackCheck(stack: stack, changes: changes, state: state, prunes: prunes, session: session)
-            .plans()
+        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
+        var release = ReleaseSpec(stack, prunes: prunes)
+        release.logins = await session.logins(for: stack)
+        let tasks = try await StackCheck(release, changes, from: state, session.engine).plans()
         let notices = tasks.sorted { $0.key < $1.key }.flatMap { name, plan in
             plan.warnings.map { Notice($0, subject: name, at: nil) }
         }

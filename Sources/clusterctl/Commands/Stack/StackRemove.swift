@@ -1,17 +1,20 @@
+import APIClient
 import Compose
 import HTTP
 import Model
+import Stacks
 
 /// Removes stacks.
 enum StackRemove: Command {
     static let syntax = Syntax(
-        path: ["stack", "rm"], summary: "Remove stacks: their services, networks, secrets and configs",
+        path: ["stack", "rm"],
+        summary: "Remove stacks: their services, networks, secrets, configs, releases and variables",
         positionals: [.init("STACK", "Name of the stack", .many)],
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)")
         ],
         notes: [
-            "Volumes stay, because they may hold data.",
+            "Volumes stay, because they may hold data. Only those of a preview are removed.",
             "A network stays while a node that is down has a task on it. The command then ends with status 1.",
         ])
 
@@ -20,14 +23,23 @@ enum StackRemove: Command {
         try await session.forEach(arguments.positionals) { try await remove($0, timeout, session) }
     }
 
-    private static func remove(_ stack: String, _ timeout: Duration, _ session: Session) async throws {
-        let state = try await StackState.load(session)
+    static func remove(_ stack: String, _ timeout: Duration, _ session: Session) async throws {
+        var (isKnown, isPreview) = (false, false)
+        // First, so that a release that is under way creates nothing more.
+        do {
+            isPreview = try await session.engine.settings(of: stack).stack.preview != nil
+            try await session.engine.call(.delete, ["cluster", "stacks", stack])
+            isKnown = true
+        } catch let error as EngineError where error.isUnknownCall {}
+        let state = try await StackState.load(session.engine)
         let services = state.services(of: stack)
         let networks = state.networks.filter { $0.labels[Stack.nameLabel] == stack }
         let files = [FileKind.secret, .config].flatMap { kind in
             state.files(kind).all.filter { $0.spec.labels?[Stack.nameLabel] == stack }.map { (kind, $0) }
         }
-        guard !services.isEmpty || !networks.isEmpty || !files.isEmpty else { throw StackServiceNames.missing(stack) }
+        guard isKnown || !services.isEmpty || !networks.isEmpty || !files.isEmpty else {
+            throw StackServiceNames.missing(stack)
+        }
         for service in services {
             try await session.engine.call(.delete, ["services", service.id])
             session.console.line("service \(service.name ?? service.id) removed")
@@ -37,5 +49,26 @@ enum StackRemove: Command {
             session.console.line("\(kind.rawValue) \(file.spec.name) removed")
         }
         try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(networks)
+        if isPreview { try await removeVolumes(of: stack, timeout, session) }
+    }
+
+    /// Removes the volumes of a preview, each once its containers are gone.
+    private static func removeVolumes(of stack: String, _ timeout: Duration, _ session: Session) async throws {
+        let deadline = ContinuousClock.now + timeout
+        for volume in try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
+        where volume.labels?[Stack.nameLabel] == stack {
+            while true {
+                do {
+                    try await session.engine.call(
+                        .delete, ["cluster", "volumes", volume.name], query: [("node", volume.nodeID)])
+                    session.console.line("volume \(volume.name) removed")
+                    break
+                } catch let error as EngineError
+                    where [400, 409].contains(error.status) && ContinuousClock.now < deadline
+                {
+                    try await Task.sleep(for: .milliseconds(250))
+                }
+            }
+        }
     }
 }

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -15,10 +16,11 @@ enum StackTasks: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let services = try await StackServiceNames.load(arguments.positionals[0], session)
         var tasks = try await session.engine.fetch(
-            [Fetched<ClusterTask>].self, ["tasks"], query: [Engine.filters(["service": services.map(\.value.id)])])
+            [Fetched<ClusterTask>].self, ["tasks"], query: [EngineClient.filters(["service": services.map(\.value.id)])]
+        )
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
         let listing = TaskListing.listing(
-            tasks, nodes: try await session.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
+            tasks, nodes: try await session.engine.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
             services: services.map(\.value))
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }

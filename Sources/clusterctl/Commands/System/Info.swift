@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Shows what a node is and has.

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Removes what nothing on a node uses.
 enum SystemPrune: Command {
     static let syntax = Syntax(
@@ -26,7 +28,7 @@ enum SystemPrune: Command {
                 total += bytes
             } catch let error as EngineError {
                 // The others are tried all the same.
-                failures.append("\(path): \(Advice.plain(error.message))")
+                failures.append("\(path): \(error.plainMessage)")
             }
         }
         session.console.line("Total reclaimed space: \(ByteSize.decimal(total))")

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Shows how much of a node's disk is used, and by what.

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 
@@ -23,9 +24,10 @@ enum TaskList: Command {
         if let node = arguments.value("node") {
             let id = try await NodeInspect.load(node, session).value.id
             query.append(
-                services.isEmpty ? Engine.filters(["node": [id]]) : Engine.filters(["node": [id], "service": ids]))
+                services.isEmpty
+                    ? EngineClient.filters(["node": [id]]) : EngineClient.filters(["node": [id], "service": ids]))
         } else if !services.isEmpty {
-            query.append(Engine.filters(["service": ids]))
+            query.append(EngineClient.filters(["service": ids]))
         }
         var tasks = try await session.engine.fetch([Fetched<ClusterTask>].self, ["tasks"], query: query)
         if !arguments.flag("all") { tasks = TaskListing.current(tasks) }
@@ -33,7 +35,7 @@ enum TaskList: Command {
             services = try await session.engine.fetch([Service].self, ["services"])
         }
         let listing = TaskListing.listing(
-            tasks, nodes: try await session.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
+            tasks, nodes: try await session.engine.nodes(), now: session.now, isTruncated: !arguments.flag("no-trunc"),
             services: services)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
     }

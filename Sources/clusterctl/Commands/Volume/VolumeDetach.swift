@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 
 /// Releases the claim of a lost node on a CSI volume.

@@ -1,3 +1,4 @@
+import APIClient
 import HTTP
 import Model
 import Platform
@@ -8,7 +9,7 @@ enum VolumeSecrets {
     static func references(in arguments: Arguments, _ session: Session) async throws -> [CSIVolumeSpec.SecretReference]?
     {
         guard let pairs = try arguments.pairs("secret") else { return nil }
-        let secrets = try await StoredFiles.load(.secret, session)
+        let secrets = try await StoredFiles.load(.secret, session.engine)
         return try pairs.sorted { $0.key < $1.key }.map {
             .init(key: $0.key, secret: try secrets.find($0.value).spec.name)
         }

@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// A container's place on a network as users write it: `app`, or `name=app,alias=web,ip=10.0.0.5`.

@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// The ports of a container as `--publish` and `--expose` name them.

@@ -1,0 +1,159 @@
+import HTTP
+import Model
+package import Platform
+
+/// Watches services until the tasks of each run, or until it is clear that they will not.
+package struct ConvergenceWatch: Sendable {
+    /// The state of one service after a reading.
+    package enum Event: Sendable {
+        case progress(Convergence)
+        /// The service has nothing to run now, for this reason.
+        case idle(String)
+        case converged(Convergence, after: Duration, isFirstReading: Bool)
+        /// Its canaries run, and wait to be promoted.
+        case promotable(String)
+    }
+
+    /// The wait for one service.
+    private struct Subject {
+        let id: String
+        /// Tasks that had ended at the first reading.
+        var former: Set<String>?
+        var last: (convergence: Convergence, since: Duration)?
+    }
+
+    private enum Verdict {
+        case waiting
+        case ended(Event)
+        case failed(String)
+    }
+
+    /// How long a wait takes at most, unless its user says otherwise.
+    package static let defaultTimeout: Duration = .seconds(300)
+    /// Between two readings: quick at first, since a small service runs within a tenth of a second.
+    private static let firstInterval: Duration = .milliseconds(20)
+    private static let longestInterval: Duration = .milliseconds(250)
+    /// The same where a reading takes long. A single one may have waited for an election.
+    private static let longestRest: Duration = .seconds(5)
+    /// How long the tasks are watched once all run: many a command fails after some seconds. As Docker's client does it
+    /// (`service/progress` in docker/cli), unless the service has a monitor time of its own.
+    private static let watchTime: Duration = .seconds(5)
+    /// How long tasks that fit on no node are waited for. An update has made room for them by then.
+    private static let placementPatience: Duration = .seconds(30)
+
+    private let engine: EngineClient
+    private let clock: any TimeSource
+    /// Nil for the default, which does not apply to jobs.
+    private let timeout: Duration?
+    /// The stack of all watched services, if they have one.
+    package var stack: String?
+    /// Whether the former settings are wanted.
+    package var isRollback = false
+    /// Whether only the number of replicas is wanted, whichever version an update under way leaves.
+    package var isScaling = false
+    /// Whether the first failure ends the wait for all services.
+    package var endsAtFailure = false
+
+    package init(_ engine: EngineClient, clock: any TimeSource, timeout: Duration?) {
+        self.engine = engine
+        self.clock = clock
+        self.timeout = timeout
+    }
+
+    /// Watches the services with these IDs, and reports each reading of each to `observe`.
+    ///
+    /// - Returns: a failure for each service whose tasks do not run, in the order in which that became clear.
+    package func run(_ ids: [String], observe: (ServiceReading, Event) async -> Void = { _, _ in }) async throws
+        -> [Failure]
+    {
+        let start = clock.monotonic
+        var (waiting, failures, interval) = (ids.map { Subject(id: $0) }, [Failure](), Self.firstInterval)
+        while !waiting.isEmpty {
+            let asked = clock.monotonic
+            let readings: [String: ServiceReading]
+            do {
+                readings = try await ServiceReading.load(waiting.map(\.id), of: stack, engine)
+            } catch let error as EngineError where error.isWithoutLeader && !isOver(since: start) {
+                // The change is made, and the next leader goes on with it.
+                try await clock.pause(for: Self.longestInterval)
+                continue
+            }
+            let readingTime = clock.monotonic - asked
+            var rest: [Subject] = []
+            for var subject in waiting {
+                guard let reading = readings[subject.id] else {
+                    failures.append(Failure("the service \(subject.id) was removed in the meantime"))
+                    continue
+                }
+                if let reason = reading.service.reasonToWait {
+                    await observe(reading, .idle(reason))
+                    continue
+                }
+                let isFirstReading = subject.former == nil
+                subject.former = subject.former ?? Convergence.ended(reading.tasks)
+                let convergence = reading.convergence(former: subject.former ?? [])
+                if subject.last?.convergence != convergence { subject.last = (convergence, clock.monotonic) }
+                await observe(reading, .progress(convergence))
+                switch judge(
+                    reading.service, convergence, since: subject.last?.since ?? start, start: start, isFirstReading)
+                {
+                case .waiting: rest.append(subject)
+                case .ended(let event): await observe(reading, event)
+                case .failed(let what):
+                    failures.append(
+                        await ConvergenceFailure.make(
+                            reading.service, convergence, what, isRollback: isRollback, engine))
+                    if endsAtFailure { return failures }
+                }
+            }
+            waiting = rest
+            if !waiting.isEmpty { try await clock.pause(for: Self.pause(after: readingTime, interval)) }
+            interval = min(interval * 2, Self.longestInterval)
+        }
+        return failures
+    }
+
+    private func isOver(since start: Duration) -> Bool { clock.monotonic - start >= timeout ?? Self.defaultTimeout }
+
+    /// - Parameter since: when the tasks last changed.
+    private func judge(
+        _ service: Service, _ convergence: Convergence, since: Duration, start: Duration, _ isFirstReading: Bool
+    ) -> Verdict {
+        let unchanged = clock.monotonic - since
+        switch convergence.verdict {
+        case .converged where !isRollback && !isScaling && service.updateStatus?.state == "rollback_completed":
+            return .failed("was rolled back: new tasks failed, and the previous settings are in use again")
+        case .converged:
+            // With a timeout below the watch time, the state at its end counts.
+            guard convergence.isOver || unchanged >= Self.watchTime(for: service) || isOver(since: start) else {
+                return .waiting
+            }
+            return .ended(.converged(convergence, after: since - start, isFirstReading: isFirstReading))
+        case .promotable(let text):
+            if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }
+            return .ended(.promotable(text))
+        case .stuck(let why): return .failed("failed to start: \(why)")
+        case .converging:
+            if convergence.isWaitingForNodes, unchanged >= Self.placementPatience {
+                return .failed("cannot be scheduled")
+            }
+        }
+        // A job takes as long as its work does.
+        guard isOver(since: start), !service.spec.isJob || timeout != nil else { return .waiting }
+        let limit = DurationText.human(timeout ?? Self.defaultTimeout).firstLowercased
+        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)")
+    }
+
+    /// How long the managers are left alone after a reading. Thousands of tasks take them a while to tell of, and they have other work
+    /// to do.
+    package static func pause(after reading: Duration, _ interval: Duration) -> Duration {
+        max(interval, min(reading * 5, longestRest))
+    }
+
+    /// The managers have watched the tasks of an update that they call completed.
+    static func watchTime(for service: Service) -> Duration {
+        if service.updateStatus?.state == "completed" { return .zero }
+        let monitor = service.spec.updateConfig?.monitor ?? 0
+        return monitor > 0 ? .nanoseconds(monitor) : watchTime
+    }
+}

@@ -1,0 +1,44 @@
+import HTTP
+package import Model
+
+/// A service with the tasks of its present specification, as one reading of the cluster shows them.
+package struct ServiceReading: Sendable {
+    package let service: Service
+    package let tasks: [ClusterTask]
+    /// The names of the nodes by their IDs.
+    package let nodes: [String: String]
+
+    /// More IDs would make the request's target too long.
+    private static let mostIDs = 50
+
+    /// Reads services with three requests, however many they are.
+    ///
+    /// - Parameter stack: the stack of all these services, if they have one.
+    /// - Returns: the readings by service ID. Services that were removed are left out.
+    package static func load(_ ids: [String], of stack: String? = nil, _ engine: EngineClient) async throws -> [String:
+        ServiceReading]
+    {
+        let named = ids.count <= mostIDs ? ids : []
+        let labels = named.isEmpty ? stack.map { ["\(StackLabel.name)=\($0)"] } ?? [] : []
+        // Tasks first: before the managers have begun an update, none of the new settings are there.
+        var tasks = try await engine.fetch(
+            [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["service": named, "_up-to-date": ["true"]])])
+        let services = try await engine.fetch(
+            [Service].self, ["services"],
+            query: [("status", "true"), EngineClient.filters(["id": named, "label": labels])])
+        // The API counts the tasks of a job from 0 here.
+        for place in tasks.indices where tasks[place].jobIteration != nil {
+            tasks[place].slot = tasks[place].slot.map { $0 + 1 }
+        }
+        let (nodes, byService) = (try await engine.nodeNames(), Dictionary(grouping: tasks, by: \.serviceID))
+        let readings = services.map {
+            ($0.id, ServiceReading(service: $0, tasks: byService[$0.id] ?? [], nodes: nodes))
+        }
+        return Dictionary(readings) { first, _ in first }
+    }
+
+    /// - Parameter former: tasks that had ended before the wait began.
+    package func convergence(former: Set<String> = []) -> Convergence {
+        Convergence(service: service, tasks: tasks, nodes: nodes, former: former)
+    }
+}

@@ -1,0 +1,34 @@
+internal import HTTP
+internal import Model
+internal import Store
+
+extension StackRelease: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .service }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { labels }
+}
+
+extension AccessView {
+    /// The author has access too: a token with several rules may deploy services that have no label in common.
+    func allows(_ access: AccessPolicy.Access, _ release: StackRelease, to request: HTTPRequest) -> Bool {
+        allows(access, release) || release.tokenID == request.headers[AccessToken.callerField]
+    }
+
+    /// Checks that the caller may change a stack: its settings, and all services of its newest release.
+    func checkOwner(of stack: String, _ request: HTTPRequest) throws(Refusal) {
+        let (settings, newest) = (snapshot.get(StackSettings.self, stack), snapshot.releases(of: stack).last)
+        guard settings.map({ allows(.write, $0) }) == false || newest.map({ allows(.write, $0, to: request) }) == false
+        else { return }
+        throw Refusal(
+            .forbidden,
+            "Permission denied: token \(caller) lacks write of the services of the stack \(stack) with their labels")
+    }
+}
+
+extension ClusterAPI {
+    /// - Throws: `HTTPError` 501 while a manager is too old for releases. Clients then roll a stack out themselves.
+    func requireReleases() async throws {
+        guard await operations.commandLevel() < CommandLevel.releases else { return }
+        throw HTTPError(
+            .notImplemented, "not all managers support releases of stacks yet. Upgrade clusterd on all managers first")
+    }
+}

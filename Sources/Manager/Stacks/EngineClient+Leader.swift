@@ -1,0 +1,33 @@
+internal import APIClient
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Store
+
+extension EngineClient {
+    /// Marks the calls of a rollout, whose removals do not end the stack.
+    static let rolloutField = "X-Martlet-Rollout"
+
+    /// A client of the leader's own routes, which checks each call against the present rights of a release's author.
+    ///
+    /// - Parameter mayWrite: asked before each change. The call is cancelled if it returns false.
+    init(_ api: ClusterAPI, as author: ReleaseAuthor, mayWrite: @escaping @Sendable () -> Bool = { true }) {
+        var headers = [Self.rolloutField: "1"]
+        headers[AccessToken.callerField] = author.tokenID
+        headers[CallerName.field] = author.name
+        let router = api.router()
+        self.init(peer: "the leader", headers: headers) { request in
+            try Task.checkCancellation()
+            guard request.method == .get || mayWrite() else { throw CancellationError() }
+            if let end = author.tokenID.flatMap({ api.snapshot.get(AccessToken.self, $0) })?.expiresAt, end <= api.now()
+            {
+                throw Refusal(.forbidden, "Permission denied: the token is unknown or expired")
+            }
+            return try await router.respond(to: request)
+        } unreachable: { error, _ in
+            if error is CancellationError { return error }
+            let answer = HTTPError(describing: error)
+            return EngineError(status: answer.status.code, message: answer.message, reason: answer.reason)
+        }
+    }
+}

@@ -1,0 +1,143 @@
+internal import APIClient
+internal import Compose
+internal import Model
+internal import Platform
+internal import Stacks
+internal import Store
+
+/// The leader's loop that rolls out the releases that are under way, one at a time for each stack.
+///
+/// The state alone says what is left to do, so a new leader goes on where the former one stopped. Once a release has ended, nothing
+/// acts on it: later changes by hand stay.
+struct ReleaseLoop: Sendable {
+    private enum Limits {
+        /// After an error of the managers themselves, such as a full disk.
+        static let retryPause: Duration = .seconds(1)
+        static let retries = 60
+        static let failureCharacters = 8_000
+        /// Failed services that a release names.
+        static let failures = 5
+    }
+
+    let api: ClusterAPI
+    let clock: any TimeSource
+    let logs: RolloutLogs
+
+    /// Runs until the term ends.
+    func run() async {
+        // By stack. They are unstructured so that each can be cancelled alone, and all are cancelled at the end.
+        var rollouts: [String: (releaseID: String, since: Timestamp, task: Task<Void, Never>)] = [:]
+        defer { for rollout in rollouts.values { rollout.task.cancel() } }
+        let (_, feed) = api.store.watch()
+        var events = [ChangeEvent.lagged]
+        while true {
+            if events.contains(where: { $0.mayConcern(StackRelease.table) }) {
+                let snapshot = api.snapshot
+                let releases = snapshot.indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
+                for (stack, rollout) in rollouts where !releases.contains(where: { $0.stack == stack }) {
+                    rollout.task.cancel()
+                    rollouts[stack] = nil
+                }
+                logs.keep { snapshot.has(StackRelease.self, $0) }
+                for release in releases {
+                    let former = rollouts[release.stack]
+                    // A stack that was removed counts from 1 again.
+                    if former?.releaseID == release.id, former?.since == release.createdAt { continue }
+                    former?.task.cancel()
+                    // It is in `rollouts` until it is cancelled.
+                    let task = Task {
+                        await former?.task.value
+                        await rollOut(release)
+                    }
+                    rollouts[release.stack] = (release.id, release.createdAt, task)
+                }
+            }
+            guard let next = await feed.nextBatch() else { return }
+            events = next
+        }
+    }
+
+    /// Brings a release to its end, unless the task is cancelled or the release is replaced.
+    private func rollOut(_ release: StackRelease) async {
+        var attempt = 0
+        while !Task.isCancelled, let present = api.snapshot.underWay(release) {
+            attempt += 1
+            do {
+                let failure: String?
+                do {
+                    failure = try await apply(present)
+                } catch let error as EngineError
+                    where error.status >= 500 && error.status != 501 && attempt < Limits.retries
+                {
+                    throw error
+                } catch let error where !(error is CancellationError) {
+                    failure = (error as? EngineError)?.plainMessage ?? "\(error)"
+                }
+                try Task.checkCancellation()
+                return try await api.update { try Self.end(release, failure: failure, in: &$0) }
+            } catch {
+                Logger("releases").debug("a rollout is repeated", ["release": release.id, "error": "\(error)"])
+                try? await clock.pause(for: Limits.retryPause)
+            }
+        }
+    }
+
+    /// Writes the objects of a release and waits for their tasks.
+    ///
+    /// - Returns: why tasks do not run; nil if all do.
+    private func apply(_ release: StackRelease) async throws -> String? {
+        let spec = try api.snapshot.spec(of: release)
+        let engine = EngineClient(api, as: ReleaseAuthor(name: release.author, tokenID: release.tokenID)) { [api] in
+            api.snapshot.underWay(release) != nil
+        }
+        var rollout = StackRollout(spec, engine, clock: clock) { [logs] in logs.add($0, to: release.id) }
+        var awaited = release.awaited ?? []
+        if release.state == .applying {
+            awaited = try await rollout.run()
+            do {
+                try await api.update { transaction in
+                    guard var present = transaction.snapshot.underWay(release) else { return }
+                    (present.state, present.awaited) = (.settling, awaited)
+                    try transaction.put(present)
+                }
+            } catch { throw EngineError(status: 503, message: "\(error)") }
+        }
+        var watch = ConvergenceWatch(engine, clock: clock, timeout: spec.timeout)
+        (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
+        // A service that had rolled itself back is already as a rollback wants it.
+        watch.isRollback = release.origin != release.number
+        let failures = try await watch.run(awaited)
+        guard failures.isEmpty else {
+            // The hints are for a stack that stays as it is.
+            let texts = failures.prefix(Limits.failures).map { spec.stack.rollsBack ? $0.message : $0.description }
+            let rest = failures.count > texts.count ? ["\(failures.count - texts.count) more services have failed"] : []
+            return (texts + rest).joined(separator: "\n")
+        }
+        // The next release removes what is left.
+        try? await rollout.removeOutdatedFiles { $0.createdAt < release.createdAt }
+        return nil
+    }
+
+    /// Ends a release. If it has failed and asks for a rollback, that is the next release.
+    private static func end(_ ended: StackRelease, failure: String?, in transaction: inout Transaction) throws {
+        guard var release = transaction.snapshot.underWay(ended) else { return }
+        guard let failure else { return try transaction.end(release, as: .done) }
+        let snapshot = transaction.snapshot
+        let target = snapshot.releases(of: release.stack).rollbackTarget
+        let rollback =
+            (try? snapshot.spec(of: release))?.stack.rollsBack == true ? try? target.map(snapshot.rollback) : nil
+        release.successor = rollback == nil ? nil : release.number + 1
+        try transaction.end(release, as: .failed, failure: String(failure.prefix(Limits.failureCharacters)))
+        if let rollback {
+            _ = try transaction.add(
+                rollback, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: target?.origin)
+        }
+    }
+}
+
+extension Snapshot {
+    /// The release as it is now; nil if it has ended or is gone.
+    fileprivate func underWay(_ release: StackRelease) -> StackRelease? {
+        get(StackRelease.self, release.id).flatMap { $0.isUnderWay && $0.createdAt == release.createdAt ? $0 : nil }
+    }
+}

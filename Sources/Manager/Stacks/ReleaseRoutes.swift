@@ -1,0 +1,153 @@
+internal import APIClient
+internal import Access
+internal import Compose
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Stacks
+internal import Store
+internal import Synchronization
+
+/// `/cluster/stacks`: the releases of stacks.
+struct ReleaseRoutes: Sendable {
+    let api: ClusterAPI
+    let request: HTTPRequest
+    let stack: String
+
+    static func register(in leader: inout LeaderRoutes) {
+        let read = RouteRights.read(.service, .byLabels)
+        let write = RouteRights.write(.service, .byLabels, reach: .possible)
+        leader.get("/cluster/stacks", read) { api, request in
+            let view = try api.view(for: request)
+            let newest = Dictionary(view.snapshot.all(StackRelease.self).map { ($0.stack, $0) }) {
+                $0.number > $1.number ? $0 : $1
+            }
+            return try .json(
+                newest.values.filter { view.allows(.read, $0, to: request) }.sorted { $0.stack < $1.stack })
+        }
+        leader.get("/cluster/stacks/{name}/releases", read) { try .json(await Self($0, $1).releases()) }
+        leader.post("/cluster/stacks/{name}/releases", write) { try await Self($0, $1).create() }
+        leader.get("/cluster/stacks/{name}/releases/{number}", read) { api, request in
+            let release = try await Self(api, request).find(request.capture("number"))
+            return try .json(
+                api.operations.rolloutLogs?.progress(of: release, after: request.query["after"])
+                    ?? ReleaseProgress(release))
+        }
+        leader.get("/cluster/stacks/{name}/releases/{number}/spec", read) { api, request in
+            return try show(api.snapshot.spec(of: try await Self(api, request).find(request.capture("number"))))
+        }
+        leader.get("/cluster/stacks/{name}/rollback", read) { api, request in
+            return try show(api.snapshot.rollback(to: try await Self(api, request).rollbackTarget()))
+        }
+        leader.post("/cluster/stacks/{name}/rollback", write) { try await Self($0, $1).rollBack() }
+        leader.delete("/cluster/stacks/{name}", .write(.service, .byLabels, reach: .never)) { api, request in
+            let routes = try await Self(api, request)
+            try await api.update { transaction in
+                try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack, request)
+                guard transaction.forget(stack: routes.stack) else {
+                    throw Refusal(.notFound, "the stack has no releases and no settings")
+                }
+            }
+            return HTTPResponse(.noContent)
+        }
+    }
+
+    private init(_ api: ClusterAPI, _ request: HTTPRequest) async throws {
+        try await api.requireReleases()
+        (self.api, self.request, stack) = (api, request, try request.capture("name"))
+    }
+
+    private var author: ReleaseAuthor {
+        ReleaseAuthor(name: request.headers[CallerName.field], tokenID: request.headers[AccessToken.callerField])
+    }
+
+    private static func show(_ spec: ReleaseSpec) throws -> HTTPResponse {
+        var spec = spec
+        spec.logins = [:]
+        return try .json(spec)
+    }
+
+    private func releases() throws -> [StackRelease] {
+        let view = try api.view(for: request)
+        return view.snapshot.releases(of: stack).filter { view.allows(.read, $0, to: request) }
+    }
+
+    private func find(_ number: String) throws -> StackRelease {
+        guard let release = try releases().first(where: { "\($0.number)" == number }) else {
+            throw Refusal(
+                .notFound,
+                "the stack \(stack) has no release \(number.prefix(20)). Run 'clusterctl stack releases \(stack)' to list them"
+            )
+        }
+        return release
+    }
+
+    private func rollbackTarget() throws -> StackRelease {
+        if let number = request.query["to"] { return try find(number) }
+        guard let target = try releases().rollbackTarget else {
+            throw Refusal(.notFound, "the stack \(stack) has no earlier release that worked")
+        }
+        return target
+    }
+
+    private func create() async throws -> HTTPResponse {
+        try await add(try await request.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes), origin: nil)
+    }
+
+    private func rollBack() async throws -> HTTPResponse {
+        let target = try rollbackTarget()
+        var spec = try api.snapshot.rollback(to: target)
+        spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
+        return try await add(spec, origin: target.origin)
+    }
+
+    /// Checks a release as a whole, creates its secrets and configs, and stores it. `ReleaseLoop` does the rest.
+    ///
+    /// - Returns: 201 with the new release, or 200 with the newest one if that runs and nothing differs from it.
+    private func add(_ given: ReleaseSpec, origin: Int?) async throws -> HTTPResponse {
+        let engine = EngineClient(api, as: author)
+        let lines = Mutex<[ReleaseProgress.Line]>([])
+        var spec = given
+        do {
+            try given.validate(as: stack)
+            try checkRights(to: given)
+            _ = try Transaction.stored(given)
+            let changes = try await StackCheck.passed(by: given, engine) { try given.changes(from: $0) }.changes
+            if let newest = api.snapshot.releases(of: stack).last, try isSame(newest, as: given, changes) {
+                return try .json(ReleaseProgress(newest))
+            }
+            spec.changed = changes.services.map(\.service.name)
+            let rollout = StackRollout(spec, engine, clock: api.clock) { line in lines.withLock { $0.append(line) } }
+            for file in changes.files {
+                // Another deployment has just created the same content.
+                do { try await rollout.create(file) } catch let error as EngineError where error.status == 409 {}
+            }
+        } catch let failure as Failure {
+            throw HTTPError(.badRequest, failure.description.split(byte: "\n").joined(separator: ". "))
+        } catch let error as EngineError {
+            throw HTTPError(HTTPStatus(error.status), error.message, reason: error.reason)
+        }
+        let release = try await api.update { transaction in
+            try AccessView(transaction.snapshot, for: request).checkOwner(of: stack, request)
+            return try transaction.add(spec, by: author, origin: origin)
+        }
+        return try .json(ReleaseProgress(release, lines: lines.withLock { $0 }), status: .created)
+    }
+
+    private func isSame(_ release: StackRelease, as spec: ReleaseSpec, _ changes: StackChanges) throws -> Bool {
+        try release.state == .done && changes.isEmpty && changes.unfinished.isEmpty
+            && (!spec.prunes || changes.leftOver.isEmpty)
+            && release.source == spec.source && release.digest == spec.digest
+    }
+
+    /// Checks the rights that the trial of the changes does not: those to unchanged services, and to watch the tasks.
+    private func checkRights(to spec: ReleaseSpec) throws {
+        let view = try api.view(for: request)
+        try view.checkOwner(of: stack, request)
+        for service in spec.stack.services { try view.check(.write, .service, with: service.spec.labels) }
+        guard view.policy?.mayAllow(.read, .task) ?? true else {
+            throw Refusal(
+                .forbidden, "Permission denied: token \(view.caller) lacks read of task, which a release needs")
+        }
+    }
+}

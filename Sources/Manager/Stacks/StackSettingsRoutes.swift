@@ -1,0 +1,135 @@
+internal import APIClient
+internal import Access
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Stacks
+internal import Store
+
+/// The settings of stacks, and those of the cluster for `git push`.
+enum StackSettingsRoutes {
+    static func register(in leader: inout LeaderRoutes) {
+        // Variables are shown only to those who may deploy the stack, who could read them in any case.
+        let write = RouteRights.write(.service, .byLabels, reach: .never)
+        leader.get("/cluster/stacks/{name}/settings", write) { api, request in
+            try await api.requireReleases()
+            return try .json(show(try request.capture("name"), to: try api.view(for: request), request, at: api.now()))
+        }
+        leader.post("/cluster/stacks/{name}/settings", write) { api, request in
+            try await api.requireReleases()
+            let given = try await request.decode(StackSettings.self, upTo: StackSettings.Limits.bytes)
+            do { try given.validate() } catch { throw Refusal(.invalid, "\(error)") }
+            guard given.id == (try request.capture("name")) else {
+                throw Refusal(.invalid, "the settings are those of another stack")
+            }
+            try await api.update { try store(given, request, api, in: &$0) }
+            return HTTPResponse(.noContent)
+        }
+        leader.get("/cluster/git", .read(.cluster, .all)) { api, _ in try .json(api.snapshot.gitSettings(at: api.now()))
+        }
+        leader.post("/cluster/git", .admin(.cluster, .all)) { api, request in
+            try await api.requireReleases()
+            let given = try await request.decode(GitSettings.self, upTo: 64 << 10)
+            try validate(given)
+            try await api.update { transaction in
+                var settings = transaction.snapshot.gitSettings(at: transaction.now)
+                try api.check(settings, isAt: given.version.index)
+                (settings.domain, settings.baseImages) = (given.domain, given.baseImages)
+                try transaction.put(settings)
+            }
+            return HTTPResponse(.noContent)
+        }
+        leader.get("/cluster/git/warnings", .read(.service, .byLabels)) { api, request in
+            try .json(
+                try api.view(for: request).all(StackSettings.self).compactMap { settings in
+                    settings.upstream?.problem.map { "the stack \(settings.id) does not follow its repository: \($0)" }
+                })
+        }
+    }
+
+    private static func show(_ stack: String, to view: AccessView, _ request: HTTPRequest, at now: Timestamp) throws
+        -> PushSettings
+    {
+        try view.checkOwner(of: stack, request)
+        var settings = view.snapshot.get(StackSettings.self, stack) ?? StackSettings(of: stack, at: now)
+        if var upstream = settings.upstream {
+            (upstream.url, upstream.token) = (upstream.shownURL, nil)
+            settings.upstream = upstream
+        }
+        var cluster = view.snapshot.gitSettings(at: now)
+        let host = cluster.host(of: stack).flatMap(RouteHost.init)
+        if host.map({ view.policy?.allows(routeOn: $0, labels: settings.accessLabels(in: view.snapshot)) ?? true })
+            != true
+        {
+            cluster.domain = nil
+        }
+        return PushSettings(stack: settings, cluster: cluster)
+    }
+
+    private static func store(
+        _ given: StackSettings, _ request: HTTPRequest, _ api: ClusterAPI, in transaction: inout Transaction
+    ) throws {
+        let view = try AccessView(transaction.snapshot, for: request)
+        try view.checkOwner(of: given.id, request)
+        try view.check(.write, .service, with: given.accessLabels(in: view.snapshot))
+        let services = view.snapshot.all(Service.self) { $0.spec.stack == given.id }
+        for service in services { try view.check(.write, service) }
+        let stored = transaction.get(StackSettings.self, given.id)
+        let former = stored ?? StackSettings(of: given.id, at: transaction.now)
+        try api.check(former, isAt: given.version.index)
+        // A preview is removed with its volumes, so no other stack may become one.
+        if let preview = given.preview,
+            former.preview?.parent != preview.parent || former.preview?.branch != preview.branch,
+            stored != nil || !services.isEmpty
+                || view.snapshot.contains(ClusterVolume.self, where: { $0.volume.labels?[StackLabel.name] == given.id })
+        {
+            throw Refusal(
+                .invalid,
+                "the stack \(given.id) or its volumes exist, and are no preview of the branch \(preview.branch)")
+        }
+        var settings = given
+        settings.createdAt = former.createdAt
+        if let upstream = given.upstream, upstream.token == nil {
+            // The client has sent back what it was shown.
+            guard let known = former.upstream, known.shownURL == upstream.url else {
+                throw Refusal(.invalid, "a stack needs a token to follow a repository")
+            }
+            settings.upstream?.url = known.url
+            settings.upstream?.token = known.token
+        }
+        // The leader sends requests to the address, and deploys with other rights than the caller's.
+        if settings.upstream != nil, settings != former {
+            try view.check(
+                .admin, .service, with: given.accessLabels(in: view.snapshot), for: "a stack that follows a repository")
+        }
+        try transaction.put(settings)
+    }
+
+    private static func validate(_ settings: GitSettings) throws {
+        if let domain = settings.domain, RouteHost("stack." + domain) == nil {
+            throw Refusal(.invalid, "'\(domain.prefix(80))' is no domain such as apps.example.com")
+        }
+        for (language, image) in settings.baseImages {
+            guard Language(rawValue: language) != nil else {
+                throw Refusal(
+                    .invalid,
+                    "there is no language '\(language.prefix(40))'. Use one of \(Language.allCases.map(\.rawValue).joined(separator: ", "))"
+                )
+            }
+            guard !image.isEmpty, image.utf8.allSatisfy({ $0.isAlphanumeric || "-._/:@".utf8.contains($0) }) else {
+                throw Refusal(.invalid, "'\(image.prefix(80))' is no name of an image")
+            }
+        }
+    }
+}
+
+extension StackSettings: LabelledObject {
+    static var accessKind: AccessPolicy.Kind { .service }
+    func accessLabels(in snapshot: Snapshot) -> [String: String] { labels.merging([StackLabel.name: id]) { $1 } }
+}
+
+extension Snapshot {
+    fileprivate func gitSettings(at now: Timestamp) -> GitSettings {
+        get(GitSettings.self, GitSettings.onlyID) ?? GitSettings(at: now)
+    }
+}

@@ -1,0 +1,122 @@
+internal import Compose
+internal import HTTP
+internal import Model
+internal import Platform
+internal import Stacks
+internal import Store
+
+/// Who makes a release.
+struct ReleaseAuthor: Sendable {
+    let name: String?
+    /// Nil for a caller who may do everything.
+    let tokenID: String?
+}
+
+extension Snapshot {
+    /// The releases of a stack, the oldest first.
+    func releases(of stack: String) -> [StackRelease] {
+        indexed(StackRelease.self, by: ReleaseIndex.stack, stack).sorted { $0.number < $1.number }
+    }
+
+    func spec(of release: StackRelease) throws -> ReleaseSpec {
+        guard let content = get(ReleaseContent.self, release.id) else {
+            throw Refusal(.notFound, "release \(release.number) of \(release.stack) is not kept any more")
+        }
+        return try HTTPJSON.decode(ReleaseSpec.self, from: content.spec.bytes)
+    }
+
+    /// The release that returns a stack to an earlier one.
+    func rollback(to target: StackRelease) throws -> ReleaseSpec {
+        let later = try releases(of: target.stack).filter { $0.number > target.number }.flatMap {
+            try spec(of: $0).stack.services.map(\.name)
+        }
+        return try spec(of: target).restoring(
+            number: target.number, after: Set(later), present: all(Service.self) { $0.spec.stack == target.stack })
+    }
+}
+
+extension Transaction {
+    /// Adds the next release of a stack. It replaces one that is under way, and the oldest ones are removed.
+    ///
+    /// - Parameter origin: the release whose settings a rollback has.
+    mutating func add(_ spec: ReleaseSpec, by author: ReleaseAuthor, origin: Int? = nil) throws -> StackRelease {
+        let earlier = snapshot.releases(of: spec.stack.name)
+        var release = StackRelease(
+            stack: spec.stack.name, number: (earlier.last?.number ?? 0) + 1, reason: spec.reason, at: now)
+        (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
+        release.origin = origin ?? release.number
+        let labels = spec.stack.services.map { $0.spec.labels ?? [:] }
+        release.labels = (labels.first ?? [:]).filter { label in labels.allSatisfy { $0[label.key] == label.value } }
+        let services = spec.stack.services
+        release.images = Set(spec.images.values.map(\.name) + services.flatMap(\.spec.taskTemplate.mountedImages))
+            .sorted()
+        let built = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
+        release.files = spec.stack.files.map(\.spec.name)
+        release.digest = try spec.digest
+        try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
+        try put(release)
+        for var former in earlier where former.isUnderWay {
+            former.successor = release.number
+            try end(former, as: .replaced)
+        }
+        // The last one that worked stays, so that a rollback is possible after any number of failures.
+        let working = earlier.last { $0.state == .done }
+        for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { remove(old) }
+        return release
+    }
+
+    /// The JSON of a release without the data of its secrets and configs, which exist as objects by now.
+    ///
+    /// - Throws: `HTTPError` 413 if it is too large.
+    static func stored(_ spec: ReleaseSpec) throws -> [UInt8] {
+        var spec = spec
+        for index in spec.stack.files.indices { spec.stack.files[index].spec.data = nil }
+        let bytes = try HTTPJSON.encode(spec)
+        guard bytes.count <= ReleaseContent.limit else {
+            throw HTTPError(
+                .contentTooLarge,
+                "the settings have \(bytes.count) bytes, and a release can have \(ReleaseContent.limit)")
+        }
+        return bytes
+    }
+
+    mutating func end(_ release: StackRelease, as state: StackRelease.State, failure: String? = nil) throws {
+        var release = release
+        (release.state, release.failure, release.endedAt) = (state, failure, now)
+        try put(release)
+    }
+
+    /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
+    ///
+    /// - Returns: false if it had none.
+    mutating func forget(stack: String) -> Bool {
+        let before = count
+        for release in snapshot.releases(of: stack) { remove(release) }
+        delete(StackSettings.self, stack)
+        return count > before
+    }
+
+    /// Notes that a user has removed a service. The stack ends with its last service. A release that is under way ends too, because
+    /// it would create the service again.
+    mutating func noteRemoval(of service: Service) throws {
+        guard let stack = service.spec.stack, !service.spec.isOneTimeCommand,
+            let newest = snapshot.releases(of: stack).last
+        else { return }
+        guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
+            for release in snapshot.releases(of: stack) { remove(release) }
+            // The settings of a preview say when its volumes are removed.
+            if get(StackSettings.self, stack)?.preview == nil { delete(StackSettings.self, stack) }
+            return
+        }
+        guard newest.isUnderWay,
+            try snapshot.spec(of: newest).stack.services.contains(where: { $0.name == service.name })
+        else { return }
+        try end(newest, as: .failed, failure: "the service \(service.name ?? service.id) was removed in the meantime")
+    }
+
+    private mutating func remove(_ release: StackRelease) {
+        delete(StackRelease.self, release.id)
+        delete(ReleaseContent.self, release.id)
+    }
+}

@@ -1,0 +1,111 @@
+public import Platform
+
+/// One numbered version of a stack, and how far its rollout has come. Its settings are in a `ReleaseContent`.
+public struct StackRelease: ClusterObject {
+    /// How far a release has come.
+    public enum State: String, Codable, Sendable {
+        /// The leader creates and updates its objects.
+        case applying
+        /// All objects are written, and the leader waits for the tasks.
+        case settling
+        case done
+        case failed
+        /// A later release was made before this one ended.
+        case replaced
+    }
+
+    /// The commit that a release was built from.
+    public struct Source: Codable, Sendable, Equatable {
+        public var commit: String
+        public var branch: String?
+
+        public init(commit: String, branch: String?) {
+            self.commit = commit
+            self.branch = branch
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case commit = "Commit"
+            case branch = "Branch"
+        }
+    }
+
+    public static let table = "stack-release"
+    /// How many are kept of each stack.
+    public static let limit = 10
+
+    /// `STACK.NUMBER`
+    public var id: String
+    public var version = ObjectVersion()
+    public var createdAt: Timestamp
+    public var updatedAt: Timestamp
+    public var stack: String
+    /// Counts the releases of the stack from 1.
+    public var number: Int
+    /// The release whose settings it has: its own number, except after a rollback.
+    public var origin: Int
+    public var author: String?
+    /// The token with whose rights it is rolled out; nil for an author who may do everything.
+    public var tokenID: String?
+    /// The labels that all its services have. They decide which tokens may see it.
+    public var labels: [String: String] = [:]
+    /// The action that made it: `deploy`, `push`, `rollback to 3`.
+    public var reason: String
+    public var source: Source?
+    /// The images of its services, with digests where these are known. Sorted.
+    public var images: [String] = []
+    /// Those of its images that the stack builds. The cluster also knows them by the tag `release-NUMBER`.
+    public var builtImages: [String] = []
+    /// The names of its secrets and configs.
+    public var files: [String] = []
+    /// The same for two releases with the same settings and images.
+    public var digest = ""
+    public var state = State.applying
+    /// The IDs of the services that the leader waits for; nil until all objects are written.
+    public var awaited: [String]?
+    /// Why it failed, and what to do.
+    public var failure: String?
+    /// The release that replaced it, or that rolls it back.
+    public var successor: Int?
+    public var endedAt: Timestamp?
+
+    public var name: String? { nil }
+    public var isUnderWay: Bool { state == .applying || state == .settling }
+
+    public init(stack: String, number: Int, reason: String, at now: Timestamp) {
+        id = Self.id(of: stack, number)
+        createdAt = now
+        updatedAt = now
+        self.stack = stack
+        self.number = number
+        origin = number
+        self.reason = reason
+    }
+
+    /// The ID of a release, and of its content.
+    public static func id(of stack: String, _ number: Int) -> String { "\(stack).\(number)" }
+
+    enum CodingKeys: String, CodingKey {
+        case id = "ID"
+        case version = "Version"
+        case createdAt = "CreatedAt"
+        case updatedAt = "UpdatedAt"
+        case stack = "Stack"
+        case number = "Number"
+        case origin = "Origin"
+        case author = "Author"
+        case tokenID = "TokenID"
+        case labels = "Labels"
+        case reason = "Reason"
+        case source = "Source"
+        case images = "Images"
+        case builtImages = "BuiltImages"
+        case files = "Files"
+        case digest = "Digest"
+        case state = "State"
+        case awaited = "Awaited"
+        case failure = "Failure"
+        case successor = "Successor"
+        case endedAt = "EndedAt"
+    }
+}

@@ -1,0 +1,196 @@
+import APIClient
+import Glibc
+package import HTTP
+package import Model
+package import Platform
+import Synchronization
+
+/// A manager's part in deployments from git: it keeps the repositories, and runs git and `clusterctl git deploy` for them.
+///
+/// These programs read what users have pushed, so they are children of the daemon and not parts of it. Each calls the API through a
+/// socket of its own, as the user who has pushed.
+package final class GitHost: Sendable {
+    /// The stacks as a manager knows them.
+    package struct ClusterState: Sendable {
+        let settings: [StackSettings]
+        /// The names of the stacks that have a release from git.
+        let pushed: Set<String>
+        let isLeading: Bool
+
+        package init(settings: [StackSettings], pushed: Set<String>, isLeading: Bool) {
+            self.settings = settings
+            self.pushed = pushed
+            self.isLeading = isLeading
+        }
+    }
+
+    /// The credentials with which a child calls the API.
+    struct Caller: Sendable {
+        var peer: HTTPPeer
+        var authorization: String?
+
+        /// The manager itself.
+        static let daemon = Caller(peer: HTTPPeer(entrance: .local(user: 0)))
+    }
+
+    enum Limits {
+        /// Deployments that run or wait for their stack.
+        static let deployments = 16
+        /// Of one deployment, with its builds.
+        static let time: Duration = .seconds(3_600)
+        static let shutdown: Duration = .seconds(1)
+    }
+
+    let directory: String
+    let loop: EventLoop
+    private let runDirectory: String
+    private let api = Mutex<HTTPHandler?>(nil)
+    private let locks = NameLocks()
+    /// The number of deployments that run or wait, by stack.
+    private let busy = Mutex<[String: Int]>([:])
+
+    package init(directory: String, runDirectory: String, loop: EventLoop) {
+        self.directory = directory
+        self.runDirectory = runDirectory
+        self.loop = loop
+    }
+
+    /// Follows repositories elsewhere and removes what is outdated, until the task is cancelled.
+    ///
+    /// - Parameters:
+    ///   - api: the node's API, with its checks of rights.
+    ///   - state: nil while the node is no manager.
+    package func run(api: @escaping HTTPHandler, state: @escaping @Sendable () async -> ClusterState?) async {
+        // A daemon that was killed has left its checkouts.
+        try? await runOnThread(named: "git") { [directory] in try Files.remove(directory + "/work") }
+        self.api.withLock { $0 = api }
+        await GitUpkeep(host: self).run(state)
+    }
+
+    func repository(of stack: String) -> GitRepository {
+        GitRepository(at: "\(directory)/\(stack).git", environment: environment, loop: loop)
+    }
+
+    /// A client of the API with the rights of a caller.
+    func engine(as caller: Caller) -> EngineClient {
+        EngineClient(peer: "this manager", headers: [:]) {
+            try await self.respond(to: $0, as: caller)
+        } unreachable: { error, _ in
+            let answer = HTTPError(describing: error)
+            return EngineError(status: answer.status.code, message: answer.message, reason: answer.reason)
+        }
+    }
+
+    /// The releases of a stack and of its previews. Fails for a caller who may not deploy the stack.
+    func releases(of stack: String, as caller: Caller) async throws -> [StackRelease] {
+        let engine = engine(as: caller)
+        _ = try await engine.settings(of: stack)
+        let previews = try await engine.fetch([StackRelease].self, ["cluster", "stacks"]).filter { release in
+            release.source?.branch.map { PreviewName.make(of: stack, branch: $0) } == release.stack
+        }
+        return try await engine.releases(of: stack) + previews
+    }
+
+    func isBusy(_ stack: String) -> Bool { busy.withLock { $0[stack] != nil } }
+
+    /// Runs `body` once no other work on the stack's repository runs on this manager.
+    ///
+    /// - Throws: `HTTPError` 503 if too many wait.
+    func exclusively<Value>(_ stack: String, _ body: () async throws -> Value) async throws -> Value {
+        try busy.withLock { busy in
+            guard busy.values.reduce(0, +) < Limits.deployments else {
+                throw HTTPError(
+                    .serviceUnavailable, "this manager works on \(Limits.deployments) pushes already. Try again later")
+            }
+            busy[stack, default: 0] += 1
+        }
+        defer { busy.withLock { $0[stack] = $0[stack].flatMap { $0 > 1 ? $0 - 1 : nil } } }
+        await locks.enter(stack)
+        defer { locks.leave(stack) }
+        return try await body()
+    }
+
+    /// Runs git or `clusterctl` for a stack. The program goes on if `input` or `output` fails.
+    ///
+    /// - Parameters:
+    ///   - input: writes to its standard input, which is closed afterwards.
+    ///   - output: gets its standard output.
+    func runChild(
+        _ words: [String], for stack: String, as caller: Caller,
+        input: @escaping @Sendable (SocketStream) async throws -> Void = { _ in },
+        output: ([UInt8]) -> Void
+    ) async throws -> ExitStatus {
+        let id = Identifier.randomHex(bytes: 6)
+        let (work, socket) = ("\(directory)/work/\(id)", "\(runDirectory)/git/\(id)")
+        try Files.createDirectories(work, mode: 0o700)
+        try Files.createDirectories(Files.parent(of: socket), mode: 0o700)
+        try Files.write(work + "/pre-receive", Array(Self.hook.utf8), mode: 0o700)
+        let server = HTTPServer(loop: loop) { try await self.respond(to: $0, as: caller) }
+        var command = ChildProcess.Command(words[0], Array(words.dropFirst()), workingDirectory: work)
+        command.environment = environment.merging([
+            "CLUSTER_HOST": "unix://\(socket)", "MARTLET_STACK": stack, "GIT_DIR": repository(of: stack).path,
+            "TMPDIR": work, "HOME": work,
+            "GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "core.hooksPath", "GIT_CONFIG_VALUE_0": work,
+        ]) { $1 }
+        command.isSessionLeader = true
+        let result: Result<ExitStatus, any Error>
+        do {
+            try server.listen(on: .unix(socket), mode: 0o600)
+            result = .success(try await converse(with: command, input: input, output: output))
+        } catch { result = .failure(error) }
+        await server.shutdown(within: Limits.shutdown)
+        try? await runOnThread(named: "git") {
+            try? Files.unlink(socket)
+            try Files.remove(work)
+        }
+        return try result.get()
+    }
+
+    private func converse(
+        with command: ChildProcess.Command, input: @escaping @Sendable (SocketStream) async throws -> Void,
+        output: ([UInt8]) -> Void
+    ) async throws -> ExitStatus {
+        let (child, stream) = try ChildProcess.spawnConnected(command, loop: loop)
+        let timer = loop.schedule(after: Limits.time) { child.killSession() }
+        defer {
+            timer.cancel()
+            stream.close()
+        }
+        return await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                try? await input(stream)
+                try? await stream.shutdownWrite()
+            }
+            while let piece = try? await stream.read(upTo: 64 << 10), !piece.isEmpty { output(piece) }
+            // Only the end of the daemon cancels this task.
+            if Task.isCancelled { child.killSession() }
+            group.cancelAll()
+            return await child.wait()
+        }
+    }
+
+    private func respond(to given: HTTPRequest, as caller: Caller) async throws -> HTTPResponse {
+        guard let api = api.withLock({ $0 }) else {
+            throw HTTPError(.serviceUnavailable, "the daemon is starting. Try again")
+        }
+        var request = given
+        (request.peer, request.headers["Authorization"]) = (caller.peer, caller.authorization)
+        return try await api(request)
+    }
+
+    /// Git 2.39 aborts a checkout with the list of shallow commits that it gives to hooks. A checkout needs no history.
+    private static let hook =
+        "#!/bin/sh\nunset GIT_SHALLOW_FILE\nexec clusterctl git deploy --hook -- \"$MARTLET_STACK\"\n"
+
+    /// All that children get of the daemon's environment. `clusterctl` is looked for beside the daemon first.
+    private var environment: [String: String] {
+        var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
+        let count = max(0, readlink("/proc/self/exe", &buffer, buffer.count))
+        let own = Files.parent(of: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self))
+        var environment = ["PATH": "\(own):\(own)/../bin:/usr/local/bin:/usr/bin:/bin", "LC_ALL": "C"]
+        for name in ["https_proxy", "http_proxy", "no_proxy", "HTTPS_PROXY", "NO_PROXY"] {
+            environment[name] = getenv(name).map { String(cString: $0) }
+        }
+        return environment
+    }
+}

@@ -1,0 +1,127 @@
+import APIClient
+import Model
+import Platform
+
+/// The Compose file for a repository that has none: one image, and a service for each process.
+struct GeneratedProject {
+    private static let defaultPort: UInt16 = 8080
+    private static let fileLimit = 2 << 20
+
+    /// JSON, which is YAML too.
+    let composeFile: String
+    /// The Dockerfile that Martlet has written; nil if the repository has its own.
+    let written: (language: Language, dockerfile: String)?
+
+    /// - Parameters:
+    ///   - host: of the route to the process `web`. Without one, the managers choose a port to publish.
+    ///   - read: reads a file of the repository, up to a size; nil if there is none.
+    /// - Throws: `Failure` that says which files the repository needs.
+    init(
+        stack: String, variables: [String: StackSettings.Variable], host: String?, baseImages: [String: String],
+        read: (_ path: String, _ limit: Int) throws -> [UInt8]?, has: (String) -> Bool
+    ) throws {
+        var processes =
+            try read("Procfile", Procfile.Limits.bytes + 1).map(Procfile.init)?.processes.map {
+                (name: $0.name, command: String?($0.command))
+            } ?? []
+        let own = try read("Dockerfile", Self.fileLimit)
+        var hasCommand = true
+        if own == nil {
+            guard let language = Language.allCases.first(where: { $0.marks.contains(where: has) }) else {
+                throw Failure(
+                    "the repository has no compose.yaml and no Dockerfile, and its language is unknown",
+                    hint:
+                        "Add one of them, or one of these files: \(Language.allCases.flatMap(\.marks).joined(separator: ", "))."
+                )
+            }
+            let dockerfile = language.dockerfile(from: baseImages[language.rawValue] ?? language.defaultImage, has: has)
+            (written, hasCommand) = ((language, dockerfile.text), dockerfile.hasCommand)
+        } else {
+            written = nil
+        }
+        if processes.allSatisfy({ $0.name == "release" }) {
+            guard hasCommand else {
+                throw Failure(
+                    "the repository does not say how its program starts",
+                    hint: "Add a Procfile with a line such as 'web: COMMAND'.")
+            }
+            processes.append(("web", nil))
+        }
+        let port = variables["PORT"].flatMap { UInt16($0.value) } ?? own.flatMap(Self.exposedPort) ?? Self.defaultPort
+        let hasRelease = processes.contains { $0.name == "release" }
+        var common = Self.settings(for: variables, port: port)
+        common["image"] = .string("\(stack.lowercased())-app")
+        var build: [String: JSONValue] = ["context": .string(".")]
+        build["dockerfile_inline"] = written.map { Self.literal($0.dockerfile) }
+        common["build"] = .object(build)
+        let services = processes.map { name, command in
+            var service = common.merging(Self.settings(of: name, port: port, host: host, followsRelease: hasRelease)) {
+                $1
+            }
+            service["command"] = command.map { .array([.string("/bin/sh"), .string("-c"), Self.literal($0)]) }
+            return (name, JSONValue.object(service))
+        }
+        let secrets = variables.filter(\.value.isSecret).keys.map {
+            ($0, JSONValue.object(["environment": .string($0)]))
+        }
+        composeFile =
+            JSONValue.object([
+                "services": .object(Dictionary(services) { first, _ in first }),
+                "secrets": .object(Dictionary(secrets) { first, _ in first }),
+            ]).pretty
+    }
+
+    /// The settings of all processes. Values stay out of the file: the loader takes them from the variables, as text.
+    private static func settings(for variables: [String: StackSettings.Variable], port: UInt16) -> [String: JSONValue] {
+        var environment: [String: JSONValue] = [:]
+        for (name, variable) in variables where variable.isSecret {
+            environment[name + "_FILE"] = .string("/run/secrets/\(name)")
+        }
+        for (name, variable) in variables where !variable.isSecret { environment[name] = .null }
+        environment["PORT"] = .string("\(port)")
+        // Few programs end at SIGTERM when they are the first process of a container.
+        return [
+            "init": .bool(true), "environment": .object(environment),
+            "secrets": .array(variables.filter(\.value.isSecret).keys.sorted().map { .string($0) }),
+        ]
+    }
+
+    private static func settings(of process: String, port: UInt16, host: String?, followsRelease: Bool) -> [String:
+        JSONValue]
+    {
+        guard process != "release" else { return ["restart": .string("no")] }
+        var settings: [String: JSONValue] = [:]
+        if followsRelease {
+            settings["depends_on"] = .object([
+                "release": .object(["condition": .string("service_completed_successfully")])
+            ])
+        }
+        guard process == "web" else { return settings }
+        var deploy: [String: JSONValue] = ["update_config": .object(["order": .string("start-first")])]
+        if let host {
+            deploy["labels"] = .object(["martlet.route": .string("\(host):\(port)")])
+        } else {
+            settings["ports"] = .array([.string("\(port)")])
+        }
+        settings["deploy"] = .object(deploy)
+        return settings
+    }
+
+    /// The first port that the last stage of a Dockerfile exposes.
+    private static func exposedPort(in dockerfile: [UInt8]) -> UInt16? {
+        var port: UInt16?
+        for line in dockerfile.split(whereSeparator: { $0 == 10 || $0 == 13 }) {
+            let words = line.split { $0 == 32 || $0 == 9 }.prefix(2).map {
+                String(decoding: $0, as: UTF8.self).lowercased()
+            }
+            if words.first == "from" { port = nil }
+            if words.first == "expose", words.count == 2 { port = port ?? UInt16(words[1].replacing("/tcp", with: "")) }
+        }
+        return port == 0 ? nil : port
+    }
+
+    /// Text in which the loader replaces no variable.
+    private static func literal(_ text: String) -> JSONValue {
+        .string(String(decoding: text.utf8.flatMap { $0 == UInt8(ascii: "$") ? [$0, $0] : [$0] }, as: UTF8.self))
+    }
+}

@@ -1,0 +1,39 @@
+import Compose
+package import Model
+
+extension ReleaseSpec {
+    /// The release that returns a stack to this one.
+    ///
+    /// - Parameters:
+    ///   - later: the names of the services of all later releases. Those that this release lacks are removed.
+    ///   - present: the services that the stack has now.
+    package func restoring(number: Int, after later: Set<String>, present: [Service]) -> ReleaseSpec {
+        var rollback = ReleaseSpec(stack, prunes: true)
+        rollback.stack.rollsBack = false
+        let known = later.union(stack.services.map(\.name))
+        rollback.spared = oneTimeServices + present.compactMap(\.name).filter { !known.contains($0) }
+        rollback.images = images.mapValues { Image(name: $0.name) }
+        (rollback.logins, rollback.timeoutNanoseconds, rollback.source) = (logins, timeoutNanoseconds, source)
+        rollback.reason = "rollback to \(number)"
+        return rollback
+    }
+
+    /// The names of the services that do their work once for each change, such as migrations. A rollback does not run them again.
+    package var oneTimeServices: [String] {
+        let awaited = Set(stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })
+        return stack.services.filter { service in
+            // Members of a group run whenever the tasks of their main service start.
+            service.spec.group == nil && !service.spec.waitsForTrigger
+                && (service.spec.isJob || awaited.contains(service.key))
+        }.map(\.name)
+    }
+}
+
+extension [StackRelease] {
+    /// The release that a rollback returns to: the last one that worked and has other settings than the newest. For the releases of
+    /// one stack, the oldest first.
+    package var rollbackTarget: StackRelease? {
+        guard let newest = last else { return nil }
+        return last { $0.state == .done && $0.origin != newest.origin }
+    }
+}

@@ -1,0 +1,176 @@
+package import APIClient
+package import Compose
+package import HTTP
+package import Model
+import Platform
+
+/// A resolved stack and the choices of its deployment: the body of `POST /cluster/stacks/NAME/releases`, and what a release stores.
+///
+/// It describes a result and no steps. So any leader can go on with it, from whatever an earlier one has left.
+package struct ReleaseSpec: Codable, Sendable {
+    /// The image of one service.
+    package struct Image: Codable, Sendable, Hashable {
+        /// With its digest, once that is known.
+        package var name: String
+        /// The image that the service had before.
+        package var former: String?
+        /// Whether the manager that is asked has to find the digest, and fetch the image.
+        package var needsLookup = false
+        /// Whether the service is to get the newest image of this name, although the files still name the same one.
+        var isRefreshed = false
+        /// Whether the deployment has built it.
+        package var isBuilt = false
+
+        package var digest: String? { PinnedImage(name).digest }
+
+        enum CodingKeys: String, CodingKey {
+            case name = "Name"
+            case former = "Former"
+            case needsLookup = "NeedsLookup"
+            case isRefreshed = "Refreshed"
+            case isBuilt = "Built"
+        }
+    }
+
+    package enum Limits {
+        /// Of a request, which holds the data of secrets and configs.
+        package static let requestBytes = 64 << 20
+        package static let services = 5_000
+        static let portRanges = 1_000
+        static let textBytes = 255
+    }
+
+    package var stack: Stack
+    /// Whether services that the stack no longer has are removed.
+    package var prunes: Bool
+    /// The names of services that are neither created, changed nor removed.
+    package var spared: [String] = []
+    /// By the names of the services.
+    package var images: [String: Image] = [:]
+    /// Services whose tasks are replaced although nothing differs, with the `ForceUpdate` that each had before.
+    package var reruns: [String: UInt64] = [:]
+    /// The names of the services that differed when the release was made.
+    package var changed: [String] = []
+    /// `X-Registry-Auth` by the name of an image. The API never shows them.
+    package var logins: [String: String] = [:]
+    /// Nanoseconds for each wait; nil for the default.
+    package var timeoutNanoseconds: Int64?
+    /// The action that makes the release.
+    package var reason = "deploy"
+    package var source: StackRelease.Source?
+
+    package var timeout: Duration? { timeoutNanoseconds.map { .nanoseconds($0) } }
+
+    package init(_ stack: Stack, prunes: Bool) {
+        self.stack = stack
+        self.prunes = prunes
+    }
+
+    /// Takes the images and the reruns from the changes that a client has worked out.
+    ///
+    /// - Parameters:
+    ///   - built: the names of the images that the deployment has built.
+    ///   - digests: of those of them whose digests are known, by their names.
+    ///   - isRefreshed: see `Image.isRefreshed`.
+    package mutating func note(
+        _ changes: StackChanges, built: Set<String>, digests: [String: String] = [:],
+        isRefreshed: (StackService) -> Bool
+    ) {
+        for service in changes.unchanged {
+            images[service.name ?? ""] = Image(name: service.spec.pinnedImage.description)
+        }
+        for change in changes.services {
+            let former = change.existing?.spec
+            var image = change.spec.pinnedImage
+            let known = image.digest == nil ? digests[image.familiarName] : nil
+            if let known { image = PinnedImage(name: image.familiarName, digest: known) }
+            images[change.service.name] = Image(
+                name: image.description, former: former?.pinnedImage.description,
+                needsLookup: known == nil && (image.digest == nil || image != former?.pinnedImage),
+                isRefreshed: isRefreshed(change.service),
+                isBuilt: change.spec.namesImage(among: built))
+            if let former, former.taskTemplate.forceUpdate != change.spec.taskTemplate.forceUpdate {
+                reruns[change.service.name] = former.taskTemplate.forceUpdate ?? 0
+            }
+        }
+    }
+
+    /// The changes that bring the cluster to this release.
+    ///
+    /// - Parameter written: the names of the services that this rollout has written. Their images are not looked up again.
+    package func changes(from state: StackState, written: Set<String> = []) throws -> StackChanges {
+        let (present, spared) = (state.services.byName, Set(spared))
+        var (stack, state) = (stack, state)
+        let keys = Set(stack.services.filter { spared.contains($0.name) }.map(\.key))
+        stack.services.removeAll { keys.contains($0.key) }
+        for index in stack.services.indices { for key in keys { stack.services[index].dependencies[key] = nil } }
+        state.failed = Set(
+            reruns.compactMap { name, count in
+                present[name].flatMap { $0.spec.taskTemplate.forceUpdate ?? 0 == count ? $0.id : nil }
+            })
+        var changes = try StackChanges(stack, from: state) { service in
+            guard let image = images[service.name], !written.contains(service.name) else { return false }
+            guard let wanted = image.digest, let running = present[service.name]?.spec.pinnedImage.digest else {
+                return image.isRefreshed
+            }
+            return wanted != running
+        }
+        changes.leftOver.removeAll { spared.contains($0.name ?? "") }
+        return changes
+    }
+
+    /// The header with the author's login at the registry of a service's image; none without a login.
+    package func login(for spec: ServiceSpec) -> HTTPHeaders {
+        logins[spec.pinnedImage.familiarName].map { ["X-Registry-Auth": $0] } ?? HTTPHeaders()
+    }
+
+    /// The same for two releases with the same settings and images, wherever the files have these.
+    package var digest: String {
+        get throws {
+            let parts = [
+                try HTTPJSON.encode(stack.services.map(\.spec)), try HTTPJSON.encode(stack.services.map(\.portRanges)),
+                try HTTPJSON.encode(stack.networks), try HTTPJSON.encode(images.mapValues(\.name)),
+            ]
+            return Digest.hex(Digest.sha256(parts.flatMap(\.self)))
+        }
+    }
+
+    /// Checks what a client has sent, before any work is done for it. The managers check each object when it is written.
+    ///
+    /// - Throws: `Failure` that says what is wrong.
+    package func validate(as name: String) throws(Failure) {
+        guard stack.name == name, Stack.isName(name) else {
+            throw Failure("the release is not one of a stack with this name")
+        }
+        guard (1...Limits.services).contains(stack.services.count) else {
+            throw Failure("a release must have from 1 to \(Limits.services) services")
+        }
+        let (names, keys) = (Set(stack.services.map { $0.name.lowercased() }), Set(stack.services.map(\.key)))
+        guard names.count == stack.services.count, keys.count == names.count, !names.contains("") else {
+            throw Failure("each service of a release needs a name of its own")
+        }
+        guard stack.services.allSatisfy({ $0.spec.stack == name }) else {
+            throw Failure("each service of a release needs the label \(Stack.nameLabel)=\(name)")
+        }
+        let ranges = stack.services.flatMap(\.portRanges)
+        guard ranges.count <= Limits.portRanges, ranges.allSatisfy({ $0.published.upperBound <= UInt16.max }) else {
+            throw Failure("a release can have up to \(Limits.portRanges) ranges of ports, each below 65536")
+        }
+        guard [reason, source?.commit, source?.branch].allSatisfy({ $0?.utf8.count ?? 0 <= Limits.textBytes }) else {
+            throw Failure("the reason, commit and branch of a release can each have up to \(Limits.textBytes) bytes")
+        }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case stack = "Stack"
+        case prunes = "Prune"
+        case spared = "Spared"
+        case images = "Images"
+        case reruns = "Reruns"
+        case changed = "Changed"
+        case logins = "Logins"
+        case timeoutNanoseconds = "Timeout"
+        case reason = "Reason"
+        case source = "Source"
+    }
+}

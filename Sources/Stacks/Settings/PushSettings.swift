@@ -1,0 +1,42 @@
+package import APIClient
+import HTTP
+package import Model
+
+/// All settings that a deployment from git needs: the answer to `GET /cluster/stacks/NAME/settings`.
+package struct PushSettings: Codable, Sendable {
+    /// At version 0 if none are stored.
+    package var stack: StackSettings
+    /// Without the domain if the caller may not use the stack's host in it.
+    package var cluster: GitSettings
+
+    package init(stack: StackSettings, cluster: GitSettings) {
+        self.stack = stack
+        self.cluster = cluster
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case stack = "Stack"
+        case cluster = "Cluster"
+    }
+}
+
+extension EngineClient {
+    package func settings(of stack: String) async throws -> PushSettings {
+        try await fetch(PushSettings.self, ["cluster", "stacks", stack, "settings"])
+    }
+
+    /// Reads, edits and writes the settings of a stack; again if somebody else has written them in between.
+    ///
+    /// - Returns: false if the edit has changed nothing.
+    @discardableResult
+    package func editSettings(of stack: String, _ edit: (inout StackSettings) throws -> Void) async throws -> Bool {
+        try await Retry.outOfSequence {
+            let former = try await settings(of: stack).stack
+            var edited = former
+            try edit(&edited)
+            guard edited != former else { return false }
+            try await call(.post, ["cluster", "stacks", stack, "settings"], json: edited)
+            return true
+        }
+    }
+}

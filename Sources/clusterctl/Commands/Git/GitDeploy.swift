@@ -1,0 +1,48 @@
+import APIClient
+import Glibc
+import Model
+import Platform
+import Stacks
+
+/// Deploys a commit. Managers run it for each push.
+enum GitDeploy: Command {
+    /// The options by which the same commit gives other images.
+    static let freshOptions: [Syntax.Option] = [
+        .flag("no-cache", "Run every step of the builds again"),
+        .flag("pull", "Ask the registries for newer base images, and for newer images of all tags"),
+    ]
+
+    static let syntax = Syntax(
+        path: ["git", "deploy"], summary: "Deploy a commit of this git repository, as a push would",
+        positionals: [
+            .init("STACK", "Name of the stack"), .init("COMMIT", "Commit to deploy (default HEAD)", .optional),
+        ],
+        options: [
+            .value("branch", "NAME", "Branch to record in the release"),
+            .value("reason", "TEXT", "Action to record in the release (default push)"),
+            .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
+        ] + freshOptions, notes: ["Only committed files are used, and only the variables of 'clusterctl stack env'."])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let stack = arguments.positionals[0]
+        try StackFileArguments.checkName(stack)
+        var deployment = CommitDeployment(git: Git(loop: try EventLoop(name: "git")), session: session)
+        deployment.reason = arguments.value("reason") ?? deployment.reason
+        (deployment.usesCache, deployment.pulls) = (!arguments.flag("no-cache"), arguments.flag("pull"))
+        if arguments.flag("hook") {
+            let updates = try Upload(path: "-").bytes(upTo: 1 << 20)
+            return try await PushHook(stack: stack, deployment: deployment).run(
+                String(decoding: updates, as: UTF8.self))
+        }
+        let name = arguments.positionals.dropFirst().first ?? "HEAD"
+        guard let commit = await deployment.git.commit(name) else {
+            throw Failure("there is no commit \(name) here", hint: "Run the command in a git repository.")
+        }
+        let settings = try await session.engine.settings(of: stack)
+        guard settings.stack.preview == nil else {
+            throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
+        }
+        try await deployment.run(
+            .init(commit: commit, branch: arguments.value("branch")), settings, variables: settings.stack.variables)
+    }
+}

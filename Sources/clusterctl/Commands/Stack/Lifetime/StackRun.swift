@@ -1,0 +1,108 @@
+import APIClient
+import DockerAPI
+import HTTP
+import Model
+import Platform
+import Stacks
+
+/// Runs a one-time command with the settings of a service.
+///
+/// The command is a service with one task, so the managers place it where its volumes are. They hold the task until this client has
+/// attached to its container.
+enum StackRun: Command {
+    static let syntax = Syntax(
+        path: ["stack", "run"],
+        summary: "Run a one-time command with the image, settings, secrets and volumes of a service",
+        positionals: [.init("STACK", "Name of the stack"), .init("SERVICE", "Service as the files name it")],
+        options: [
+            .flag("no-tty", short: "T", "Do not give the command a terminal"),
+            .repeated(
+                "env", short: "e", "KEY[=VALUE]", "Environment variable. Without VALUE it has the one of this shell"),
+            .value("entrypoint", "PROGRAM", "Program to run in place of the image's entry point"),
+            .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
+            .value("workdir", short: "w", "PATH", "Working directory in the container"),
+            .value("timeout", "DURATION", "How long to wait for a node to prepare the container (default 5m)"),
+        ], trailing: "COMMAND ARG...", passesOn: true,
+        notes: [
+            "The command runs in a new container, without the ports, routes, names and health check of the service. It reads standard "
+                + "input, and gets a terminal if this command has one.",
+            "The exit status is that of the command. It is 125 if the command could not be started.",
+        ],
+        examples: [
+            .init("clusterctl stack run shop app -- ./manage.py migrate", "Run a migration"),
+            .init("clusterctl stack run shop db -- psql -h db < orders.sql", "Send a file to a command"),
+        ])
+    static let endsAsProgram = true
+
+    private static let interval: Duration = .milliseconds(30)
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let stack = arguments.positionals[0]
+        // Fails if the leader is too old to hold a task.
+        _ = try await session.engine.releases(of: stack)
+        let service = try await StackServiceNames.choose([arguments.positionals[1]], of: stack, session)[0]
+        let hasTerminal = session.input.isTerminal && session.console.width != nil && !arguments.flag("no-tty")
+        var spec = try service.spec.forOneTimeCommand(suffix: String(Identifier.random().prefix(6)))
+        try spec.taskTemplate.containerSpec?.setCommand(arguments, hasTerminal: hasTerminal)
+        let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
+        let id = try await session.engine.fetch(
+            Created.self, ["services", "create"], method: .post, json: spec, headers: await spec.imageLogin(session)
+        ).id
+        let status: Int32
+        do {
+            status = try await attach(to: id, hasTerminal: hasTerminal, until: deadline, session)
+        } catch let failure as Failure where failure.exitStatus == Failure.Exit.unreachable {
+            // The command may be running, and the managers remove the service after its end.
+            throw failure
+        } catch {
+            _ = try? await session.engine.call(.delete, ["services", id])
+            throw error
+        }
+        _ = try? await session.engine.call(.delete, ["services", id])
+        if status != 0 { throw ProgramExit(status: status) }
+    }
+
+    private static func attach(
+        to id: String, hasTerminal: Bool, until deadline: ContinuousClock.Instant, _ session: Session
+    ) async throws -> Int32 {
+        let prepared = try await task(of: id, reaching: .ready, until: deadline, session)
+        guard prepared.status.state == .ready, let container = prepared.status.containerStatus?.containerID else {
+            throw Failure(Terminal.harmless(prepared.trouble))
+        }
+        let program = AttachedProgram(session: session, id: container, hasTerminal: hasTerminal, keys: .none)
+        return try await program.run(reads: true, streams: [], passesSignals: true, removesItself: false) {
+            try await Retry.outOfSequence {
+                let service = try await session.engine.fetch(Service.self, ["services", id])
+                var spec = service.spec
+                spec.labels?[LifetimeLabel.command] = "started"
+                _ = try await session.engine.update(service, to: spec, query: [], headers: HTTPHeaders())
+            }
+            let started = try await task(of: id, reaching: .running, until: deadline, session)
+            // The status of a program that has run comes from its container.
+            if started.status.state > .complete, started.status.error?.hasPrefix(bytes: "task: non-zero exit") != true {
+                throw Failure(Terminal.harmless(started.trouble))
+            }
+        }
+    }
+
+    /// Waits until the only task of a service has come this far.
+    private static func task(
+        of id: String, reaching state: TaskState, until deadline: ContinuousClock.Instant, _ session: Session
+    ) async throws -> ClusterTask {
+        var reason = ""
+        while ContinuousClock.now < deadline {
+            let task = try await session.engine.fetch(
+                [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["service": [id]])]
+            ).first
+            if let task, task.status.state >= state { return task }
+            if let trouble = task?.trouble, task?.status.state == .pending, trouble != reason,
+                trouble.hasPrefix(bytes: "no suitable")
+            {
+                session.console.warn(Terminal.harmless("waiting: \(trouble)"))
+            }
+            reason = task?.trouble ?? ""
+            try await Task.sleep(for: interval)
+        }
+        throw Failure("the command did not start in time" + (reason.isEmpty ? "" : ": \(Terminal.harmless(reason))"))
+    }
+}

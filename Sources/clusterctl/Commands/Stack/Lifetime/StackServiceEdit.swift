@@ -1,0 +1,41 @@
+import APIClient
+import HTTP
+import Model
+import Stacks
+
+/// Changes one setting of several services of a stack, outside of releases.
+enum StackServiceEdit {
+    static let positionals: [Syntax.Positional] = [
+        .init("STACK", "Name of the stack"), .init("SERVICE", "Service as the files name it (default all)", .any),
+    ]
+
+    /// - Parameters:
+    ///   - verb: printed after the name of each changed service.
+    ///   - edit: changes the spec, or leaves it as it is.
+    /// - Returns: the IDs of the changed services.
+    static func run(
+        _ arguments: Arguments, _ session: Session, verb: String, edit: (inout ServiceSpec) -> Void
+    ) async throws -> [String] {
+        let stack = arguments.positionals[0]
+        if let release = try await session.engine.releases(of: stack).last, release.state == .applying {
+            throw Failure(
+                "release \(release.number) of \(stack) is being rolled out",
+                hint: "Wait for it, or replace it with 'clusterctl stack rollback \(stack)'.")
+        }
+        var changed: [String] = []
+        for service in try await StackServiceNames.choose(arguments.positionals.dropFirst(), of: stack, session)
+        where !service.spec.isOneTimeCommand {
+            try await Retry.outOfSequence {
+                let current = try await session.engine.fetch(Service.self, ["services", service.id])
+                var spec = current.spec
+                edit(&spec)
+                guard spec != current.spec else { return }
+                try await current.update(to: spec, session)
+                session.console.line("service \(service.name ?? service.id) \(verb)")
+                changed.append(service.id)
+            }
+        }
+        if changed.isEmpty { session.console.line("No service of \(stack) had to be \(verb)") }
+        return changed
+    }
+}

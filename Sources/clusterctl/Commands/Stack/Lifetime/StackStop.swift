@@ -1,0 +1,39 @@
+import APIClient
+import HTTP
+import Model
+import Platform
+
+/// Stops the tasks of a stack and keeps its services.
+enum StackStop: Command {
+    static let syntax = Syntax(
+        path: ["stack", "stop"], summary: "Stop the tasks of a stack, and keep its settings and data",
+        positionals: StackServiceEdit.positionals,
+        options: [
+            .flag("detach", short: "d", "Do not wait for the tasks to stop"),
+            .value("timeout", "DURATION", "How long to wait (default 5m)"),
+        ],
+        notes: [
+            "Scheduled jobs do not run while they are stopped. 'clusterctl stack start' or the next deployment starts the services again."
+        ])
+
+    private static let interval: Duration = .milliseconds(100)
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
+        let ids = Set(
+            try await StackServiceEdit.run(arguments, session, verb: "stopped") {
+                $0.labels?[LifetimeLabel.stopped] = "true"
+            })
+        while !arguments.flag("detach") {
+            let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"])
+            let left = tasks.filter { ids.contains($0.serviceID) && !$0.status.state.isTerminal }
+            guard let task = left.first else { return }
+            guard ContinuousClock.now < deadline else {
+                throw Failure(
+                    "\(task.shortName(nodes: try await session.engine.nodeNames())) has not stopped yet",
+                    hint: "Its node may be down. The task stops when the node is back.")
+            }
+            try await Task.sleep(for: interval)
+        }
+    }
+}

@@ -1,0 +1,35 @@
+import APIClient
+import HTTP
+import Platform
+import Stacks
+
+/// Builds and deploys the commit of a stack once more.
+enum StackRebuild: Command {
+    static let syntax = Syntax(
+        path: ["stack", "rebuild"], summary: "Build and deploy the commit of a pushed stack again",
+        positionals: [.init("STACK", "Name of the stack")], options: GitDeploy.freshOptions,
+        notes: ["The manager that you are connected to must have received the commit."])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        try await run(
+            arguments.positionals[0],
+            query: GitDeploy.freshOptions.map(\.name).filter(arguments.flag).map { ($0, "1") }, session)
+    }
+
+    /// Has the manager deploy the commit, and prints its output.
+    static func run(_ stack: String, query: [(String, String?)], _ session: Session) async throws {
+        let response = try await session.engine.open(.post, ["git", stack, "rebuild"], query: query)
+        var rest: [UInt8] = []
+        for try await piece in response.body {
+            rest += piece
+            guard let end = rest.lastIndex(of: 10) else { continue }
+            session.console.write(Terminal.harmlessLines(String(decoding: rest[...end], as: UTF8.self)))
+            rest.removeSubrange(...end)
+        }
+        guard rest.elementsEqual(GitHost.successMark.utf8) else {
+            throw Failure(
+                "\(stack) was not deployed", hint: "Run 'clusterctl stack releases \(stack)' to see which release runs."
+            )
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import APIClient
+import Model
+import Platform
+import Stacks
+
+/// Keeps the variables and secrets of a stack that do not belong in git.
+enum StackEnv: Command {
+    static let syntax = Syntax(
+        path: ["stack", "env"], summary: "Set, unset or list the variables of a stack",
+        positionals: [
+            .init("ACTION", "set, unset or ls"), .init("STACK", "Name of the stack, which need not exist yet"),
+            .init("NAME[=VALUE]", "Variable. To set one NAME without =VALUE, send the value on standard input", .any),
+        ],
+        options: [
+            .flag(
+                "secret",
+                "With set: hide the value in lists. A stack without Compose files gets it as the file $NAME_FILE"),
+            .flag("previews", "The variables of the stack's previews, which get no others"),
+            .flag("no-release", "Only store the change. The next release has it"),
+        ],
+        notes: [
+            "Compose files read the variables as ${NAME}. In a stack without such files, all processes get them.",
+            "For a stack from git, a change is a new release of the commit that runs. Other stacks get it with their next deployment.",
+        ],
+        examples: [
+            .init("clusterctl stack env set shop MODE=fast", "Set a variable"),
+            .init("clusterctl stack env set shop --secret DB_PASSWORD < password.txt", "Set a secret"),
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let (action, stack, words) = (
+            arguments.positionals[0], arguments.positionals[1], Array(arguments.positionals.dropFirst(2))
+        )
+        guard ["set", "unset", "ls"].contains(action) else {
+            throw arguments.usage("ACTION must be set, unset or ls, not '\(action)'")
+        }
+        guard words.isEmpty == (action == "ls") else {
+            throw arguments.usage(words.isEmpty ? "missing argument NAME" : "ls takes no NAME")
+        }
+        try StackFileArguments.checkName(stack)
+        let path: WritableKeyPath<StackSettings, [String: StackSettings.Variable]> =
+            arguments.flag("previews") ? \.previewVariables : \.variables
+        guard action != "ls" else {
+            return try session.show(listing(try await session.engine.settings(of: stack).stack[keyPath: path]))
+        }
+        let values = action == "set" ? try values(words, arguments) : []
+        let hasChanged = try await session.engine.editSettings(of: stack) { settings in
+            for (name, value) in values {
+                // A secret stays one, so that a forgotten option does not show it.
+                let isSecret = arguments.flag("secret") || settings[keyPath: path][name]?.isSecret == true
+                settings[keyPath: path][name] = .init(value, isSecret: isSecret)
+            }
+            for name in action == "unset" ? words : [] where settings[keyPath: path].removeValue(forKey: name) == nil {
+                throw Failure("the stack \(stack) has no variable \(name)")
+            }
+        }
+        guard hasChanged else { return session.console.line("The variables of \(stack) are as they were") }
+        let releases = try await session.engine.releases(of: stack)
+        guard (releases.last { $0.state == .done })?.source != nil, !arguments.flag("previews"),
+            !arguments.flag("no-release")
+        else {
+            return session.console.line("Stored. The next deployment has the change")
+        }
+        do { try await StackRebuild.run(stack, query: [("reason", "env")], session) } catch {
+            session.console.warn("The change is stored, and the next release has it")
+            throw error
+        }
+    }
+
+    private static func values(_ words: [String], _ arguments: Arguments) throws -> [(String, String)] {
+        try words.map { word in
+            let (name, value) = word.split(at: "=")
+            if let value { return (name, value) }
+            guard words.count == 1 else { throw arguments.usage("only one variable can be read from standard input") }
+            var bytes = try Upload(path: "-").bytes(upTo: StackSettings.Limits.valueBytes + 3)
+            for end: UInt8 in [10, 13] where bytes.last == end { bytes.removeLast() }
+            guard let text = String(validating: bytes, as: UTF8.self) else {
+                throw Failure("the value of \(name) must be text in UTF-8")
+            }
+            return (name, text)
+        }
+    }
+
+    private static func listing(_ variables: [String: StackSettings.Variable]) -> Listing {
+        Listing(
+            ["NAME": "Name", "VALUE": "Value"],
+            rows: variables.sorted { $0.key < $1.key }.map { name, variable in
+                let object: [String: JSONValue] = [
+                    "Name": .string(name), "Secret": .bool(variable.isSecret),
+                    "Value": variable.isSecret ? .null : .string(variable.value),
+                ]
+                return .init(
+                    cells: [name, variable.isSecret ? "(secret)" : Terminal.harmless(variable.value)],
+                    object: .object(object), id: name)
+            })
+    }
+}

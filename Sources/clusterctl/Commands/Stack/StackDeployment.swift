@@ -1,0 +1,177 @@
+import APIClient
+import Compose
+import DockerAPI
+import HTTP
+import Model
+import Platform
+import Stacks
+
+/// The client's part of a deployment: it checks a stack, builds its images, sends it as a release and shows the progress.
+struct StackDeployment {
+    private let draft: ReleaseSpec
+    /// With the options of `ConvergenceWait`.
+    private let arguments: Arguments
+    private let files: ProjectFiles.Choice
+    /// Whether images are built although they exist.
+    var buildsAll = false
+    /// Whether all images are built, on a worker if there is one.
+    var buildsOnWorker = false
+    /// Whether all tags are looked up again.
+    var refreshesImages = false
+
+    private var stack: Stack { draft.stack }
+
+    init(_ draft: ReleaseSpec, files: ProjectFiles.Choice, _ arguments: Arguments) {
+        self.files = files
+        self.draft = draft
+        self.arguments = arguments
+    }
+
+    func run(in session: Session) async throws {
+        try await MissingImageWarnings.deferring(arguments, session) { session in
+            var session = session
+            // Managers repeat a warning about an image for each service that uses it.
+            session.console = session.console.withoutRepeatedWarnings
+            let (release, check) = try await prepare(session)
+            await HealthConditions.warn(stack, session)
+            if release.source == nil { StackFolders.create(for: release.stack, session) }
+            for name in check.changes.leftOver.compactMap(\.name) where !release.prunes {
+                session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
+            }
+            if let progress = try await send(release, check.state, session) {
+                let hasChanges = !check.changes.isEmpty || (release.prunes && !check.changes.leftOver.isEmpty)
+                try await ReleaseFollower(arguments, session).follow(progress, saysResult: hasChanges)
+            } else {
+                try await rollOut(release, from: check.state, session)
+            }
+            try await conclude(check, session)
+        }
+    }
+
+    /// Checks the stack, builds its images and sends its files, and checks it again with them.
+    private func prepare(_ session: Session) async throws -> (ReleaseSpec, StackCheck) {
+        var release = draft
+        release.logins = await session.logins(for: stack)
+        let layers = try await ProjectFiles(in: &release.stack, files, session)
+        // Problems with the cluster are told before anything is built.
+        var check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
+            let changes = try StackChanges(stack, from: state) { _ in refreshesImages }
+            StackChangesView.warn(stack, changes, session)
+            await AnonymousVolumeWarnings.warnOfRenames(changes, session)
+            return changes
+        }
+        var (built, digests, outdated) = (Set<String>(), [String: String](), Set<String>())
+        if stack.services.contains(where: { $0.build != nil }) || !layers.isComplete {
+            if buildsOnWorker {
+                digests = try await WorkerBuilds.run(stack, session)
+                built = Set(digests.keys)
+            } else {
+                built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)
+            }
+            try await layers.send(for: &release.stack, session)
+            // Builds take a while, in which the cluster may have changed.
+            check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
+                outdated = try await self.outdated(in: state, built: built, digests: digests, session)
+                return try StackChanges(stack, from: state, built: built) {
+                    refreshesImages || outdated.contains($0.key)
+                }
+            }
+        }
+        release.note(check.changes, built: built, digests: digests) { refreshesImages || outdated.contains($0.key) }
+        return (release, check)
+    }
+
+    /// The services that do not run the newest build of their image, by their names in the files.
+    private func outdated(
+        in state: StackState, built: Set<String>, digests: [String: String], _ session: Session
+    ) async throws -> Set<String> {
+        if buildsOnWorker { return WorkerBuilds.outdated(stack, state, digests: digests) }
+        let outdated = try await StackBuilds.outdated(stack, state, built: built, session)
+        return buildsAll ? outdated : outdated.union(await StackBuilds.leftBehind(stack, state, session))
+    }
+
+    /// - Returns: nil if the managers cannot keep the release.
+    private func send(_ release: ReleaseSpec, _ state: StackState, _ session: Session) async throws -> ReleaseProgress?
+    {
+        guard let former = state.releases else {
+            if stack.rollsBack {
+                session.console.warn(of: ["a failure is not rolled back until all managers support releases"])
+            }
+            return nil
+        }
+        do {
+            return try await session.engine.fetch(
+                ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
+        } catch let error as EngineError
+            where [403, 413].contains(error.status) && !former.contains(where: \.isUnderWay) && release.source == nil
+        {
+            // Such a deployment was possible before there were releases.
+            session.console.warn(of: [
+                "no release is recorded, and an interruption stops this deployment: \(error.plainMessage)"
+            ])
+            return nil
+        }
+    }
+
+    /// Does the leader's work.
+    private func rollOut(_ release: ReleaseSpec, from state: StackState, _ session: Session) async throws {
+        let (console, isQuiet) = (session.console, arguments.flag("quiet"))
+        var rollout = StackRollout(release, session.engine, clock: SystemTime()) { console.print($0, isQuiet: isQuiet) }
+        try await ConvergenceWait.run(try await rollout.run(), of: stack.name, arguments, in: session)
+        let known = Set((state.secrets + state.configs).map(\.id))
+        try await rollout.removeOutdatedFiles { known.contains($0.id) }
+    }
+
+    private func conclude(_ check: StackCheck, _ session: Session) async throws {
+        await AnonymousVolumeWarnings.warnOfBindings(check.changes, session)
+        let paused = try await stillPaused(check.state.services(of: stack.name), session)
+        // Otherwise the wait has reported them.
+        if arguments.flag("detach") { try report(paused, session) }
+        if check.changes.isEmpty, check.changes.leftOver.isEmpty, paused.isEmpty {
+            session.console.line("\(stack.name) is up to date")
+        }
+    }
+
+    /// The services whose update was paused before this deployment, and which it has not resumed.
+    private func stillPaused(_ before: [Service], _ session: Session) async throws -> [Service] {
+        let paused = before.filter { service in
+            service.isPaused && stack.services.contains { $0.spec.name == service.name }
+        }
+        guard !paused.isEmpty else { return [] }
+        let present = try await session.engine.fetch([Service].self, ["services"])
+        return paused.filter { old in present.contains { $0.id == old.id && $0.updateStatus == old.updateStatus } }
+    }
+
+    /// - Throws: `Failure` if an update is paused after a failure.
+    private func report(_ paused: [Service], _ session: Session) throws {
+        var failures: [String] = []
+        for service in paused {
+            guard let text = service.updateText else { continue }
+            if service.updateStatus?.awaitsPromotion == true {
+                session.console.line(text)
+            } else {
+                failures.append(text)
+            }
+        }
+        guard !failures.isEmpty else { return }
+        throw Failure(
+            (["\(stack.name) is not fully deployed"] + failures).joined(separator: "\n  "),
+            hint: "Run 'clusterctl stack ps \(stack.name) --all --no-trunc' to see why tasks failed.")
+    }
+}
+
+extension Session {
+    /// The user's logins at the registries of a stack's images, as `ReleaseSpec.logins` has them.
+    func logins(for stack: Stack) async -> [String: String] {
+        var byRegistry: [String: String?] = [:]
+        var logins: [String: String] = [:]
+        for spec in stack.services.map(\.spec) {
+            let registry = RegistryName.of(image: spec.pinnedImage.name)
+            if byRegistry[registry] == nil {
+                byRegistry[registry] = .some(await spec.imageLogin(self)["X-Registry-Auth"])
+            }
+            logins[spec.pinnedImage.familiarName] = byRegistry[registry] ?? nil
+        }
+        return logins
+    }
+}

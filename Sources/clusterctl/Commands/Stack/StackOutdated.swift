@@ -1,0 +1,57 @@
+import APIClient
+import HTTP
+import Model
+import Platform
+
+/// Shows which tags of a stack stand for a newer image than the one that runs.
+enum StackOutdated: Command {
+    static let syntax = Syntax(
+        path: ["stack", "outdated"], summary: "Show which tags of a stack have a newer image",
+        positionals: [.init("STACK", "Name of the stack")],
+        notes: [
+            "Images that the stack builds, and those that its files name by digest, are left out.",
+            "Run 'clusterctl stack deploy --resolve-image always' or 'clusterctl stack rebuild --pull' to update them.",
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let services = try await StackServiceNames.load(arguments.positionals[0], session).map(\.value).filter {
+            service in
+            service.spec.labels?[PinnedImage.builtLabel] == nil
+                && PinnedImage(service.spec.labels?[StackLabel.image] ?? "").digest == nil
+        }
+        var newest: [String: Result<String, any Error>] = [:]
+        var rows: [Listing.Row] = []
+        for service in services {
+            let image = service.spec.pinnedImage
+            if newest[image.name] == nil { newest[image.name] = await digest(of: service.spec, session) }
+            let digest = try? newest[image.name]?.get()
+            var state =
+                image.digest == nil
+                ? "unknown: the service has no digest" : digest == image.digest ? "up to date" : "outdated"
+            if case .failure(let error)? = newest[image.name] { state = "unknown: \(error)" }
+            let name = service.name ?? service.id
+            let object = [
+                "Service": name, "Image": image.name, "Running": image.digest ?? "", "Newest": digest ?? "",
+                "State": state,
+            ]
+            rows.append(
+                .init(
+                    cells: [name, image.name, image.digest?.shortened ?? "", digest?.shortened ?? "", state].map(
+                        Terminal.harmless),
+                    object: .object(object.mapValues { .string($0) }), id: name))
+        }
+        try session.show(
+            Listing(
+                ["SERVICE": "Service", "IMAGE": "Image", "RUNNING": "Running", "NEWEST": "Newest", "STATE": "State"],
+                rows: rows))
+    }
+
+    private static func digest(of spec: ServiceSpec, _ session: Session) async -> Result<String, any Error> {
+        do {
+            let answer = try await session.engine.fetch(
+                JSONValue.self, ["distribution", spec.pinnedImage.name, "json"], headers: await spec.imageLogin(session)
+            )
+            return .success(answer["Descriptor"]?["digest"]?.text ?? "")
+        } catch { return .failure(error) }
+    }
+}

@@ -1,0 +1,64 @@
+import APIClient
+import Compose
+import HTTP
+import Model
+import Platform
+import Stacks
+
+/// Builds the images of pushed code. That happens on a worker where there is one, because managers hold the secrets of all stacks.
+enum WorkerBuilds {
+    /// Builds all images of a stack.
+    ///
+    /// - Returns: the digests of the images, by their names as nodes list them.
+    static func run(_ stack: Stack, _ session: Session) async throws -> [String: String] {
+        var digests: [String: String] = [:]
+        guard stack.services.contains(where: { $0.build != nil }) else { return digests }
+        let worker = try await session.engine.fetch(
+            [BuildNode].self, ["cluster", "builders"], query: [("stack", stack.name)]
+        ).first
+        for (keys, build) in distinctBuilds(of: stack) {
+            session.console.line(
+                Terminal.harmless("Building \(keys.joined(separator: ", "))" + (worker.map { " on \($0.name)" } ?? "")))
+            let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
+            var arguments = StackBuilds.arguments(for: build, dockerfile: draft?.path)
+            arguments.values["quiet"] = nil
+            let id = try await Build.build(
+                arguments, at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
+            withExtendedLifetime(draft) {}
+            let digest = try await session.engine.digest(ofNewImage: id ?? "", clock: SystemTime())
+            for name in build.names { digests[name] = digest }
+        }
+        return digests
+    }
+
+    /// The builds with the services that have each. Builds that differ only in the names of their images are made once.
+    private static func distinctBuilds(of stack: Stack) -> [(keys: [String], build: StackBuild)] {
+        var builds: [(keys: [String], build: StackBuild)] = []
+        for service in stack.services {
+            guard let build = service.build else { continue }
+            let same = builds.firstIndex { known in
+                var renamed = build
+                (renamed.image, renamed.tags) = (known.build.image, known.build.tags)
+                return renamed == known.build
+            }
+            guard let same else {
+                builds.append(([service.key], build))
+                continue
+            }
+            builds[same].keys.append(service.key)
+            let known = builds[same].build.names
+            builds[same].build.tags += build.names.filter { !known.contains($0) }
+        }
+        return builds
+    }
+
+    /// The services that name one of the built images and run another one, by their names in the files.
+    static func outdated(_ stack: Stack, _ state: StackState, digests: [String: String]) -> Set<String> {
+        let (present, names) = (state.services.byName, Set(digests.keys))
+        let outdated = stack.services.filter { service in
+            service.spec.namesImage(among: names)
+                && present[service.name]?.spec.pinnedImage.digest != digests[service.spec.pinnedImage.familiarName]
+        }
+        return Set(outdated.map(\.key))
+    }
+}

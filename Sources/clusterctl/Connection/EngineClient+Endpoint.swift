@@ -1,0 +1,69 @@
+import APIClient
+import Channels
+import Glibc
+import HTTP
+import Model
+import Platform
+
+extension EngineClient {
+    /// A client of the daemon at an endpoint. Its errors say what to check when the daemon is not reached.
+    init(
+        endpoint: Endpoint, isSecured: Bool = false, token: String? = nil,
+        transport: @escaping @Sendable (HTTPRequest) async throws -> HTTPResponse
+    ) {
+        var headers = ["User-Agent": "clusterctl/\(EngineAPI.product)"]
+        if let token, !token.isEmpty { headers["Authorization"] = "Bearer \(token)" }
+        self.init(peer: "\(endpoint)", headers: headers, transport: transport) {
+            endpoint.unreachable($0, $1, isSecured: isSecured)
+        }
+    }
+}
+
+extension Endpoint {
+    /// Explains an error of the connection to the daemon.
+    func unreachable(_ error: any Error, _ method: HTTPMethod, isSecured: Bool) -> Failure {
+        // The request's body could not be made: the file that it is read from is at fault, not the connection.
+        if let failure = error as? Failure { return failure }
+        if let failure = (error as? HTTPError)?.cause as? Failure { return failure }
+        if let error = error as? HTTPError, !error.isUnsent, method != .get {
+            return Failure(
+                "the connection to the daemon at \(self) was lost, so the change may or may not have been made",
+                hint: "Check before you try again.", exitStatus: Failure.Exit.unreachable, isOutcomeUnknown: true)
+        }
+        if case .ssh = way {
+            return Failure(
+                "cannot connect to the daemon at \(self)",
+                hint:
+                    "Check that ssh reaches the host, and that its user can run 'clusterctl version' there. It must be 0.3.0 or later.",
+                exitStatus: Failure.Exit.unreachable)
+        }
+        var cause = error
+        while let http = cause as? HTTPError, let inner = http.cause { cause = inner }
+        if let tls = cause as? TLSError { return Advice.failure(for: tls, at: self) }
+        guard let system = cause as? SystemError else {
+            let hint =
+                isRemote && !isSecured
+                ? "clusterd uses TLS on TCP. Use --tls DIR with the files that 'clusterctl manager client-certificate NAME' "
+                    + "creates on a manager." : "Check that clusterd is listening there. Its log shows its addresses."
+            return Failure("\(self): \(error)", hint: hint, exitStatus: Failure.Exit.unreachable)
+        }
+        let hint: String
+        switch system.errno {
+        case EACCES, EPERM:
+            hint =
+                "Only root and members of the group martlet can access the daemon. Use sudo, or add your user to the group."
+        case ECONNREFUSED where isRemote:
+            hint =
+                "clusterd serves its API on TCP only if it is started with --host tcp://IP:PORT, in addition to "
+                + "--host unix:///run/clusterd/clusterd.sock."
+        case ENOENT, ECONNREFUSED:
+            hint =
+                "Is the daemon running? Start it with 'sudo systemctl start clusterd'.\n"
+                + "To connect to another daemon, use --host or $CLUSTER_HOST."
+        default: hint = "Check that the host is reachable and that its clusterd was started with --host tcp://IP:PORT."
+        }
+        return Failure(
+            "cannot connect to the daemon at \(self): \(system.reason)", hint: hint,
+            exitStatus: Failure.Exit.unreachable)
+    }
+}

@@ -1,0 +1,19 @@
+import Testing
+
+@testable import clusterctl
+
+@Suite struct SSHHostTests {
+    @Test(arguments: [
+        ("prod", "-T -- prod clusterctl"), ("jane@m.example:2222/", "-T -l jane -p 2222 -- m.example clusterctl"),
+        ("[2001:db8::1]:22/run/a.sock", "-T -p 22 -- 2001:db8::1 clusterctl --host unix:///run/a.sock"),
+    ])
+    func anAddressBecomesArgumentsOfSSH(text: String, arguments: String) {
+        #expect(SSHHost(text[...])?.arguments.joined(separator: " ") == arguments + " system dial-stdio")
+    }
+
+    @Test(arguments: [
+        "", "-oProxyCommand=x", "-l@host", "jane:word@host", "host:0", "host:x", "host/a;b", "host/$(x)", "a b", "[::1",
+        "@host",
+    ])
+    func textThatIsMoreThanANameIsRefused(text: String) { #expect(SSHHost(text[...]) == nil) }
+}

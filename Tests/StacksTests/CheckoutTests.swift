@@ -1,0 +1,43 @@
+import Platform
+import TestSupport
+import Testing
+
+@testable import APIClient
+@testable import Stacks
+
+@Suite(.enabled(if: Probe.hasProgram("git")), .timeLimit(.minutes(10))) struct CheckoutTests {
+    /// Commits what a script creates, and checks it out.
+    private func withCheckout(_ script: String, _ body: (Checkout) throws -> Void) async throws {
+        let folder = try TemporaryDirectory("checkout")
+        let loop = try EventLoop(name: "test")
+        defer { loop.stop() }
+        let commit =
+            "git init -q -b main source; cd source; \(script); git add -A; git -c user.name=a -c user.email=a@example.com commit -qm a"
+        try #require(
+            try await ChildProcess.run(.init("sh", ["-ec", commit], workingDirectory: folder.path), loop: loop).status
+                .isSuccess)
+        var git = Git(loop: loop)
+        git.directory = folder.file("source")
+        try body(try await Checkout("HEAD", with: git, in: folder.file("work")))
+    }
+
+    @Test func allCommittedFilesAndInnerLinksAreThere() async throws {
+        let script =
+            "mkdir -p a/b; echo x >file; echo 'file export-ignore' >.gitattributes; ln -s ../../file a/b/link; ln -s missing dangling"
+        try await withCheckout(script) { checkout in
+            let bytes = try checkout.read(checkout.root + "/a/b/link", limit: 10)
+            #expect(
+                bytes == Array("x\n".utf8)
+                    && !checkout.has("dangling"))
+        }
+    }
+
+    @Test(arguments: [
+        "ln -s /etc/passwd link", "ln -s ../index link", "mkdir a; ln -s ../.. a/link",
+        "ln -s . here; ln -s here/../index link",
+    ])
+    func aLinkThatLeadsOutIsRefused(script: String) async throws {
+        let failure = await #expect(throws: Failure.self) { try await withCheckout(script) { _ in } }
+        #expect(failure?.message.hasSuffix("link leads out of the repository") == true)
+    }
+}

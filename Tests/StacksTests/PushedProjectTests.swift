@@ -1,0 +1,140 @@
+import Compose
+import Model
+import Platform
+import TestSupport
+import Testing
+
+@testable import APIClient
+@testable import Stacks
+
+@Suite struct PushedProjectTests {
+    private func project(
+        _ files: [String: String], variables: [String: StackSettings.Variable] = [:], domain: String? = "apps.test",
+        isPreview: Bool = false
+    ) throws -> PushedProject {
+        let folder = try TemporaryDirectory("push")
+        for (name, text) in files {
+            try Files.createDirectories(Files.parent(of: folder.file(name)))
+            try Files.write(folder.file(name), Array(text.utf8))
+        }
+        var (stack, cluster) = (StackSettings(of: isPreview ? "pr" : "shop", at: .zero), GitSettings(at: .zero))
+        (stack.labels, cluster.domain) = (["team": "red"], domain)
+        if isPreview { stack.preview = .init(parent: "shop", branch: "x", expiresAt: .zero) }
+        return try PushedProject(
+            Checkout(root: folder.path), settings: PushSettings(stack: stack, cluster: cluster), variables: variables)
+    }
+
+    private func refusal(_ files: [String: String], isPreview: Bool = false) -> String {
+        do { return "accepted \(try project(files, isPreview: isPreview).stack.name)" } catch { return "\(error)" }
+    }
+
+    @Test(arguments: [
+        (["index.php", "package.json"], Language.php), (["go.mod", "package.json"], .go),
+        (["Gemfile", "config.ru"], .ruby),
+        (["requirements.txt", "app.py", "package.json"], .python), (["package.json", "index.html"], .node),
+        (["index.html"], .files),
+    ])
+    func theLanguageIsKnownByItsFiles(names: [String], language: Language) throws {
+        let project = try project(Dictionary(uniqueKeysWithValues: names.map { ($0, "") }))
+        let web = try #require(project.stack.services.first)
+        #expect(project.written?.language == language && web.build?.dockerfileText == project.written?.dockerfile)
+        #expect(web.spec.labels?["martlet.route"] == "shop.apps.test:8080" && web.spec.labels?["team"] == "red")
+    }
+
+    @Test func aRepositoryWithoutACommandSaysWhatToAdd() {
+        #expect(refusal(["requirements.txt": ""]).contains("Add a Procfile"))
+        #expect(refusal(["README": ""]).contains("its language is unknown"))
+    }
+
+    @Test func processesShareTheImageAndFollowTheRelease() throws {
+        let stack = try project(
+            [
+                "Dockerfile": "FROM a\nEXPOSE 1\nFROM b\nexpose 3000/tcp 9",
+                "Procfile": "web: serve $PORT \"é😀\"\nrelease: migrate", ".env": "no variables",
+            ],
+            variables: ["A": .init("${B} $$ 'x'\ny", isSecret: false), "KEY": .init("word", isSecret: true)],
+            domain: nil
+        ).stack
+        #expect(stack.services.map(\.key) == ["release", "web"] && stack.oneImage && stack.rollsBack)
+        let (web, container) = (stack.services[1], try #require(stack.services[1].spec.taskTemplate.containerSpec))
+        #expect(
+            web.dependencies == ["release": .completed] && web.spec.endpointSpec?.ports?.map(\.targetPort) == [3000])
+        #expect(container.args == ["/bin/sh", "-c", "serve $PORT \"é😀\""])
+        #expect(container.env?.sorted() == ["A=${B} $$ 'x'\ny", "KEY_FILE=/run/secrets/KEY", "PORT=3000"])
+        #expect(stack.files.map { $0.spec.data?.bytes } == [Array("word".utf8)])
+    }
+
+    @Test(arguments: [
+        "env_file: /etc/passwd", "env_file: ../x", "label_file: /etc/passwd",
+        "extends: {file: /etc/passwd, service: a}", "build: /etc",
+        "build: {context: ., dockerfile: /etc/passwd}", "build: 'https://git.example/a.git'",
+        "build: {context: ., secrets: [s]}",
+        "secrets: [t]", "volumes: ['./data:/data']", "volumes: ['../../../../..:/host:ro']",
+        "volumes: ['~/.ssh:/keys:ro']",
+    ])
+    func nothingOutsideOfTheRepositoryIsRead(setting: String) {
+        let text =
+            "services: {web: {image: web, \(setting)}}\nsecrets: {s: {environment: PATH}, t: {file: /etc/passwd}}"
+        #expect(refusal(["compose.yaml": text, "Dockerfile": "", "data/x": ""]).contains("repository"))
+    }
+
+    @Test(
+        arguments: [
+            ("web: {image: a}, db: {image: a, ports: ['5432:5432']}", "shop.apps.test"),
+            ("app: {image: a, ports: ['80:3000']}", "shop.apps.test:3000"),
+            ("web: {image: a, ports: ['127.0.0.1:80:80']}", nil),
+            ("web: {image: a}, b: {image: a, labels: {martlet.route: b.test}}", "b.test"),
+        ] as [(String, String?)])
+    func onlyAStackWithoutRoutesGetsOne(services: String, route: String?) throws {
+        let stack = try project(["compose.yaml": "services: {\(services)}"]).stack
+        #expect(stack.services.compactMap { $0.spec.labels?["martlet.route"] } == [route].compactMap(\.self))
+    }
+
+    @Test func aPreviewSharesNothingWithItsStack() throws {
+        let text = """
+            services:
+              web:
+                {image: "shop/web:1", build: ., ports: ["80:80"], secrets: [key], networks: [common], volumes: ["data:/data", "nfs:/share"],
+                 labels: {martlet.route: "shop.example:80,other.example:81", martlet.route.redirect-from: www.shop.example,
+                          martlet.routes.admin: "shop.example/admin:80", martlet.routes.admin.allow: 192.0.2.0/24}}
+              worker: {image: "shop/web:1", networks: [common]}
+            secrets: {key: {external: true}}
+            networks: {common: {external: true}}
+            volumes: {data: {external: true}, nfs: {driver_opts: {type: nfs, device: ":/share"}}}
+            """
+        let stack = try project(["compose.yaml": text, "Dockerfile": ""], isPreview: true).stack
+        let (web, container) = (stack.services[0].spec, try #require(stack.services[0].spec.taskTemplate.containerSpec))
+        #expect(stack.files.isEmpty && container.secrets?.isEmpty != false && web.endpointSpec?.ports == nil)
+        #expect(
+            stack.networks.map(\.name) == ["pr_common"] && !stack.networks[0].isExternal
+                && web.attachedNetworks.map(\.target) == ["pr_common"])
+        #expect(
+            container.mounts?.map(\.source) == ["pr_data", "pr_nfs"]
+                && container.mounts?.allSatisfy { $0.volumeOptions?.driverConfig == nil } == true)
+        #expect(stack.oneImage && container.image == "pr-web" && stack.services[0].build?.names == ["pr-web:latest"])
+        #expect(
+            web.labels?.filter { $0.key.hasPrefix("martlet.route") } == [
+                "martlet.route": "pr.apps.test:80", "martlet.routes.admin": "pr.apps.test/admin:80",
+                "martlet.routes.admin.allow": "192.0.2.0/24",
+            ])
+        for setting in ["volumes: ['/srv:/srv']", "network_mode: host"] {
+            #expect(
+                refusal(["compose.yaml": "services: {web: {image: a, \(setting)}}"], isPreview: true).contains(
+                    "a preview cannot use"))
+        }
+    }
+
+    @Test func branchesHaveDifferentShortPreviewNames() {
+        let branches = [
+            "new-cart", "new/cart", "New-Cart", "größe", "///", String(repeating: "a", count: 99),
+            String(repeating: "a", count: 98),
+        ]
+        let names = branches.map { PreviewName.make(of: "shop", branch: $0) }
+        #expect(names[0] == "shop-pr-new-cart" && Set(names).count == names.count)
+        #expect(names.allSatisfy { Stack.isName($0) && $0.utf8.count <= 28 && !$0.hasSuffix("-") })
+    }
+}
+
+extension Stack {
+    fileprivate var oneImage: Bool { Set(services.map(\.spec.pinnedImage)).count == 1 }
+}
