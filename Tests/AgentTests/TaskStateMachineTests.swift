@@ -140,6 +140,21 @@ struct TaskStateMachineTests {
         }
     }
 
+    @Test func aContainerThatWasBeingCreatedIsCreatedAgainAfterARestart() throws {
+        var machine = machine()
+        _ = machine.handle(.assign(machine.task))
+        let container = ContainerRecord(
+            specification: ContainerSpecification(
+                id: "c1", name: "c1", image: "web:1",
+                network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "")),
+            image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))), arguments: [],
+            stopSignal: 15, createdAt: .zero)
+        var next = TaskStateMachine(
+            restoring: machine.task, status: machine.status, container: container, containerID: "c1")
+        let actions = next.resume(container: container) + next.handle(.assign(machine.task))
+        #expect(actions.contains(.prepare) && next.status.state == .preparing)
+    }
+
     @Test func taskFailsWithACommandAfterItsStart() {
         var machine = primed()
         #expect(machine.handle(.primed("post_start: 'x' exited with code 3")) == [.stop])

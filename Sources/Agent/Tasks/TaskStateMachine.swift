@@ -127,8 +127,10 @@ struct TaskStateMachine: Sendable, Equatable {
         self.status = status
         holdsSandbox = !status.state.isTerminal && status.state >= .preparing
         isRunning = container?.isAlive == true
-        // What was being made is made again; what was made is there.
-        if status.state == .preparing, container != nil { self.status.state = .ready }
+        // A container has its record before its files, so one that has never started is created again.
+        if status.state == .preparing, let container, container.state != .created || task.spec.attachment != nil {
+            self.status.state = .ready
+        }
     }
 
     /// What follows from how things are after a restart; call it once.
