@@ -33,6 +33,7 @@ package enum ConvergenceFailure {
         let failed = tasks.filter { Convergence.failures.contains($0.status.state) }
         guard let task = failed.max(by: { $0.createdAt < $1.createdAt }) else { return "" }
         return "\nThe new task \(task.id.shortened) failed: \(task.trouble)"
+            + (await LastWords.paragraph(of: task.id, engine))
     }
 
     /// Why no node takes a global service; empty if one does.

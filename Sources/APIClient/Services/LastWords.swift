@@ -13,6 +13,11 @@ package enum LastWords {
     package static func of(_ convergence: Convergence, _ engine: EngineClient) async -> String {
         let failed = convergence.lines.filter { !$0.isDone }.compactMap { $0.hasFailed ? $0.taskID : $0.failedTaskID }
         guard let task = failed.first else { return "" }
+        return await paragraph(of: task, engine)
+    }
+
+    /// The same for one task.
+    static func paragraph(of task: String, _ engine: EngineClient) async -> String {
         let lines = await of(task, engine)
         return lines.isEmpty ? "" : "\nLast lines of its log:" + lines.map { "\n  | \($0)" }.joined()
     }

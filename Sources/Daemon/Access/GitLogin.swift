@@ -7,7 +7,12 @@ enum GitLogin {
     static nonisolated(nonsending) func respond(to request: HTTPRequest, by gate: AccessGate) async throws
         -> HTTPResponse
     {
-        guard request.path.hasPrefix(bytes: "/git/") else { return try await gate.respond(to: request) }
+        guard request.path.hasPrefix(bytes: "/git/") else {
+            guard request.query["service"] == "git-receive-pack", request.path.hasSuffix("/info/refs") else {
+                return try await gate.respond(to: request)
+            }
+            return .text("The address of a stack is https://HOST:PORT/git/STACK.git\n", status: .notFound)
+        }
         do { return try await gate.respond(to: RegistryLogin.withToken(request)) } catch {
             let refusal = HTTPError(describing: error)
             guard refusal.status == .unauthorized || refusal.message == AccessTokens.unknown.message else {

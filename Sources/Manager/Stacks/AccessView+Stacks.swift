@@ -20,7 +20,9 @@ extension AccessView {
         else { return }
         throw Refusal(
             .forbidden,
-            "Permission denied: token \(caller) lacks write of the services of the stack \(stack) with their labels")
+            "Permission denied: token \(caller) lacks write of the services of the stack \(stack) with their labels. "
+                + "An administrator can give the stack a team's label with 'clusterctl stack configure \(stack) --label'"
+        )
     }
 }
 

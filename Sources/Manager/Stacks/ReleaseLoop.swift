@@ -130,7 +130,7 @@ struct ReleaseLoop: Sendable {
         try transaction.end(release, as: .failed, failure: String(failure.prefix(Limits.failureCharacters)))
         if let rollback {
             _ = try transaction.add(
-                rollback, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: target?.origin)
+                rollback, by: ReleaseAuthor(name: release.author, tokenID: release.tokenID), origin: target?.number)
         }
     }
 }

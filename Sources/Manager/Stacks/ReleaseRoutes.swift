@@ -98,7 +98,7 @@ struct ReleaseRoutes: Sendable {
         let target = try rollbackTarget()
         var spec = try api.snapshot.rollback(to: target)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
-        return try await add(spec, origin: target.origin)
+        return try await add(spec, origin: target.number)
     }
 
     /// Checks a release as a whole, creates its secrets and configs, and stores it. `ReleaseLoop` does the rest.
@@ -111,6 +111,7 @@ struct ReleaseRoutes: Sendable {
         do {
             try given.validate(as: stack)
             try checkRights(to: given)
+            try checkBasis(of: given, in: api.snapshot)
             _ = try Transaction.stored(given)
             let changes = try await StackCheck.passed(by: given, engine) { try given.changes(from: $0) }.changes
             if let newest = api.snapshot.releases(of: stack).last, try isSame(newest, as: given, changes) {
@@ -129,9 +130,17 @@ struct ReleaseRoutes: Sendable {
         }
         let release = try await api.update { transaction in
             try AccessView(transaction.snapshot, for: request).checkOwner(of: stack, request)
+            try checkBasis(of: spec, in: transaction.snapshot)
             return try transaction.add(spec, by: author, origin: origin)
         }
         return try .json(ReleaseProgress(release, lines: lines.withLock { $0 }), status: .created)
+    }
+
+    private func checkBasis(of spec: ReleaseSpec, in snapshot: Snapshot) throws {
+        let present = ReleaseSpec.Basis(
+            snapshot.get(StackSettings.self, stack), newest: snapshot.releases(of: stack).last)
+        guard spec.basis ?? present != present else { return }
+        throw HTTPError(HTTPStatus(412), "the stack \(stack) was changed during this deployment. Try again")
     }
 
     private func isSame(_ release: StackRelease, as spec: ReleaseSpec, _ changes: StackChanges) throws -> Bool {

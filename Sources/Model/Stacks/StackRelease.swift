@@ -42,7 +42,7 @@ public struct StackRelease: ClusterObject {
     public var stack: String
     /// Counts the releases of the stack from 1.
     public var number: Int
-    /// The release whose settings it has: its own number, except after a rollback.
+    /// For a rollback, the release that it returns to. Otherwise its own number.
     public var origin: Int
     public var author: String?
     /// The token with whose rights it is rolled out; nil for an author who may do everything.

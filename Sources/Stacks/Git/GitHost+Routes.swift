@@ -12,7 +12,7 @@ extension GitHost {
 
     private static let receivePack = [
         "git", "-c", "receive.fsckObjects=true", "-c", "receive.maxInputSize=\(GitRepository.packLimit)", "-c",
-        "receive.shallowUpdate=true",
+        "receive.shallowUpdate=true", "-c", "receive.advertisePushOptions=true",
         "-c", "receive.denyDeleteCurrent=ignore", "-c", "gc.autoDetach=false", "receive-pack",
     ]
     /// Pieces of output that wait for a slow client. A slower one is disconnected, and the push goes on.
@@ -28,8 +28,7 @@ extension GitHost {
     }
 
     /// Checks the caller's right to the stack, and brings the repository up to date unless a push is working on it.
-    private func open(_ request: HTTPRequest) async throws -> (stack: String, caller: Caller, releases: [StackRelease])
-    {
+    private func open(_ request: HTTPRequest) async throws -> (stack: String, caller: Caller) {
         let name = try request.capture("name")
         let stack = name.hasSuffix(".git") ? String(name.dropLast(4)) : name
         guard Stack.isName(stack) else {
@@ -39,7 +38,7 @@ extension GitHost {
         do {
             let releases = try await releases(of: stack, as: caller)
             if !isBusy(stack) { try await exclusively(stack) { try await repository(of: stack).follow(releases) } }
-            return (stack, caller, releases)
+            return (stack, caller)
         } catch let error as EngineError {
             throw HTTPError(HTTPStatus(error.status), error.message, reason: error.reason)
         }
@@ -64,7 +63,7 @@ extension GitHost {
         else {
             throw HTTPError(.badRequest, "the body must be an uncompressed application/x-git-receive-pack-request")
         }
-        let (stack, caller, _) = try await open(request)
+        let (stack, caller) = try await open(request)
         let (received, end) = AsyncStream.makeStream(of: Void.self)
         let input: @Sendable (SocketStream) async throws -> Void = { stream in
             defer { end.finish() }
@@ -85,7 +84,7 @@ extension GitHost {
     }
 
     private func receiveOverStream(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let (stack, caller, _) = try await open(request)
+        let (stack, caller) = try await open(request)
         return .hijack(request) { client in
             let output = self.start(Self.receivePack + [self.repository(of: stack).path], for: stack, as: caller) {
                 stream in
@@ -99,37 +98,20 @@ extension GitHost {
         }
     }
 
-    /// Deploys the commit of the last release that worked, or else of the last release, once more.
+    /// Deploys the commit that runs once more. The child chooses it when the pushes before it have ended.
     private func rebuild(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let (stack, caller, releases) = try await open(request)
-        let own = releases.filter { $0.stack == stack }
-        guard let source = (own.last { $0.state == .done } ?? own.last)?.source else {
-            throw HTTPError(.conflict, "the stack \(stack) was not deployed from git")
-        }
-        guard GitRepository.isCommit(source.commit), await repository(of: stack).git.commit(source.commit) != nil else {
-            throw HTTPError(
-                .conflict,
-                "this manager does not have the commit \(source.commit.prefix(8)). Use the manager that it was pushed to, or push it to this one"
-            )
-        }
+        let (stack, caller) = try await open(request)
         let options =
-            ["--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
+            ["--running", "--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
             + ["no-cache", "pull"].filter { request.query.flag($0) }.map { "--" + $0 }
-        let output = start(Self.deploy(source, as: stack, options), for: stack, as: caller) { _ in
+        let output = start(Self.clusterctl(["git", "deploy"] + options + ["--", stack]), for: stack, as: caller) { _ in
         } onEnd: {
             $0 == .exited(0) ? Array(Self.successMark.utf8) : []
         }
         return HTTPResponse(headers: ["Content-Type": "text/plain; charset=utf-8"], body: .stream(of: output))
     }
 
-    /// The command that deploys a commit, with its errors among its output.
-    static func deploy(_ source: StackRelease.Source, as stack: String, _ options: [String]) -> [String] {
-        clusterctl(
-            ["git", "deploy"] + options + (source.branch.map { ["--branch=\($0)"] } ?? []) + [
-                "--", stack, source.commit,
-            ])
-    }
-
+    /// The command that runs `clusterctl` with its errors among its output.
     static func clusterctl(_ arguments: [String]) -> [String] {
         ["sh", "-c", #"exec clusterctl "$@" 2>&1"#, "sh"] + arguments
     }

@@ -41,6 +41,9 @@ package final class GitHost: Sendable {
         static let shutdown: Duration = .seconds(1)
     }
 
+    /// A release that is under way for longer may hang, and gives way to a later push.
+    package static let patience: Duration = .seconds(10)
+
     let directory: String
     let loop: EventLoop
     private let runDirectory: String
@@ -125,7 +128,19 @@ package final class GitHost: Sendable {
         try Files.createDirectories(work, mode: 0o700)
         try Files.createDirectories(Files.parent(of: socket), mode: 0o700)
         try Files.write(work + "/pre-receive", Array(Self.hook.utf8), mode: 0o700)
-        let server = HTTPServer(loop: loop) { try await self.respond(to: $0, as: caller) }
+        let released = Mutex<Duration?>(nil)
+        let server = HTTPServer(loop: loop) { request in
+            // A release that hangs must not hold up the push that corrects it.
+            if request.method == .get, request.path.cut(bytes: "/releases/").after != nil {
+                let now = self.loop.time.monotonic
+                let since = released.withLock { time in
+                    time = time ?? now
+                    return time ?? now
+                }
+                if now - since > Self.patience, self.busy.withLock({ $0[stack] ?? 0 }) > 1 { throw Self.overtaken }
+            }
+            return try await self.respond(to: request, as: caller)
+        }
         var command = ChildProcess.Command(words[0], Array(words.dropFirst()), workingDirectory: work)
         command.environment = environment.merging([
             "CLUSTER_HOST": "unix://\(socket)", "MARTLET_STACK": stack, "GIT_DIR": repository(of: stack).path,
@@ -178,9 +193,12 @@ package final class GitHost: Sendable {
         return try await api(request)
     }
 
+    private static let overtaken = HTTPError(
+        .conflict, "a later push takes over. This release goes on until that one replaces it")
+
     /// Git 2.39 aborts a checkout with the list of shallow commits that it gives to hooks. A checkout needs no history.
     private static let hook =
-        "#!/bin/sh\nunset GIT_SHALLOW_FILE\nexec clusterctl git deploy --hook -- \"$MARTLET_STACK\"\n"
+        "#!/bin/sh\nexport MARTLET_SHALLOW=${GIT_SHALLOW_FILE:+1}\nunset GIT_SHALLOW_FILE\nexec clusterctl git deploy --hook -- \"$MARTLET_STACK\"\n"
 
     /// All that children get of the daemon's environment. `clusterctl` is looked for beside the daemon first.
     private var environment: [String: String] {

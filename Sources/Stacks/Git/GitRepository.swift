@@ -39,6 +39,10 @@ struct GitRepository: Sendable {
             try await git.run(["init", "--quiet", "--bare", "--template="])
             return
         }
+        // Pushes that were interrupted have left their data.
+        for name in try Files.list(path + "/objects") where name.hasPrefix(bytes: "tmp_objdir-") {
+            try await runOnThread(named: "git") { [path] in try Files.remove("\(path)/objects/\(name)") }
+        }
         let present = Dictionary(
             try await git.lines(["for-each-ref", "--format=%(refname) %(objectname)"]).map { $0.cut(byte: " ") }.map {
                 (String($0.before), String($0.after ?? ""))

@@ -96,13 +96,12 @@ actor GitUpkeep {
                     return
                 }
                 try await repository.follow(try await host.releases(of: stack, as: caller))
-                let source = StackRelease.Source(
-                    commit: try await repository.fetch(branch, from: upstream.url), branch: branch)
-                let failure = try await run(
-                    GitHost.deploy(source, as: stack, ["--reason", "follow"]), for: stack, as: caller)
-                (commit, problem) = (
-                    source.commit, failure.map { "commit \(source.commit.prefix(8)) has failed: \($0)" }
-                )
+                let head = try await repository.fetch(branch, from: upstream.url)
+                let command = GitHost.clusterctl([
+                    "git", "deploy", "--reason=follow", "--branch=\(branch)", "--", stack, head,
+                ])
+                let failure = try await run(command, for: stack, as: caller)
+                (commit, problem) = (head, failure.map { "commit \(head.prefix(8)) has failed: \($0)" })
             }
         } catch {
             problem = "\(error)".replacing(upstream.url, with: upstream.shownURL)

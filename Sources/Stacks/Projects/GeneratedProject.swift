@@ -54,11 +54,14 @@ struct GeneratedProject {
         var build: [String: JSONValue] = ["context": .string(".")]
         build["dockerfile_inline"] = written.map { Self.literal($0.dockerfile) }
         common["build"] = .object(build)
+        let check = written?.language.healthCheck
         let services = processes.map { name, command in
             var service = common.merging(Self.settings(of: name, port: port, host: host, followsRelease: hasRelease)) {
                 $1
             }
             service["command"] = command.map { .array([.string("/bin/sh"), .string("-c"), Self.literal($0)]) }
+            // The health check of an image is meant for its server.
+            service["healthcheck"] = name == "web" ? check.map(Self.healthCheck) : .object(["disable": .bool(true)])
             return (name, JSONValue.object(service))
         }
         let secrets = variables.filter(\.value.isSecret).keys.map {
@@ -105,6 +108,12 @@ struct GeneratedProject {
         }
         settings["deploy"] = .object(deploy)
         return settings
+    }
+
+    private static func healthCheck(_ command: [String]) -> JSONValue {
+        .object([
+            "test": .array(command.map(literal)), "start_period": .string("2m"), "start_interval": .string("500ms"),
+        ])
     }
 
     /// The first port that the last stage of a Dockerfile exposes.

@@ -27,6 +27,15 @@ package enum Language: String, CaseIterable, Sendable {
         }
     }
 
+    /// A health check that any answer of the server passes; nil if an open port is enough. Python's servers open their port before they
+    /// load the program.
+    var healthCheck: [String]? {
+        guard self == .python else { return nil }
+        let request =
+            "c = http.client.HTTPConnection('127.0.0.1', int(os.environ['PORT'])); c.request('HEAD', '/'); c.getresponse()"
+        return ["CMD", "python3", "-c", "import http.client, os; " + request]
+    }
+
     /// The Dockerfile for a project. Its server listens on `$PORT`.
     ///
     /// - Parameter has: whether the project has a file.
@@ -79,7 +88,12 @@ package enum Language: String, CaseIterable, Sendable {
                 all,
                 "RUN npm run build --if-present", "ENV NODE_ENV=production",
             ]
-        case .files: return [has("public/index.html") ? "COPY public ." : all]
+        case .files:
+            // Files such as .env are not meant for visitors.
+            return [
+                has("public/index.html") ? "COPY public ." : all,
+                "RUN find . -name '.?*' ! -name .well-known -prune -exec rm -rf {} +",
+            ]
         }
     }
 

@@ -45,9 +45,13 @@ package struct PushedProject {
             guard let source = mount.source, stack.relativeSources.contains(source),
                 mount.readOnly != true || !checkout.contains(source)
             else { continue }
+            let problem =
+                mount.readOnly == true
+                ? "\(source.after(bytes: checkout.root + "/") ?? "its source") is not in the repository"
+                : "files of the repository must be read-only (:ro). Use a named volume for data"
             throw ComposeError(
-                "service \(service.key): the mount at \(mount.target) has a relative path. It must be read-only (:ro) and exist in the "
-                    + "repository. Use a named volume for data", at: service.place(of: .mount(mount.target)))
+                "service \(service.key): the mount at \(mount.target): \(problem)",
+                at: service.place(of: .mount(mount.target)))
         }
         guard let build = service.build else { return }
         let file = build.dockerfile.map { $0.hasPrefix(bytes: "/") ? $0 : "\(build.context)/\($0)" }

@@ -30,10 +30,10 @@ extension ReleaseSpec {
 }
 
 extension [StackRelease] {
-    /// The release that a rollback returns to: the last one that worked and has other settings than the newest. For the releases of
-    /// one stack, the oldest first.
+    /// The release that a rollback returns to: the last one that worked. If that is the newest, the last one with other settings or
+    /// images. For the releases of one stack, the oldest first.
     package var rollbackTarget: StackRelease? {
         guard let newest = last else { return nil }
-        return last { $0.state == .done && $0.origin != newest.origin }
+        return last { $0.state == .done && (newest.state != .done || $0.digest != newest.digest) }
     }
 }

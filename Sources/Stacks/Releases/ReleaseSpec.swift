@@ -32,6 +32,24 @@ package struct ReleaseSpec: Codable, Sendable {
         }
     }
 
+    /// The stack as it was when a deployment from git began. The leader refuses the release if it has changed since.
+    package struct Basis: Codable, Sendable, Equatable {
+        /// The version of its settings; 0 without any.
+        let settings: UInt64
+        /// The number of its newest release; 0 without any.
+        let release: Int
+
+        package init(_ settings: StackSettings?, newest: StackRelease?) {
+            self.settings = settings?.version.index ?? 0
+            release = newest?.number ?? 0
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case settings = "Settings"
+            case release = "Release"
+        }
+    }
+
     package enum Limits {
         /// Of a request, which holds the data of secrets and configs.
         package static let requestBytes = 64 << 20
@@ -58,6 +76,7 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The action that makes the release.
     package var reason = "deploy"
     package var source: StackRelease.Source?
+    package var basis: Basis?
 
     package var timeout: Duration? { timeoutNanoseconds.map { .nanoseconds($0) } }
 
@@ -172,5 +191,6 @@ package struct ReleaseSpec: Codable, Sendable {
         case timeoutNanoseconds = "Timeout"
         case reason = "Reason"
         case source = "Source"
+        case basis = "Basis"
     }
 }

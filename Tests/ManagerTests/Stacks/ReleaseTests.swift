@@ -78,6 +78,14 @@ import Testing
         #expect(cluster.releases.last?.origin == 1 && cluster.releases.rollbackTarget?.number == 3)
     }
 
+    @Test func aRollbackSkipsReleasesWithTheSameSettings() async throws {
+        let cluster = try await ReleaseCluster()
+        for version in 1...2 { try await cluster.deploy(file(version)) }
+        try await cluster.remove("shop_b")
+        try await cluster.deploy(file(2))
+        #expect(cluster.states == ["1 done", "2 done", "3 done"] && cluster.releases.rollbackTarget?.number == 1)
+    }
+
     @Test(arguments: [true, false]) func aFailedReleaseIsRolledBackOnlyIfTheFileAsks(asks: Bool) async throws {
         let cluster = try await ReleaseCluster()
         try await cluster.deploy(file(1))
@@ -126,6 +134,23 @@ import Testing
         try await cluster.cluster.write { $0.delete(AccessToken.self, "red") }
         try await cluster.lead()
         #expect(cluster.states == ["1 done", "2 failed"] && cluster.versions == ["a": "V=1", "b": "V=1"])
+    }
+
+    @Test(arguments: ["release", "variable", "removal", "nothing"]) func aReleaseFromGitIsRefusedIfItsBasisHasChanged(
+        change: String
+    ) async throws {
+        let cluster = try await ReleaseCluster()
+        let engine = cluster.engine()
+        try await cluster.deploy(file(1))
+        var spec = try ReleaseCluster.spec(file(3))
+        spec.basis = .init(try await engine.settings(of: "shop").stack, newest: cluster.releases.last)
+        if change == "release" { try await cluster.deploy(file(2)) }
+        if change == "variable" {
+            try await engine.editSettings(of: "shop") { $0.variables["A"] = .init("1", isSecret: false) }
+        }
+        if change == "removal" { try await engine.call(.delete, ["cluster", "stacks", "shop"]) }
+        let answer = await refusal { try await engine.call(.post, EngineClient.releases(of: "shop"), json: spec) }
+        #expect(answer.hasPrefix(change == "nothing" ? "accepted" : "412"))
     }
 
     @Test func releasesWaitForAllManagers() async throws {

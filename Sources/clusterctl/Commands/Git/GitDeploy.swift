@@ -20,6 +20,7 @@ enum GitDeploy: Command {
         options: [
             .value("branch", "NAME", "Branch to record in the release"),
             .value("reason", "TEXT", "Action to record in the release (default push)"),
+            .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
         ] + freshOptions, notes: ["Only committed files are used, and only the variables of 'clusterctl stack env'."])
 
@@ -34,15 +35,28 @@ enum GitDeploy: Command {
             return try await PushHook(stack: stack, deployment: deployment).run(
                 String(decoding: updates, as: UTF8.self))
         }
+        guard try await session.engine.settings(of: stack).stack.preview == nil else {
+            throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
+        }
+        guard !arguments.flag("running") else { return try await deployRunningCommit(of: stack, deployment) }
         let name = arguments.positionals.dropFirst().first ?? "HEAD"
         guard let commit = await deployment.git.commit(name) else {
             throw Failure("there is no commit \(name) here", hint: "Run the command in a git repository.")
         }
-        let settings = try await session.engine.settings(of: stack)
-        guard settings.stack.preview == nil else {
-            throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
+        try await deployment.run(as: stack) { _, _ in .init(commit: commit, branch: arguments.value("branch")) }
+    }
+
+    private static func deployRunningCommit(of stack: String, _ deployment: CommitDeployment) async throws {
+        try await deployment.run(as: stack) { releases, _ in
+            guard let source = (releases.current ?? releases.last)?.source else {
+                throw Failure("the stack \(stack) was not deployed from git")
+            }
+            guard await deployment.git.commit(source.commit) != nil else {
+                throw Failure(
+                    "this manager does not have the commit \(source.commit.prefix(8))",
+                    hint: "Use the manager that it was pushed to, or push it to this one.")
+            }
+            return source
         }
-        try await deployment.run(
-            .init(commit: commit, branch: arguments.value("branch")), settings, variables: settings.stack.variables)
     }
 }

@@ -1,4 +1,5 @@
 import APIClient
+import Glibc
 import Model
 import Platform
 import Stacks
@@ -48,7 +49,11 @@ struct PushHook {
                 )
             }
             // Git checks this only after the hook.
-            guard await deployment.git.commit("refs/heads/\(branch.name)") == branch.old else {
+            let present = await deployment.git.commit("refs/heads/\(branch.name)")
+            guard present == branch.old else {
+                if present == branch.new {
+                    throw Failure("another push has just deployed this commit, and nothing is left to do")
+                }
                 throw Failure("another push has changed \(branch.name) in the meantime", hint: "Push again.")
             }
         }
@@ -59,14 +64,42 @@ struct PushHook {
             }
             let source = StackRelease.Source(commit: commit, branch: branch.name)
             if branch.name == main {
-                try await deployment.run(source, settings, variables: settings.stack.variables)
+                try await deploy(source, replacing: branch.old, as: stack)
             } else {
-                try await deployPreview(source, of: branch.name, settings.stack)
+                try await deployPreview(source, of: branch.name, replacing: branch.old, settings.stack)
             }
         }
     }
 
-    private func deployPreview(_ source: StackRelease.Source, of branch: String, _ parent: StackSettings) async throws {
+    /// Deploys a pushed commit, unless it would take the place of a commit that the pusher has not seen. Git checks that only for
+    /// commits that this manager had at the beginning of the push.
+    ///
+    /// - Parameter old: the commit that git has shown to the pusher.
+    private func deploy(_ source: StackRelease.Source, replacing old: String?, as stack: String) async throws {
+        try await deployment.run(as: stack) { releases, isRepeated in
+            // A release that hangs is meant to be replaced.
+            let settled = releases.filter { !$0.isUnderWay || session.now - $0.createdAt < GitHost.patience }
+            guard let running = settled.current?.source, running.branch == source.branch, running.commit != old,
+                isRepeated || !Self.isUnchecked,
+                (try? await deployment.git.run([
+                    "merge-base", "--is-ancestor", "--end-of-options", running.commit, source.commit,
+                ])) == nil
+            else { return source }
+            throw Failure(
+                "\(stack) runs the commit \(running.commit.prefix(8)), which your branch does not contain",
+                hint: "Merge that commit, or replace it with 'git push --force -o force'.")
+        }
+    }
+
+    /// Whether the push has the option `force`, or comes from a shallow clone, which has no history to check.
+    private static var isUnchecked: Bool {
+        let variable = { (name: String) in getenv(name).map { String(cString: $0) } }
+        return variable("GIT_PUSH_OPTION_0") == "force" || variable("MARTLET_SHALLOW") == "1"
+    }
+
+    private func deployPreview(
+        _ source: StackRelease.Source, of branch: String, replacing old: String?, _ parent: StackSettings
+    ) async throws {
         let name = PreviewName.make(of: stack, branch: branch)
         let seconds = parent.previewSeconds ?? 0
         // The time counts from the end of the deployment, and must not be over during it.
@@ -76,9 +109,14 @@ struct PushHook {
                 settings.preview = .init(parent: stack, branch: branch, expiresAt: session.now + time)
             }
         }
-        _ = try await keep(.seconds(seconds + 3_600))
-        try await deployment.run(
-            source, try await session.engine.settings(of: name), variables: parent.previewVariables)
+        do { _ = try await keep(.seconds(seconds + 3_600)) } catch let error as EngineError where error.status == 403 {
+            throw Failure(
+                "cannot create the preview \(name): \(error.plainMessage)",
+                hint:
+                    "Previews need a token with a team's label, and that label from 'clusterctl stack configure \(stack) --label'."
+            )
+        }
+        try await deploy(source, replacing: old, as: name)
         _ = try await keep(.seconds(seconds))
         session.console.line(
             "The preview \(name) goes with its branch, or in \(DurationText.human(.seconds(seconds)).firstLowercased)")

@@ -49,6 +49,13 @@ struct ProjectFiles {
             let former = present.first { $0.name == service.name }?.spec.taskTemplate.containerSpec?.mounts
             for (place, mount) in (service.spec.taskTemplate.containerSpec?.mounts ?? []).enumerated() {
                 let before = former?.first { $0.target == mount.target }?.type
+                if choice == .new, mount.type == .bind, mount.readOnly != true, before != .bind,
+                    let path = mount.source, stack.relativeSources.contains(path)
+                {
+                    session.console.warn(of: [
+                        "\(service.name) mounts \(path) of each node, not of this machine. Only read-only files (:ro) are sent"
+                    ])
+                }
                 guard mount.type == .bind, mount.readOnly == true, let source = mount.source,
                     stack.relativeSources.contains(source),
                     choice == .all || before == .image || (choice == .new && before != .bind)
@@ -56,7 +63,7 @@ struct ProjectFiles {
                 guard let path = BuildFiles.resolved(source), path != "/" else {
                     if choice == .new, before == nil { continue }
                     throw Failure(
-                        "\(service.place(of: .mount(mount.target))): the files to mount at \(mount.target) do not exist"
+                        "\(service.place(of: .mount(mount.target))): \(source), which is mounted at \(mount.target), does not exist"
                     )
                 }
                 if names[path] == nil { names[path] = try await Self.name(of: path) }

@@ -34,13 +34,19 @@ struct StackDeployment {
             session.console = session.console.withoutRepeatedWarnings
             let (release, check) = try await prepare(session)
             await HealthConditions.warn(stack, session)
+            if release.source == nil, check.state.releases?.last?.source != nil {
+                session.console.warn(of: [
+                    "\(stack.name) was deployed from git. Until its next push, it lacks the route and the labels that a push adds"
+                ])
+            }
             if release.source == nil { StackFolders.create(for: release.stack, session) }
             for name in check.changes.leftOver.compactMap(\.name) where !release.prunes {
                 session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
             }
             if let progress = try await send(release, check.state, session) {
                 let hasChanges = !check.changes.isEmpty || (release.prunes && !check.changes.leftOver.isEmpty)
-                try await ReleaseFollower(arguments, session).follow(progress, saysResult: hasChanges)
+                try await ReleaseFollower(arguments, session).follow(
+                    progress, saysResult: hasChanges || release.source != nil)
             } else {
                 try await rollOut(release, from: check.state, session)
             }

@@ -19,6 +19,9 @@ enum StackOutdated: Command {
             service.spec.labels?[PinnedImage.builtLabel] == nil
                 && PinnedImage(service.spec.labels?[StackLabel.image] ?? "").digest == nil
         }
+        guard !services.isEmpty else {
+            return session.console.warn("The stack builds all its images, or names them by digest")
+        }
         var newest: [String: Result<String, any Error>] = [:]
         var rows: [Listing.Row] = []
         for service in services {

@@ -8,13 +8,14 @@ import Stacks
 enum StackRemove: Command {
     static let syntax = Syntax(
         path: ["stack", "rm"],
-        summary: "Remove stacks: their services, networks, secrets, configs, releases and variables",
+        summary: "Remove stacks: their services, networks, secrets, configs, releases, variables and settings",
         positionals: [.init("STACK", "Name of the stack", .many)],
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)")
         ],
         notes: [
             "Volumes stay, because they may hold data. Only those of a preview are removed.",
+            "The previews of a stack are stacks of their own, and stay until their time is over.",
             "A network stays while a node that is down has a task on it. The command then ends with status 1.",
         ])
 
@@ -27,9 +28,12 @@ enum StackRemove: Command {
         var (isKnown, isPreview) = (false, false)
         // First, so that a release that is under way creates nothing more.
         do {
-            isPreview = try await session.engine.settings(of: stack).stack.preview != nil
+            let settings = try await session.engine.settings(of: stack).stack
             try await session.engine.call(.delete, ["cluster", "stacks", stack])
-            isKnown = true
+            (isKnown, isPreview) = (true, settings.preview != nil)
+            if settings.version.index > 0, !isPreview {
+                session.console.line("variables and settings of \(stack) removed")
+            }
         } catch let error as EngineError where error.isUnknownCall {}
         let state = try await StackState.load(session.engine)
         let services = state.services(of: stack)

@@ -22,8 +22,15 @@ enum WorkerBuilds {
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             var arguments = StackBuilds.arguments(for: build, dockerfile: draft?.path)
             arguments.values["quiet"] = nil
-            let id = try await Build.build(
-                arguments, at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
+            let id: String?
+            do {
+                id = try await Build.build(
+                    arguments, at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
+            } catch let error as HTTPError {
+                throw Failure(
+                    "the build on \(worker?.name ?? "the manager") was interrupted: \(error.message)",
+                    hint: "Nothing was changed. Try again.")
+            }
             withExtendedLifetime(draft) {}
             let digest = try await session.engine.digest(ofNewImage: id ?? "", clock: SystemTime())
             for name in build.names { digests[name] = digest }

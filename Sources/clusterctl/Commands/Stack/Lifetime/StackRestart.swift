@@ -6,7 +6,9 @@ enum StackRestart: Command {
         path: ["stack", "restart"],
         summary: "Replace the tasks of a stack, following the update policy of each service",
         positionals: StackServiceEdit.positionals, options: ConvergenceWait.options,
-        notes: ["Jobs, stopped services and services that are not restarted when they end are left alone."])
+        notes: [
+            "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones."
+        ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in

@@ -30,7 +30,7 @@ enum StackRun: Command {
         ],
         examples: [
             .init("clusterctl stack run shop app -- ./manage.py migrate", "Run a migration"),
-            .init("clusterctl stack run shop db -- psql -h db < orders.sql", "Send a file to a command"),
+            .init("clusterctl stack run shop app -- ./import.py < orders.csv", "Send a file to a command"),
         ])
     static let endsAsProgram = true
 
@@ -54,6 +54,10 @@ enum StackRun: Command {
         } catch let failure as Failure where failure.exitStatus == Failure.Exit.unreachable {
             // The command may be running, and the managers remove the service after its end.
             throw failure
+        } catch let error as HTTPError {
+            throw Failure(
+                "the connection was lost, and the command may still be running: \(error.message)",
+                hint: "Run 'clusterctl service logs \(spec.name ?? id)' to see its output.")
         } catch {
             _ = try? await session.engine.call(.delete, ["services", id])
             throw error

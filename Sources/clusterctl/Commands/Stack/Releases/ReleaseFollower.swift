@@ -32,6 +32,11 @@ struct ReleaseFollower: Sendable {
         while release.state == .replaced, let number = release.successor {
             let next = try await progress(of: release.stack, number, after: nil)
             let author = next.release.author.map { " by \(Terminal.harmless($0))" } ?? ""
+            // Git must not take a commit for deployed that is not.
+            guard release.source == nil || release.source == next.release.source || release.origin != release.number
+            else {
+                throw Failure("release \(release.number) was replaced by release \(number)\(author)")
+            }
             session.console.warn("Release \(release.number) was replaced by release \(number)\(author)")
             release = try await end(of: next)
         }

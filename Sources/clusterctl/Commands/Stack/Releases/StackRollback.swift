@@ -34,13 +34,31 @@ enum StackRollback: Command {
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
         session.console.warn(of: check.changes.warnings)
         guard !arguments.flag("plan") else {
-            let lines = [release.reason] + StackChangesView.lines(check.changes, prunes: true) + notes(on: release)
+            let commit = release.source.map { ", commit \($0.commit.prefix(8))" } ?? ""
+            let lines =
+                [release.reason + commit]
+                + StackChangesView.lines(namingImages(check.changes, of: release), prunes: true) + notes(on: release)
             return lines.forEach { session.console.line(Terminal.harmless($0)) }
         }
         if !arguments.flag("quiet") { for line in [release.reason] + notes(on: release) { session.console.line(line) } }
         if let timeout = try arguments.nanoseconds("timeout") { query.append(("timeout", "\(timeout)")) }
         let progress = try await session.engine.fetch(ReleaseProgress.self, path, query: query, method: .post)
         try await ReleaseFollower(arguments, session).follow(progress)
+    }
+
+    /// The changes with the digests of the images that they return to.
+    private static func namingImages(_ changes: StackChanges, of release: ReleaseSpec) -> StackChanges {
+        var changes = changes
+        for (index, change) in changes.services.enumerated() {
+            guard let place = change.differences.firstIndex(where: { $0.path == "ContainerSpec.Image" }),
+                let former = change.existing?.spec.pinnedImage, let wanted = release.images[change.service.name]
+            else { continue }
+            let images = [former, PinnedImage(wanted.name)].map {
+                PinnedImage(name: $0.name, digest: $0.digest?.shortened).description
+            }
+            changes.services[index].differences[place].text = images.joined(separator: " -> ")
+        }
+        return changes
     }
 
     /// The limits of a rollback.

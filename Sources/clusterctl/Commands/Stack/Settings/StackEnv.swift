@@ -62,7 +62,9 @@ enum StackEnv: Command {
             return session.console.line("Stored. The next deployment has the change")
         }
         do { try await StackRebuild.run(stack, query: [("reason", "env")], session) } catch {
-            session.console.warn("The change is stored, and the next release has it")
+            session.console.warn(
+                "The change is stored, and the next release has it. If it is the cause, set the former value or unset it"
+            )
             throw error
         }
     }
