@@ -25,7 +25,8 @@ extension ServiceValidation {
             }
             if let clash = ServiceName.clash(of: name, with: other.name ?? "", on: networks) { throw invalid(clash) }
         }
-        for service in snapshot.all(Service.self) {
+        let isDotted = spec.name?.contains(byte: ".") == true
+        for service in snapshot.all(Service.self, where: { isDotted || $0.name?.contains(byte: ".") == true }) {
             try check(spec, service.spec)
             try check(service.spec, spec)
         }

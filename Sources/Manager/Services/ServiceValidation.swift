@@ -229,6 +229,7 @@ struct ServiceValidation: Sendable {
                 "the label \(LocalPorts.label) must name published ports, such as 5432,9000/udp, not '\(text.prefix(60))'"
             )
         }
+        guard !ports.isEmpty else { return }
         let taken = PublishedPorts(
             snapshot.all(Service.self).filter { $0.id != serviceID }, includingWanted: true)
         var seen: Set<PortConfig> = []
