@@ -26,7 +26,7 @@ import Testing
         let mount: Mount = decoded(
             """
             {"Type": "tmpfs", "Source": "t", "Target": "/t", "ReadOnly": true,
-             "TmpfsOptions": {"SizeBytes": 1048576, "Mode": 448},
+             "TmpfsOptions": {"SizeBytes": 1048576, "Mode": 448}, "ImageOptions": {"Subpath": "i"},
              "BindOptions": {"Propagation": "rslave", "NonRecursive": true, "CreateMountpoint": true,
                              "ReadOnlyNonRecursive": true, "ReadOnlyForceRecursive": true},
              "VolumeOptions": {"NoCopy": true, "Labels": {"a": "1"}, "Subpath": "s",
