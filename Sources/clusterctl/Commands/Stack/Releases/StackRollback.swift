@@ -38,7 +38,8 @@ enum StackRollback: Command {
             let lines =
                 [release.reason + commit]
                 + StackChangesView.lines(namingImages(check.changes, of: release), prunes: true) + notes(on: release)
-            return lines.forEach { session.console.line(Terminal.harmless($0)) }
+            for line in lines { session.console.line(Terminal.harmless(line)) }
+            return
         }
         if !arguments.flag("quiet") { for line in [release.reason] + notes(on: release) { session.console.line(line) } }
         if let timeout = try arguments.nanoseconds("timeout") { query.append(("timeout", "\(timeout)")) }
