@@ -25,7 +25,9 @@ enum StackFileArguments {
         request.environmentFiles = arguments.values("env-file")
         request.profiles = arguments.values("profile")
         let sources = ProjectSources(folder: folder) { name in
-            getenv(name).map { String(cString: $0) } ?? variables[name]
+            // The cluster must not choose which files of this machine are read.
+            let isLocal = name.hasPrefix(bytes: "COMPOSE_") || name == "HOME"
+            return getenv(name).map { String(cString: $0) } ?? (isLocal ? nil : variables[name])
         } read: { path, limit in
             if path == "-" { return try Upload(path: "-").bytes(upTo: limit) }
             // A folder with this name is usually a virtual environment of Python.
