@@ -38,7 +38,7 @@ struct Reconciler {
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)
         allocator.planNodes(&draft)
-        var ports = PublishedPorts(draft.snapshot.all(Service.self))
+        var ports = PublishedPorts(draft.snapshot.services(with: .ports))
         for id in serviceIDs {
             ServiceGroups.rememberMain(of: id, &draft)
             VolumeBinder.plan(id, &draft)

@@ -32,9 +32,9 @@ struct NetworkEndpoints: Sendable {
         let split: [String: Service]
         let groups: ServiceGroups
 
-        init(_ services: [Service]) {
+        init(_ snapshot: Snapshot, services: [Service]) {
             split = Dictionary(services.filter { $0.serving != nil }.map { ($0.id, $0) }) { first, _ in first }
-            groups = ServiceGroups(services)
+            groups = ServiceGroups(snapshot)
         }
 
         /// The services that it may say no of.
@@ -55,7 +55,7 @@ struct NetworkEndpoints: Sendable {
         var hosts = former?.hosts ?? Projection { Host($0) }
         hosts.follow(snapshot)
         self.hosts = hosts
-        let serving = Serving(services)
+        let serving = Serving(snapshot, services: services)
         dependent = serving.serviceIDs
         // Their endpoints may be others though their tasks are the same.
         let doubtful = dependent.union(former?.dependent ?? [])

@@ -26,7 +26,7 @@ extension ServiceValidation {
             if let clash = ServiceName.clash(of: name, with: other.name ?? "", on: networks) { throw invalid(clash) }
         }
         let isDotted = spec.name?.contains(byte: ".") == true
-        for service in snapshot.all(Service.self, where: { isDotted || $0.name?.contains(byte: ".") == true }) {
+        for service in isDotted ? snapshot.all(Service.self) : snapshot.services(with: .dottedName) {
             try check(spec, service.spec)
             try check(service.spec, spec)
         }

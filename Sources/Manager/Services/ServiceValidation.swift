@@ -231,7 +231,7 @@ struct ServiceValidation: Sendable {
         }
         guard !ports.isEmpty else { return }
         let taken = PublishedPorts(
-            snapshot.all(Service.self).filter { $0.id != serviceID }, includingWanted: true)
+            snapshot.services(with: .ports).filter { $0.id != serviceID }, includingWanted: true)
         var seen: Set<PortConfig> = []
         for port in ports {
             try Refusal.naming(.port("\(port.publishedPort ?? 0)")) { try check(port, of: serviceID, taken, &seen) }

@@ -59,7 +59,7 @@ import Testing
             let main = try await api.create("shop_web")
             let id = try #require(answer.member("ID"))
             #expect(api.cluster.snapshot.get(Service.self, id)?.spec.attachedNetworks.isEmpty == true)
-            #expect(ServiceGroups(api.cluster.snapshot.all(Service.self)).main(of: id) == main)
+            #expect(ServiceGroups(api.cluster.snapshot).main(of: id) == main)
         }
     }
 }

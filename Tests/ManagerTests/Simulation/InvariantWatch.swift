@@ -149,7 +149,7 @@ struct InvariantWatch {
             }
         }
         let services = after.all(Service.self)
-        let groups = ServiceGroups(services)
+        let groups = ServiceGroups(after)
         for service in services {
             if service.spec.updateConfig?.order == "start-first" || service.spec.isBlueGreen || service.serving != nil {
                 startFirst.insert(service.id)

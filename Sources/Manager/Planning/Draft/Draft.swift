@@ -26,7 +26,7 @@ struct Draft {
         self.transaction = Transaction(snapshot, at: now)
         self.now = now
         self.monotonic = monotonic
-        groups = ServiceGroups(snapshot.all(Service.self))
+        groups = ServiceGroups(snapshot)
         self.identifiers = identifiers
     }
 

@@ -8,25 +8,22 @@ struct ServiceGroups: Sendable {
     private var mains: [String: String] = [:]
     private var besides: [String: [String]] = [:]
     private var befores: [String: [String]] = [:]
-    /// ServiceGroups whose main service does not exist.
+    /// Members whose main service does not exist.
     private var lost: [String] = []
 
-    init(_ services: [Service]) {
-        let members = services.compactMap { service in service.spec.group.map { (service, $0) } }
-        guard !members.isEmpty else { return }
-        let names = services.filter { $0.spec.group == nil }.map { (($0.name ?? "").lowercased(), $0) }
-        let byName = Dictionary(names) { first, _ in first }
+    init(_ snapshot: Snapshot) {
+        let members = snapshot.services(with: .groupMember).compactMap { service in
+            service.spec.group.map { (service, $0) }
+        }
         let ordered = members.sorted { left, right in
             (left.1.order, left.0.name ?? "") < (right.1.order, right.0.name ?? "")
         }
         for (service, member) in ordered {
             var names = member.mainNames(service.spec.labels).map { $0.lowercased() }
             if let name = service.mainName, names.contains(name) { names = [name] }
+            let candidates = names.flatMap { snapshot.named(Service.self, $0) }.filter { $0.spec.group == nil }
             // Another team may take the name of a main service that was removed.
-            guard
-                let main = names.compactMap({ byName[$0] }).first(where: { service.team?.owns($0.spec.labels) ?? true }
-                )?.id
-            else {
+            guard let main = candidates.first(where: { service.team?.owns($0.spec.labels) ?? true })?.id else {
                 lost.append(service.id)
                 continue
             }

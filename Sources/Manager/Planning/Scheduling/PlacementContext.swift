@@ -16,12 +16,12 @@ struct PlacementContext {
 
     init(_ snapshot: Snapshot) {
         self.snapshot = snapshot
-        groups = ServiceGroups(snapshot.all(Service.self))
+        groups = ServiceGroups(snapshot)
         let networks = snapshot.all(Network.self)
         encryptedNetworks = Set(networks.filter(\.isEncrypted).map(\.id))
         ipv6Networks = Set(networks.filter(\.enableIPv6).map(\.id))
         proxyNetworks = Set(networks.filter { $0.isForProxy == true }.map(\.id))
-        let labelled = snapshot.all(Service.self).filter { PlacementLabels.areIn($0.spec.labels) }
+        let labelled = snapshot.all(Service.self) { PlacementLabels.areIn($0.spec.labels) }
         for service in labelled { labels[service.id] = try? PlacementLabels(service.spec) }
         for service in labelled {
             guard let labels = labels[service.id] else { continue }

@@ -115,7 +115,7 @@ struct UpdateRehearsal {
     /// to do.
     private func step(_ snapshot: Snapshot, at now: Timestamp) -> Snapshot? {
         var transaction = Transaction(snapshot, at: now)
-        let services = ServiceGroups(snapshot.all(Service.self)).completing([service.id])
+        let services = ServiceGroups(snapshot).completing([service.id])
         let ending = Set(services.filter { snapshot.get(Service.self, $0)?.spec.group?.role == .before })
         let tasks = services.flatMap { snapshot.tasks(ofService: $0) }
         let displaced = tasks.flatMap { $0.displaces ?? [] }.compactMap { snapshot.get(ClusterTask.self, $0) }
@@ -137,7 +137,7 @@ struct UpdateRehearsal {
 
     private func steps(to after: Snapshot, promotion: Timestamp?) -> [ServicePlan.Step] {
         var steps = steps(of: service.id, to: after, promotion: promotion)
-        let groups = ServiceGroups(after.all(Service.self))
+        let groups = ServiceGroups(after)
         for id in groups.completing([service.id])
         where groups.main(of: id) == service.id && !groups.before(service.id).contains(id) {
             steps += self.steps(of: id, to: after, promotion: promotion).filter { $0.step.action != .stay }
