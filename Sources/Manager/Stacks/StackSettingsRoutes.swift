@@ -77,6 +77,10 @@ enum StackSettingsRoutes {
         let stored = transaction.get(StackSettings.self, given.id)
         let former = stored ?? StackSettings(of: given.id, at: transaction.now)
         try api.check(former, isAt: given.version.index)
+        // Variables can change what the containers of the next release run and mount, whoever deploys it.
+        if given.variables != former.variables {
+            for service in services { try ServiceReach(view: view).check(service.spec) }
+        }
         // A preview is removed with its volumes, so no other stack may become one.
         if let preview = given.preview,
             former.preview?.parent != preview.parent || former.preview?.branch != preview.branch,

@@ -136,6 +136,22 @@ import Testing
         #expect(cluster.states == ["1 done", "2 failed"] && cluster.versions == ["a": "V=1", "b": "V=1"])
     }
 
+    @Test func variablesOfAStackThatReachesItsNodeNeedAdmin() async throws {
+        let cluster = try await ReleaseCluster()
+        try await cluster.addToken("red")
+        func set(_ value: String) async -> String {
+            await refusal {
+                try await cluster.engine(as: "red").editSettings(of: "shop") {
+                    ($0.labels, $0.variables["DATA"]) = (["team": "red"], .init(value, isSecret: false))
+                }
+            }
+        }
+        try await cluster.deploy(file(1))
+        #expect(await set("/srv") == "accepted")
+        try await cluster.deploy(file(2).replacing("secrets: [key]", with: "volumes: ['/srv:/data']"))
+        #expect(await set("/etc").contains("lacks admin"))
+    }
+
     @Test(arguments: ["release", "variable", "removal", "nothing"]) func aReleaseFromGitIsRefusedIfItsBasisHasChanged(
         change: String
     ) async throws {

@@ -16,10 +16,10 @@ enum StackFileArguments {
         .repeated("profile", "NAME", "Also the services of this profile, * for all ($COMPOSE_PROFILES)"),
     ]
 
-    /// - Parameter variables: those of the stack. The environment takes precedence over them.
-    static func project(_ arguments: Arguments, name: String?, variables: [String: String] = [:]) throws -> (
-        Project, ProjectSources
-    ) {
+    /// - Parameter stored: finds a variable of the stack. The environment takes precedence over it.
+    static func project(
+        _ arguments: Arguments, name: String?, stored: @escaping (String) -> String? = { _ in nil }
+    ) throws -> (Project, ProjectSources) {
         let folder = try currentFolder()
         var request = Project.Request(files: arguments.values("compose-file"), name: name)
         request.environmentFiles = arguments.values("env-file")
@@ -27,7 +27,7 @@ enum StackFileArguments {
         let sources = ProjectSources(folder: folder) { name in
             // The cluster must not choose which files of this machine are read.
             let isLocal = name.hasPrefix(bytes: "COMPOSE_") || name == "HOME"
-            return getenv(name).map { String(cString: $0) } ?? (isLocal ? nil : variables[name])
+            return getenv(name).map { String(cString: $0) } ?? (isLocal ? nil : stored(name))
         } read: { path, limit in
             if path == "-" { return try Upload(path: "-").bytes(upTo: limit) }
             // A folder with this name is usually a virtual environment of Python.
@@ -50,7 +50,18 @@ enum StackFileArguments {
         do { variables = try await session.engine.settings(of: name).stack.variables.mapValues(\.value) } catch let
             error as EngineError where error.isUnknownCall
         {}
-        let (project, sources) = try project(arguments, name: name, variables: variables)
+        var used: Set<String> = []
+        // Others may have set them, and they take precedence over `.env`.
+        defer {
+            if !used.isEmpty {
+                session.console.warn(
+                    "Using variables of 'clusterctl stack env': \(used.sorted().joined(separator: ", "))")
+            }
+        }
+        let (project, sources) = try project(arguments, name: name) { variable in
+            if variables[variable] != nil { used.insert(variable) }
+            return variables[variable]
+        }
         if arguments.flag("prune"), let file = project.emptyFiles.first {
             throw Failure(
                 "\(file) is empty, and --prune would remove the services that it had",

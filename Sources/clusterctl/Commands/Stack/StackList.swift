@@ -22,15 +22,20 @@ enum StackList: Command {
     /// - Parameter releases: the newest one of each stack.
     static func listing(_ services: [Service], _ releases: [StackRelease] = []) -> Listing {
         let newest = Dictionary(releases.map { ($0.stack, $0) }) { first, _ in first }
-        var counts = newest.mapValues { _ in 0 }
-        for stack in services.compactMap(\.spec.stack) { counts[stack, default: 0] += 1 }
+        var members = newest.mapValues { _ in [Service]() }
+        for service in services { if let stack = service.spec.stack { members[stack, default: []].append(service) } }
         return Listing(
             ["NAME": "Name", "SERVICES": "Services", "RELEASE": "Release"],
-            rows: counts.sorted { $0.key < $1.key }.map { name, count in
+            rows: members.sorted { $0.key < $1.key }.map { name, services in
                 let release = newest[name].map { "\($0.number)" + ($0.state == .done ? "" : " (\($0.state.rawValue))") }
-                var object: [String: JSONValue] = ["Name": .string(name), "Services": .integer(Int64(count))]
+                let stopped = services.count(where: \.spec.isStopped)
+                var object: [String: JSONValue] = [
+                    "Name": .string(name), "Services": .integer(Int64(services.count)),
+                    "Stopped": .integer(Int64(stopped)),
+                ]
                 object["Release"] = newest[name].map { .integer(Int64($0.number)) }
-                return .init(cells: [name, "\(count)", release ?? ""], object: .object(object), id: name)
+                let count = "\(services.count)" + (stopped == 0 ? "" : " (\(stopped) stopped)")
+                return .init(cells: [name, count, release ?? ""], object: .object(object), id: name)
             })
     }
 }
