@@ -157,7 +157,8 @@ let package = Package(
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
-        tests("StacksTests", of: ["Stacks", "APIClient", "Compose", "Model", "Platform"]),
+        tests(
+            "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(
