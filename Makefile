@@ -4,7 +4,7 @@ SWIFT ?= swift
 DEPS ?= deploy/install-dependencies
 PREFIX ?= /usr/local
 BUILT ?= .build/release
-SOURCES := Package.swift Sources Tests
+SOURCES := Package.swift Plugins Sources Tests
 # The compiler spends an eighth of its time in malloc. These settings give it huge pages and larger caches.
 export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
 COMPILE := GLIBC_TUNABLES=$(COMPILER_TUNABLES) $(SWIFT) build

@@ -15,15 +15,17 @@ let strict: [SwiftSetting] = [
 let waiting: Set = [
     "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
     "Images", "Overlay",
-    "Transfers", "Routes", "Proxy", "Volumes",
+    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
     strict + (waiting.contains(name) ? [.unsafeFlags(["-Osize"], .when(configuration: .release))] : [])
 }
 
-func floor(_ name: String, on below: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: below, swiftSettings: settings(of: name))
+func floor(
+    _ name: String, on below: [Target.Dependency], besides files: [String] = [], plugins: [Target.PluginUsage] = []
+) -> Target {
+    .target(name: name, dependencies: below, exclude: files, swiftSettings: settings(of: name), plugins: plugins)
 }
 
 func executable(_ name: String, on below: [Target.Dependency]) -> Target {
@@ -49,14 +51,17 @@ let package = Package(
         executable("clusterd", on: ["Daemon", "Volumes", "Names", "Model", "Platform"]),
         executable(
             "clusterctl",
-            on: ["Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
+            on: [
+                "Dashboard", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels",
+                "Platform",
+            ]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
         floor(
             "Daemon",
             on: [
                 "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Stacks", "Compose", "Raft", "Discovery",
-                "Engine", "Access",
+                "Dashboard", "Engine", "Access",
                 "Images",
                 "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
@@ -71,6 +76,10 @@ let package = Package(
             ]),
         floor(
             "Agent", on: ["Proxy", "Volumes", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
+
+        // The web page, and the site that serves it to browsers.
+        floor("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"]),
+        .plugin(name: "EmbedPage", capability: .buildTool(), exclude: ["embed"]),
 
         // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME;
         // moves, snapshots, copies and backups of volumes, and CSI; releases of stacks, and deployments from git.
@@ -159,6 +168,7 @@ let package = Package(
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
+        tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.
         .executableTarget(

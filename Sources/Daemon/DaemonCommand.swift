@@ -63,7 +63,11 @@ public enum DaemonCommand {
         // What is not sent by then is sent after the next start.
         defer { forwarding?.cancel() }
         let gate = EngineAPIRoutes.gate(of: node, audit: audit)
-        let server = HTTPServer(loop: loops.api) { try await GitLogin.respond(to: $0, by: gate) }
+        let dashboard = configuration.servesDashboard ? TeamDashboard(gate: gate, time: loops.time) : nil
+        let server = HTTPServer(loop: loops.api) { request in
+            if let response = await dashboard?.respond(to: request) { return response }
+            return try await GitLogin.respond(to: request, by: gate)
+        }
         // Ends with the daemon.
         let git = Task { await node.git.run(api: { try await gate.respond(to: $0) }, state: { await node.gitState }) }
         defer { git.cancel() }

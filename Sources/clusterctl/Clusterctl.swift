@@ -1,5 +1,6 @@
 import APIClient
 import Channels
+import Dashboard
 import Glibc
 import HTTP
 import Model
@@ -12,7 +13,8 @@ enum Clusterctl {
         var environment: [String: String] = [:]
         for name in [
             "CLUSTER_HOST", "CLUSTER_CONTEXT", "CLUSTER_CERT_PATH", "CLUSTER_TOKEN", "HOME", "XDG_CONFIG_HOME",
-            "DOCKER_CONFIG", BackupPassphrase.variable,
+            "DOCKER_CONFIG", BackupPassphrase.variable, "BROWSER", "DISPLAY", "WAYLAND_DISPLAY",
+            PageFiles.folderVariable,
         ] {
             environment[name] = getenv(name).map { String(cString: $0) }
         }
@@ -80,9 +82,21 @@ enum Clusterctl {
             try await client.send($0)
         }
         return Session(
-            endpoint: endpoint, engine: engine, upgrader: { try await client.upgrade($0) }, console: console,
+            endpoint: endpoint, engine: engine, upgrader: { try await client.upgrade($0) },
+            forward: { try await forward($0, to: client, token: token) }, console: console,
             input: input ?? .standard(loop), format: format,
             host: arguments.value("host"), environment: environment)
+    }
+
+    private static func forward(_ request: HTTPRequest, to client: HTTPClient, token: String?) async throws
+        -> HTTPResponse
+    {
+        var request = request
+        if let token, !token.isEmpty { request.headers["Authorization"] = "Bearer \(token)" }
+        guard request.upgradeProtocol != nil else { return try await client.send(request) }
+        let upgrade = try await client.upgrade(request)
+        guard let stream = upgrade.stream else { return upgrade.response }
+        return .hijack(request) { await HTTPProxy.splice($0, stream) }
     }
 
     private static func client(_ endpoint: Endpoint, _ files: TLSFiles?, _ loop: EventLoop) throws -> HTTPClient {

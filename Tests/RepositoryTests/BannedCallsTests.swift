@@ -51,7 +51,8 @@ import Testing
     /// These modules take a `TimeSource`, so that their tests move a clock and do not race one.
     @Test func modulesWithAPassedClockUseNoOther() {
         let modules = [
-            "Agent", "APIClient", "Builder", "Daemon", "Engine", "Images", "Proxy", "Registry", "Stacks", "Volumes",
+            "Agent", "APIClient", "Builder", "Daemon", "Dashboard", "Engine", "Images", "Proxy", "Registry", "Stacks",
+            "Volumes",
         ].map {
             "Sources/\($0)/"
         }

@@ -8,7 +8,7 @@ enum Floors {
         ["Access", "Store", "Images", "Overlay", "Names", "Routes"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
         ["Builder", "Registry", "Proxy", "Volumes", "Stacks"],
-        ["Manager", "Agent"],
+        ["Manager", "Agent", "Dashboard"],
         ["Daemon"],
         ["clusterd", "clusterctl"],
     ]

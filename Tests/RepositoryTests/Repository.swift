@@ -10,7 +10,7 @@ enum Repository {
     static let tests = swiftFiles(below: "Tests")
 
     /// The folders that hold the project's own files.
-    static let folders = ["Sources", "Tests", "deploy", "docs", ".ci"]
+    static let folders = ["Sources", "Plugins", "Tests", "deploy", "docs", ".ci"]
 
     /// Every file and folder of the project, relative to the root.
     static let paths: Set<String> = {

@@ -27,6 +27,8 @@ enum EngineAPIRoutes {
             sharesImages ? PushPullRoutes(node: engine, describe: names.describe) : PushPullRoutes(node: engine)
         let own = APIRoutes { routes in
             SystemRoutes(node: node).register(in: &routes)
+            CallerRoutes(node: node).register(in: &routes)
+            ChangeRoutes(node: node).register(in: &routes)
             SwarmRoutes(node: node).register(in: &routes)
             BackupRoutes(node: node).register(in: &routes)
             DataKeyRoutes(node: node).register(in: &routes)

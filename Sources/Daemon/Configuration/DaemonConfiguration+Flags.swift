@@ -63,6 +63,10 @@ extension DaemonConfiguration {
             help:
                 "Serve the API on TCP without TLS and authentication. Anyone who can connect becomes root on every node"
         ) { configuration, _ in configuration.opensAPI = true },
+        Flag(
+            name: "dashboard", value: nil,
+            help: "Serve the dashboard at /dashboard/ on the API's TCP addresses. Users log in with an access token"
+        ) { configuration, _ in configuration.servesDashboard = true },
         Flag(name: "name", value: "NAME", help: "Name of this node in the cluster (default: the host name)") {
             $0.name = try nodeName($1)
         },

@@ -30,6 +30,8 @@ public struct DaemonConfiguration: Sendable {
     public var apiTLS: APITLSFiles?
     /// Serve the API over TCP to anybody, without TLS.
     public var opensAPI = false
+    /// Serve the dashboard at `/dashboard/` of the API, with login by token.
+    var servesDashboard = false
     /// Where calls that change something are written down.
     public enum AuditLogPlace: Sendable, Equatable {
         /// `audit.log` in the data directory.

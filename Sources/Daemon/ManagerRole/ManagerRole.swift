@@ -36,7 +36,7 @@ actor ManagerRole {
     /// The term in which this manager plans and answers; nil while it leads none, or does not know yet what is committed.
     private var leadingTerm: Term?
     private(set) var channels = ServedChannels()
-    private var isStopped = false
+    private(set) var isStopped = false
     private var leaderClient: (manager: ManagerEndpoint, client: HTTPClient)?
     /// Managers that a new cluster was made without: what they say is not heeded.
     private let former: FormerManagers

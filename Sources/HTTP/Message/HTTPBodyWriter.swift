@@ -1,3 +1,5 @@
+public import Platform
+
 /// Takes the pieces of a streamed body. Each write goes out at once and returns when the peer's side has taken it.
 public struct HTTPBodyWriter: Sendable {
     typealias Sink = nonisolated(nonsending) @Sendable ([UInt8]) async throws -> Void
@@ -5,6 +7,9 @@ public struct HTTPBodyWriter: Sendable {
     private let sink: Sink
 
     init(_ sink: @escaping Sink) { self.sink = sink }
+
+    /// A writer that sends the pieces over a raw stream, without framing.
+    public init(to stream: any ByteStream) { sink = { try await stream.write($0) } }
 
     /// - Throws: what the connection throws when the peer is gone.
     public nonisolated(nonsending) func write(_ bytes: [UInt8]) async throws {

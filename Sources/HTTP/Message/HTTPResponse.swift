@@ -10,8 +10,8 @@ public struct HTTPResponse: Sendable {
     public var body: HTTPBody { didSet { encoding = nil } }
     /// Where many get this very answer.
     private(set) var encoding: SharedEncoding?
-    /// Takes over the connection after the head.
-    var takeover: Takeover?
+    /// Takes over the connection after the head; nil for an ordinary answer.
+    public internal(set) var takeover: Takeover?
     /// The pattern that matched, for metrics.
     public internal(set) var route: String?
 

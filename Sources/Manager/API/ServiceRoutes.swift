@@ -95,14 +95,17 @@ struct ServiceRoutes: Sendable {
                 && filters.allow("runtime") { $0 == "container" }
         }
         guard request.query.flag("status") else { return services.map { $0.shown() } }
-        let nodes = view.snapshot.all(Node.self).filter {
-            $0.status.state != .down && $0.description.hostNetwork?.takenPorts.isEmpty == false
-        }
+        let nodes = Self.nodesWithTakenPorts(in: view.snapshot)
         return services.map { service in
             var service = service.shown()
             service.serviceStatus = Self.status(of: service, view.snapshot, nodesWithTakenPorts: nodes)
             return service
         }
+    }
+
+    /// The nodes on which other programs have ports that services publish.
+    static func nodesWithTakenPorts(in snapshot: Snapshot) -> [Node] {
+        snapshot.all(Node.self) { $0.status.state != .down && $0.description.hostNetwork?.takenPorts.isEmpty == false }
     }
 
     /// Where another program has a published port of the service: on any node, or for a port in host mode on those that run a
@@ -124,7 +127,7 @@ struct ServiceRoutes: Sendable {
     }
 
     /// How many tasks run, and how many should.
-    private static func status(
+    static func status(
         of service: Service, _ snapshot: Snapshot, nodesWithTakenPorts nodes: [Node]
     ) -> ServiceStatus {
         let tasks = snapshot.tasks(ofService: service.id)

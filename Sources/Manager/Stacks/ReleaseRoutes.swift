@@ -36,10 +36,16 @@ struct ReleaseRoutes: Sendable {
         leader.get("/cluster/stacks/{name}/releases/{number}/spec", read) { api, request in
             return try show(api.snapshot.spec(of: try await Self(api, request).find(request.capture("number"))))
         }
+        // For writers only, because the text may hold the content of configs.
+        leader.get("/cluster/stacks/{name}/releases/{number}/compose", .write(.service, .byLabels, reach: .never)) {
+            try await Self($0, $1).composeFile()
+        }
         leader.get("/cluster/stacks/{name}/rollback", read) { api, request in
             return try show(api.snapshot.rollback(to: try await Self(api, request).rollbackTarget()))
         }
         leader.post("/cluster/stacks/{name}/rollback", write) { try await Self($0, $1).rollBack() }
+        leader.post("/cluster/stacks/{name}/plan", write) { try .json(await Self($0, $1).planText()) }
+        leader.post("/cluster/stacks/{name}/rollback/plan", write) { try .json(await Self($0, $1).planRollback()) }
         leader.delete("/cluster/stacks/{name}", .write(.service, .byLabels, reach: .never)) { api, request in
             let routes = try await Self(api, request)
             try await api.update { transaction in
@@ -63,7 +69,7 @@ struct ReleaseRoutes: Sendable {
 
     private static func show(_ spec: ReleaseSpec) throws -> HTTPResponse {
         var spec = spec
-        spec.logins = [:]
+        (spec.logins, spec.compose) = ([:], nil)
         return try .json(spec)
     }
 
@@ -99,6 +105,26 @@ struct ReleaseRoutes: Sendable {
         var spec = try api.snapshot.rollback(to: target)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
         return try await add(spec, origin: target.number)
+    }
+
+    private func composeFile() throws -> HTTPResponse {
+        let release = try find(request.capture("number"))
+        try api.view(for: request).check(.write, release)
+        guard let text = try api.snapshot.spec(of: release).compose else {
+            throw Refusal(.notFound, "this release was deployed from files, whose text the cluster does not keep")
+        }
+        return .text(text)
+    }
+
+    private func planText() async throws -> ReleasePlan {
+        let text = try await request.decode(ComposeText.self, upTo: ComposeText.Limits.requestBytes)
+        return try await ReleasePlan(of: text, as: stack, EngineClient(api, as: author), checkRights: checkRights)
+    }
+
+    private func planRollback() async throws -> ReleasePlan {
+        let spec = try api.snapshot.rollback(to: try rollbackTarget())
+        try checkRights(to: spec)
+        return try await ReleasePlan(ofRollback: spec, EngineClient(api, as: author))
     }
 
     /// Checks a release as a whole, creates its secrets and configs, and stores it. `ReleaseLoop` does the rest.

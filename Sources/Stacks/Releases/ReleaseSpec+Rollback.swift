@@ -14,6 +14,7 @@ extension ReleaseSpec {
         rollback.spared = oneTimeServices + present.compactMap(\.name).filter { !known.contains($0) }
         rollback.images = images.mapValues { Image(name: $0.name) }
         (rollback.logins, rollback.timeoutNanoseconds, rollback.source) = (logins, timeoutNanoseconds, source)
+        rollback.compose = compose
         rollback.reason = "rollback to \(number)"
         return rollback
     }

@@ -77,6 +77,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var reason = "deploy"
     package var source: StackRelease.Source?
     package var basis: Basis?
+    /// The Compose file of a release from a `ComposeText`, for later editing. Its variables and other files are not kept.
+    package var compose: String?
 
     package var timeout: Duration? { timeoutNanoseconds.map { .nanoseconds($0) } }
 
@@ -192,5 +194,6 @@ package struct ReleaseSpec: Codable, Sendable {
         case reason = "Reason"
         case source = "Source"
         case basis = "Basis"
+        case compose = "Compose"
     }
 }

@@ -9,6 +9,8 @@ struct Session: Sendable {
     let engine: EngineClient
     /// Sends a request that asks for a raw stream.
     let upgrader: @Sendable (HTTPRequest) async throws -> HTTPUpgrade
+    /// Sends a request as it is, with the user's credentials, and returns any answer. A raw stream is its `takeover`.
+    let forward: HTTPHandler
     var console: Console
     /// The input for commands in containers.
     let input: Input

@@ -5,7 +5,7 @@ import Platform
 enum CommandTree {
     static let commands: [any Command.Type] = [
         Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, Version.self, Completion.self,
-        Login.self, Logout.self,
+        Login.self, Logout.self, DashboardCommand.self,
         ContainerRun.self, ContainerExec.self, ContainerAttach.self, ContainerCopy.self, Logs.self, Top.self,
         Build.self, ContainerCommit.self,
         ContainerStats.self, Events.self, Info.self,

@@ -99,7 +99,8 @@ import Testing
             signal: { $0[0] })
         let session = Session(
             endpoint: try Endpoint("unix:///x"), engine: engine,
-            upgrader: { _ in throw Failure("no request is expected") }, console: recording.console, input: input,
+            upgrader: { _ in throw Failure("no request is expected") },
+            forward: { _ in throw Failure("no request is expected") }, console: recording.console, input: input,
             format: .table, host: nil, environment: [:])
         await #expect(throws: Failure.self) {
             try await MissingImageWarnings.deferring(Arguments(path: ["stack", "deploy"]), session) { inner in

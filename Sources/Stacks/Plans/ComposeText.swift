@@ -1,0 +1,77 @@
+import Compose
+import HTTP
+import Model
+import Platform
+import Synchronization
+
+/// A Compose project in a request: the body of `POST /cluster/stacks/NAME/plan`. It can read its own files and variables, and nothing
+/// of the manager.
+package struct ComposeText: Codable, Sendable {
+    package enum Limits {
+        package static let requestBytes = 1 << 20
+        /// Texts that a manager reads at a time. One with many secrets keeps a thread busy for long.
+        static let readingsAtOnce = 4
+    }
+
+    static let mainFile = "compose.yaml"
+    /// Where relative paths begin. It need not exist, because no path is opened.
+    private static let folder = "/project"
+    private static let readings = Atomic(0)
+
+    var compose: String
+    var variables: [String: String]?
+    /// By their paths relative to the Compose file: for `env_file`, `include`, secrets and configs.
+    var files: [String: String]?
+    var prunes: Bool?
+
+    /// Reads the stack on a thread of its own.
+    ///
+    /// - Throws: `ComposeError`; `HTTPError` 429 while too many texts are being read.
+    func load(as name: String) async throws -> Stack {
+        defer { Self.readings.subtract(1, ordering: .relaxed) }
+        guard Self.readings.add(1, ordering: .relaxed).newValue <= Limits.readingsAtOnce else {
+            throw HTTPError(.tooManyRequests, "the leader is reading too many Compose files. Try again in a moment")
+        }
+        return try await runOnThread(named: "compose") { try stack(named: name) }
+    }
+
+    /// - Throws: `ComposeError`.
+    func stack(named name: String) throws -> Stack {
+        guard Stack.isName(name) else {
+            throw ComposeError("the name of a stack may only have letters, digits, - and _", at: nil)
+        }
+        let sources = ProjectSources(folder: Self.folder, variable: { variables?[$0] }, read: read)
+        let project = try Project(Project.Request(files: [Self.mainFile], name: name), from: sources)
+        guard !project.services.isEmpty else {
+            throw ComposeError("the file has no services, or only those of profiles that are off", at: nil)
+        }
+        let stack = try Stack(name, of: project, from: sources)
+        for service in stack.services { try Self.checkMounts(of: service, in: stack) }
+        return stack
+    }
+
+    private func read(_ path: String, limit: Int) throws -> [UInt8]? {
+        guard let name = path.after(bytes: Self.folder + "/").map(String.init),
+            let text = name == Self.mainFile ? compose : files?[name]
+        else { return nil }
+        guard text.utf8.count <= limit else { throw ComposeError("it has more than \(limit) bytes", at: nil) }
+        return Array(text.utf8)
+    }
+
+    private static func checkMounts(of service: StackService, in stack: Stack) throws(ComposeError) {
+        for mount in service.spec.taskTemplate.containerSpec?.mounts ?? []
+        where mount.type == .bind && stack.relativeSources.contains(mount.source ?? "") {
+            throw ComposeError(
+                "service \(service.key): the mount at \(mount.target) has a relative path, and this text has no folder. Use a "
+                    + "config or a named volume, or deploy with 'clusterctl stack deploy'",
+                at: service.place(of: .mount(mount.target)))
+        }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case compose = "Compose"
+        case variables = "Variables"
+        case files = "Files"
+        case prunes = "Prune"
+    }
+}

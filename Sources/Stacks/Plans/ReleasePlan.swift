@@ -1,0 +1,87 @@
+package import APIClient
+import Compose
+import HTTP
+import Model
+
+/// What a release would change, or why it cannot be made. For clients that cannot read Compose files themselves.
+package struct ReleasePlan: Codable, Sendable {
+    var errors: [PlanMessage] = []
+    var warnings: [PlanMessage] = []
+    var changes: [PlannedObject] = []
+    /// The body of the request that deploys it. Nil after an error, and for a rollback.
+    var release: ReleaseSpec?
+
+    /// Plans the deployment of a text.
+    ///
+    /// - Parameter checkRights: throws if the caller may not make the release.
+    package init(
+        of text: ComposeText, as name: String, _ engine: EngineClient, checkRights: (ReleaseSpec) throws -> Void
+    ) async throws {
+        var spec: ReleaseSpec
+        do {
+            spec = ReleaseSpec(try await text.load(as: name), prunes: text.prunes ?? false)
+        } catch let error as ComposeError {
+            errors = [PlanMessage(error.message, at: error.place)]
+            return
+        }
+        warnings = spec.stack.notices.map { PlanMessage(placed: $0.description) }
+        dropBuilds(from: &spec.stack)
+        try checkRights(spec)
+        guard let changes = try await plan(spec, engine, changes: { try StackChanges(spec.stack, from: $0) }) else {
+            return
+        }
+        spec.note(changes, built: []) { _ in false }
+        spec.compose = text.compose
+        release = spec
+    }
+
+    /// Plans a rollback.
+    package init(ofRollback spec: ReleaseSpec, _ engine: EngineClient) async throws {
+        _ = try await plan(spec, engine) { try spec.changes(from: $0) }
+    }
+
+    /// A text has no build context, so its services use the images that exist.
+    private mutating func dropBuilds(from stack: inout Stack) {
+        for (index, service) in stack.services.enumerated() where service.build != nil {
+            stack.services[index].build = nil
+            warnings.append(
+                PlanMessage(
+                    "service \(service.key): nothing is built here, so the image \(service.spec.pinnedImage.name) must exist",
+                    at: service.place))
+        }
+    }
+
+    /// Has the managers check and plan the changes.
+    ///
+    /// - Returns: nil if they refuse them; `errors` then says why.
+    private mutating func plan(
+        _ spec: ReleaseSpec, _ engine: EngineClient, changes compare: (StackState) throws -> StackChanges
+    ) async throws -> StackChanges? {
+        do {
+            try spec.validate(as: spec.stack.name)
+            let state = try await StackState.load(engine, of: spec.stack.name)
+            let found = try compare(state)
+            let tasks = try await StackCheck(spec, found, from: state, engine).plans()
+            changes = PlannedObject.list(found, prunes: spec.prunes, tasks: tasks)
+            warnings += found.warnings.map { PlanMessage($0) }
+            for service in found.services.map(\.service) {
+                warnings += (tasks[service.name]?.warnings ?? []).map {
+                    PlanMessage("service \(service.key): \($0)", at: service.place)
+                }
+            }
+            return found
+        } catch let failure as Failure {
+            errors = PlanMessage.list(failure)
+            return nil
+        } catch let error as EngineError {
+            throw HTTPError(HTTPStatus(error.status), error.message, reason: error.reason)
+        }
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case errors = "Errors"
+        case warnings = "Warnings"
+        case changes = "Changes"
+        case release = "Release"
+    }
+}
