@@ -71,7 +71,7 @@ let package = Package(
             "Manager",
             on: [
                 "Proxy", "Stacks", "Scheduler", "APIClient", "Compose", "Access", "Overlay", "Routes", "Store", "HTTP",
-                "Model", "DockerAPI", "Channels",
+                "Model", "DockerAPI", "Channels", "Transfers",
                 "Platform",
             ]),
         floor(
@@ -209,7 +209,7 @@ let package = Package(
             of: [
                 "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
                 "Proxy", "Volumes", "Stacks", "APIClient", "Compose", "HTTP", "Model", "DockerAPI", "Channels",
-                "Platform",
+                "Transfers", "Platform",
             ]),
         tests(
             "DaemonTests",

@@ -8,6 +8,7 @@ public actor NodeAgent {
     private static let taskPoll = Duration.milliseconds(50)
 
     public nonisolated let engine: NodeEngine
+    public nonisolated let usage: UsageRecorder
     private let loop: EventLoop
     /// Nil while the node is in no cluster.
     public private(set) var worker: Worker?
@@ -15,6 +16,7 @@ public actor NodeAgent {
     public init(engine: NodeEngine, loop: EventLoop) {
         self.engine = engine
         self.loop = loop
+        usage = UsageRecorder(engine: engine)
     }
 
     /// Resumes the tasks that were last assigned to this member. Later calls return the same worker.

@@ -13,6 +13,7 @@ public final class Manager: Sendable {
         let dispatcher: Dispatcher
         let backups: BackupLoop?
         let rolloutLogs: RolloutLogs
+        let alerts: AlertLoop
         let tasks: [Task<Void, Never>]
     }
 
@@ -37,13 +38,16 @@ public final class Manager: Sendable {
     private let redirects = Mutex(RedirectRate())
     private let admission: Admission
     private let acme: ACMEEnvironment?
+    private let alertSender: AlertSender
 
     /// - Parameter acme: nil orders no certificates from outside the cluster.
     public init(
         store: Store, proposer: any Proposer, members: any MemberGroup, clock: any TimeSource = SystemTime(),
-        identifiers: any IdentifierSource = RandomIdentifiers(), acme: ACMEEnvironment? = nil
+        identifiers: any IdentifierSource = RandomIdentifiers(), acme: ACMEEnvironment? = nil,
+        alertSender: AlertSender = AlertSender()
     ) {
         self.acme = acme
+        self.alertSender = alertSender
         self.store = store
         self.proposer = proposer
         self.members = members
@@ -98,17 +102,26 @@ public final class Manager: Sendable {
             }
         }
         let releases = ReleaseLoop(api: api(nodeClient), clock: clock, logs: RolloutLogs())
+        let alerts = AlertLoop(store: store, proposer: proposer, members: members, clock: clock, sender: alertSender) {
+            [members, clock] in
+            await ClusterSurvey.Reports(
+                members: members.members(), failover: (dispatcher.failover, clock.monotonic),
+                proxies: dispatcher.proxyStatus)
+        }
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
         }
         let loops: [@Sendable () async -> Void] = [
             planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run, releases.run,
-            { await backups?.run() }, { await controllers?.run() },
+            { await backups?.run() }, { await controllers?.run() }, alerts.run,
         ]
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = loops.map { loop in Task { await loop() } }
-        term.withLock { $0 = Term(dispatcher: dispatcher, backups: backups, rolloutLogs: releases.logs, tasks: tasks) }
+        term.withLock {
+            $0 = Term(
+                dispatcher: dispatcher, backups: backups, rolloutLogs: releases.logs, alerts: alerts, tasks: tasks)
+        }
     }
 
     /// Stops planning and sends the agents away; no task is touched.
@@ -234,6 +247,9 @@ extension Manager: ClusterOperations {
 
     /// Nil if this manager does not lead.
     public var rolloutLogs: RolloutLogs? { term.withLock { $0?.rolloutLogs } }
+
+    /// Nil if this manager does not lead.
+    public var alertLoop: AlertLoop? { term.withLock { $0?.alerts } }
 
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }

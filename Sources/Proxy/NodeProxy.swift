@@ -89,6 +89,11 @@ public actor NodeProxy {
     /// The traffic that has not been taken yet.
     public func takeTraffic() -> TrafficReport? { traffic.take() }
 
+    /// The requests of each route since the daemon started, as of the last sample.
+    public var requestTotals: [(id: String, serviceID: String, count: TrafficReport.Count)] {
+        table?.routes.map { ($0.key, $0.value.serviceID, meter.total(of: $0.key)) } ?? []
+    }
+
     /// Takes a message of the leader. HAProxy follows a moment later.
     public func take(_ changes: ProxyChanges) {
         incoming.apply(changes)

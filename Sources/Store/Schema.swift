@@ -95,6 +95,8 @@ public struct Schema: Sendable {
         TableSchema(of: ReleaseContent.self, uniqueNames: false, level: CommandLevel.releases),
         TableSchema(of: StackSettings.self, uniqueNames: false, level: CommandLevel.releases),
         TableSchema(of: GitSettings.self, uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: AlertSettings.self, uniqueNames: false, level: CommandLevel.alerts),
+        TableSchema(of: AlertJournal.self, uniqueNames: false, level: CommandLevel.alerts),
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {

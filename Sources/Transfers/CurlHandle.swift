@@ -16,6 +16,19 @@ final class CurlHandle: @unchecked Sendable {
 
     deinit { curl_easy_cleanup(pointer) }
 
+    /// Runs the transfer that the options describe, and blocks until it has ended. Nil if it succeeded.
+    func perform() -> TransferError? {
+        var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
+        let status = message.withUnsafeMutableBytes { buffer in
+            set(CURLOPT_ERRORBUFFER, pointer: buffer.baseAddress)
+            defer { set(CURLOPT_ERRORBUFFER, pointer: nil) }
+            return curl_easy_perform(pointer)
+        }
+        guard status != CURLE_OK else { return nil }
+        let text = message.withUnsafeBufferPointer { $0.baseAddress.map { String(cString: $0) } ?? "" }
+        return TransferError(status, text.isEmpty ? String(cString: curl_easy_strerror(status)) : text)
+    }
+
     func set(_ option: CURLoption, _ value: Int) { ccurl_set_long(pointer, option, value) }
     func set(_ option: CURLoption, _ value: Bool) { ccurl_set_long(pointer, option, value ? 1 : 0) }
     func set(_ option: CURLoption, _ value: String) { ccurl_set_text(pointer, option, value) }

@@ -42,7 +42,6 @@ final class Exchange: @unchecked Sendable {
         curl_easy_reset(handle.pointer)
         // Nothing of this exchange stays in a handle that others use.
         defer { curl_easy_reset(handle.pointer) }
-        var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
         let fields = headerList()
         defer { curl_slist_free_all(fields) }
         // Whatever the address says: an empty host and port stand for any.
@@ -51,17 +50,10 @@ final class Exchange: @unchecked Sendable {
         configure(handle, settings)
         handle.set(CURLOPT_CONNECT_TO, pointer: route)
         handle.set(CURLOPT_HTTPHEADER, pointer: fields)
-        let status = message.withUnsafeMutableBytes { buffer in
-            handle.set(CURLOPT_ERRORBUFFER, pointer: buffer.baseAddress)
-            defer { handle.set(CURLOPT_ERRORBUFFER, pointer: nil) }
-            return withExtendedLifetime(self) { curl_easy_perform(handle.pointer) }
-        }
+        let error = withExtendedLifetime(self) { handle.perform() }
         if let failure { throw failure }
         if isCancelled.load(ordering: .relaxed) { throw CancellationError() }
-        guard status == CURLE_OK || request.acceptsPart && hasHead else {
-            let text = message.withUnsafeBufferPointer { $0.baseAddress.map { String(cString: $0) } ?? "" }
-            throw TransferError(status, text.isEmpty ? String(cString: curl_easy_strerror(status)) : text)
-        }
+        if let error, !(request.acceptsPart && hasHead) { throw error }
         return response
     }
 
@@ -231,7 +223,7 @@ final class Exchange: @unchecked Sendable {
 }
 
 extension TransferError {
-    fileprivate init(_ code: CURLcode, _ text: String) {
+    init(_ code: CURLcode, _ text: String) {
         let reason: Reason =
             switch code {
             // Most requests have no other time limit of libcurl than that for connecting.

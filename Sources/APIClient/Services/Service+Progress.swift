@@ -50,3 +50,13 @@ extension Service {
         return "\(name) waits for 'clusterctl job run \(name)'"
     }
 }
+
+extension Service {
+    /// The latest run of a job that has completed or failed.
+    package var lastResult: JobRun? { jobRuns?.first { $0.state == .complete || $0.state == .failed } }
+}
+
+extension ServiceSpec {
+    /// Whether its tasks are meant to end: it is a job or an init service.
+    package var runsToCompletion: Bool { isJob || group?.role == .before }
+}

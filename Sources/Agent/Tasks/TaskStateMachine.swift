@@ -348,7 +348,7 @@ struct TaskStateMachine: Sendable, Equatable {
             guard let error = exit.error else { return become(.complete, "finished", exit: exit, at: now) }
             return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
         }
-        let reason = exit.error.map { ": \($0)" } ?? (exit.wasOutOfMemory ? ": out of memory" : "")
+        let reason = exit.error.map { ": \($0)" } ?? (exit.wasOutOfMemory ? ClusterTask.outOfMemorySuffix : "")
         return become(.failed, "started", error: "task: non-zero exit (\(exit.code))\(reason)", exit: exit, at: now)
     }
 

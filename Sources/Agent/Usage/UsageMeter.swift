@@ -78,6 +78,9 @@ struct UsageMeter {
 struct MeasuredTask: Sendable {
     let id: String
     let containerID: String
+    let serviceID: String
+    /// Whether it shares the network of a main task.
+    let isMember: Bool
     let metric: ScaleMetric?
 }
 
@@ -88,6 +91,7 @@ extension Worker {
             let text = machine.task.labels?[ScaleMetric.label]
             return MeasuredTask(
                 id: machine.task.id, containerID: Self.containerID(machine.task.id),
+                serviceID: machine.task.serviceID, isMember: machine.task.mainTask != nil,
                 // One that cannot be read was refused by the managers.
                 metric: text.flatMap { try? ScaleMetric($0) })
         }

@@ -79,13 +79,14 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes and its access log.
+    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its access log and its usage.
     static func containerHandler(
-        for engine: NodeEngine, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?,
+        for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?,
         _ configuration: DaemonConfiguration, time: any TimeSource
     )
         -> HTTPHandler
     {
+        let engine = agent.engine
         let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
         let builds = APIRoutes { BuildRoutes(builder: builder).register(in: &$0) }.node.all.filter {
             $0.pattern == "/build"
@@ -97,6 +98,9 @@ enum EngineAPIRoutes {
             if let volumes, NodeVolumeRoutes.serves(request.path) { return try await volumes.respond(to: request) }
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
+            if request.path == UsageHistory.Query.path {
+                return try .json(await agent.usage.series(for: request.decode(UsageHistory.Query.self)))
+            }
             guard let match = try? table.match(request) else {
                 throw HTTPError(
                     .forbidden, "managers may only ask about single containers, and for builds and images here")

@@ -154,6 +154,7 @@ actor AgentRole {
             },
             // The same holds for these.
             Task { await resolver.supervise() }, Task { await disk.run() }, Task { await proxy.run() },
+            Task { [agent, worker] in await agent.usage.run(worker, proxy) },
         ]
     }
 

@@ -77,7 +77,7 @@ actor LocalNode {
         containers = HTTPServer(
             loop: loops.cluster,
             handler: EngineAPIRoutes.containerHandler(
-                for: agent.engine, builder, volumes, configuration, time: loops.time))
+                for: agent, builder, volumes, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
         discovery = DiscoveryNode(

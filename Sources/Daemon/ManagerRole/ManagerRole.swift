@@ -121,7 +121,9 @@ actor ManagerRole {
         manager = Manager(
             store: store, proposer: proposer, members: members, clock: environment.time,
             acme: ACMEEnvironment(
-                proxy: outside.httpsProxy, withoutProxy: outside.withoutProxy, loop: environment.loops.cluster))
+                proxy: outside.httpsProxy, withoutProxy: outside.withoutProxy, loop: environment.loops.cluster),
+            alertSender: AlertSender(
+                httpProxy: outside.httpProxy, httpsProxy: outside.httpsProxy, withoutProxy: outside.withoutProxy))
         self.proposer = proposer
         servers = ManagerServers(manager, store: store, ownID: identity.nodeID, environment)
     }

@@ -30,7 +30,7 @@ extension ContainerEngine {
 
 extension ContainerRecord {
     /// The host's interfaces are nobody's.
-    fileprivate var sharesHostNetwork: Bool {
+    var sharesHostNetwork: Bool {
         specification.network.namespacePath == nil && specification.network.isIsolated != true
     }
 

@@ -36,6 +36,7 @@ public struct ClusterAPI: Sendable {
         TaskRoutes.register(in: &leader)
         JobRoutes.register(in: &leader)
         ClusterUsageRoutes.register(in: &leader)
+        UsageHistoryRoute.register(in: &leader)
         NodeRoutes.register(in: &leader)
         NetworkRoutes.register(in: &leader)
         ClusterRoutes.register(in: &leader)
@@ -52,6 +53,7 @@ public struct ClusterAPI: Sendable {
         ReleaseRoutes.register(in: &leader)
         StackSettingsRoutes.register(in: &leader)
         BuilderRoutes.register(in: &leader)
+        AlertRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in
             try .json(api.operations.clusterImages(named: request.query["name"]))
         }

@@ -40,6 +40,9 @@ public protocol ClusterOperations: Sendable {
     /// The lines of the rollouts of stacks; nil if this manager does not lead.
     var rolloutLogs: RolloutLogs? { get }
 
+    /// Keeps the list of alerts; nil if this manager does not lead.
+    var alertLoop: AlertLoop? { get }
+
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -75,6 +78,8 @@ extension ClusterOperations {
     public var backupLoop: BackupLoop? { nil }
     /// Without a term no release is rolled out.
     public var rolloutLogs: RolloutLogs? { nil }
+    /// Without a term there is no list of alerts.
+    public var alertLoop: AlertLoop? { nil }
     /// Empty figures.
     public var usage: UsageFigures { UsageFigures() }
 }

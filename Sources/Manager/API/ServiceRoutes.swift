@@ -95,17 +95,12 @@ struct ServiceRoutes: Sendable {
                 && filters.allow("runtime") { $0 == "container" }
         }
         guard request.query.flag("status") else { return services.map { $0.shown() } }
-        let nodes = Self.nodesWithTakenPorts(in: view.snapshot)
+        let nodes = view.snapshot.nodesWithTakenPorts
         return services.map { service in
             var service = service.shown()
             service.serviceStatus = Self.status(of: service, view.snapshot, nodesWithTakenPorts: nodes)
             return service
         }
-    }
-
-    /// The nodes on which other programs have ports that services publish.
-    static func nodesWithTakenPorts(in snapshot: Snapshot) -> [Node] {
-        snapshot.all(Node.self) { $0.status.state != .down && $0.description.hostNetwork?.takenPorts.isEmpty == false }
     }
 
     /// Where another program has a published port of the service: on any node, or for a port in host mode on those that run a
@@ -321,5 +316,12 @@ extension ServiceSpec {
         if mode?.global != nil { return "global" }
         if mode?.replicatedJob != nil { return "replicated-job" }
         return mode?.globalJob != nil ? "global-job" : "replicated"
+    }
+}
+
+extension Snapshot {
+    /// The nodes that are up and on which other programs use published ports.
+    var nodesWithTakenPorts: [Node] {
+        all(Node.self) { $0.status.state != .down && $0.description.hostNetwork?.takenPorts.isEmpty == false }
     }
 }

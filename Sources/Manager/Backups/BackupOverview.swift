@@ -2,7 +2,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// Backups as the API shows them, with the warnings of `status`.
+/// Backups as the API shows them, with the warnings that become alerts.
 struct BackupOverview {
     private static let warningsOfOneKind = 10
 

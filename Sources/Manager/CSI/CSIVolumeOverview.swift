@@ -69,6 +69,8 @@ package struct CSIVolumeOverview {
         view = try AccessView(snapshot, for: request)
     }
 
+    init(_ view: AccessView) { self.view = view }
+
     /// Finds a volume by its ID or its whole name.
     func volume(_ reference: String) -> CSIVolume? {
         ([snapshot.get(CSIVolume.self, reference)].compactMap(\.self) + snapshot.named(CSIVolume.self, reference))
@@ -96,7 +98,7 @@ package struct CSIVolumeOverview {
         }.map(Shown.init)
     }
 
-    /// For `volume ls --cluster` and the warnings of `status`.
+    /// For `volume ls --cluster` and alerts.
     var summaries: [VolumeSummary] {
         view.all(CSIVolume.self).map { volume in
             let tasks = volume.claims.flatMap(\.tasks.keys).compactMap {

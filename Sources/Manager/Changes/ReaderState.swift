@@ -49,7 +49,7 @@ struct ReaderState: Sendable {
     private mutating func serviceLines(_ changed: ChangedObjects, _ view: AccessView) -> [ChangeLine] {
         let candidates = changed.services.union(changed.recounted.intersection(services))
         guard !candidates.isEmpty else { return [] }
-        let takenPorts = ServiceRoutes.nodesWithTakenPorts(in: view.snapshot)
+        let takenPorts = view.snapshot.nodesWithTakenPorts
         var (ids, visible) = (changed.services, [String: Service]())
         for id in candidates {
             guard var service = view.snapshot.get(Service.self, id), view.shows(service) else {

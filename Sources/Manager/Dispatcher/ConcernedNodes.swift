@@ -40,6 +40,7 @@ enum ConcernedNodes: Equatable {
                 return
             case Service.table, ServiceVersion.table, Network.table: break
             case StackRelease.table, ReleaseContent.table, StackSettings.table, GitSettings.table: break
+            case AlertSettings.table, AlertJournal.table: break
             // Nodes hear of the registry's content by themselves.
             case RepositoryManifest.table: break
             // The table of the proxies is compared from plan to plan too.

@@ -39,12 +39,6 @@ enum StackSettingsRoutes {
             }
             return HTTPResponse(.noContent)
         }
-        leader.get("/cluster/git/warnings", .read(.service, .byLabels)) { api, request in
-            try .json(
-                try api.view(for: request).all(StackSettings.self).compactMap { settings in
-                    settings.upstream?.problem.map { "the stack \(settings.id) does not follow its repository: \($0)" }
-                })
-        }
     }
 
     private static func show(_ stack: String, to view: AccessView, _ request: HTTPRequest, at now: Timestamp) throws

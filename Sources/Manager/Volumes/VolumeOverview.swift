@@ -32,6 +32,7 @@ struct VolumeOverview {
             copies.primaryID == record.nodeID
         {
             add(copies, to: &summary)
+            summary.warning = summary.warning ?? warning(about: copies, of: record)
         }
         return summary
     }
@@ -63,9 +64,13 @@ struct VolumeOverview {
                     node: snapshot.hostname(of: standby.nodeID), age: age(of: copies.id, on: standby.nodeID)?.seconds,
                     status: status)
             }.sorted { $0.node < $1.node }
-        summary.warning =
-            summary.warning
-            ?? problem(of: copies, standbys).map { "the volume \(summary.name) on \(summary.node) \($0)" }
+    }
+
+    /// What is wrong with the standby copies of a volume; nil if nothing is.
+    func warning(about copies: VolumeCopies, of record: ClusterVolume) -> String? {
+        problem(of: copies, copies.standbys.filter { $0.state != .dropping }).map {
+            "the volume \(record.volume.name) on \(record.hostname) \($0)"
+        }
     }
 
     private func problem(of copies: VolumeCopies, _ standbys: [VolumeCopies.Standby]) -> String? {

@@ -121,6 +121,14 @@ extension ClusterTask {
     public var isServing: Bool {
         status.state == .running && desiredState == .running && status.isUnhealthy != true
     }
+
+    /// The end of the error of a task that the kernel killed for lack of memory.
+    public static let outOfMemorySuffix = ": out of memory"
+
+    /// Whether the kernel killed it for lack of memory.
+    public var ranOutOfMemory: Bool {
+        status.state == .failed && status.error?.hasSuffix(Self.outOfMemorySuffix) == true
+    }
 }
 
 /// The status that an agent reports of a task (Engine API `TaskStatus`).

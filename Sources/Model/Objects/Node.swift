@@ -15,6 +15,8 @@ public enum Reachability: String, Codable, Sendable, Hashable { case unknown, un
 /// A member of the cluster (Engine API `Node`).
 public struct Node: SpecifiedObject {
     public static let table = "node"
+    /// The words by which `problem` says that the disk is nearly full.
+    public static let fullDiskWords = "is full or nearly full"
 
     public var id: String
     public var version = ObjectVersion()

@@ -44,6 +44,9 @@ struct TrafficMeter {
         return isNews ? report : nil
     }
 
+    /// The requests of a route since the daemon started.
+    func total(of routeID: String) -> TrafficReport.Count { totals[routeID]?.count ?? .init() }
+
     var metrics: [MetricFamily] {
         let series = totals.sorted { $0.key < $1.key }.map {
             (labels: ["route": $0.key, "service": $0.value.service], count: $0.value.count)

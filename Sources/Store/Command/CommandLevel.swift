@@ -49,6 +49,8 @@ public enum CommandLevel {
     public static let routes = 13
     /// The level from which managers keep the releases of stacks and roll them out.
     public static let releases = 13
+    /// The level from which managers keep the receivers, the silences and the journal of alerts.
+    public static let alerts = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -18,6 +18,7 @@ enum CommandTree {
         StackEnv.self, StackConfigure.self, StackRebuild.self, StackOutdated.self, StackConfig.self, StackRemove.self,
         GitConfigure.self, GitDeploy.self, GitReceive.self,
         RouteList.self, RouteLogs.self, ProxyUpdate.self, ProxyInspect.self, ProxyCA.self,
+        AlertList.self, AlertSilenceCommand.self, AlertUnsilence.self, AlertReceivers.self, AlertTest.self,
         TaskList.self, TaskInspect.self, TaskLogs.self,
         JobStart.self, JobList.self, JobHistory.self, JobStop.self,
         NodeList.self, NodeInspect.self, NodeUpdate.self, NodeDrain.self, NodeActivate.self, NodePause.self,

@@ -44,6 +44,7 @@ final class TestMembers: MemberGroup, ClusterOperations {
         var added: [String] = []
         var leaders: [String] = []
         var level = 1
+        var alertLoop: AlertLoop?
         var knowsLeader = true
         var isLeading = false
         var entries: [LogEntry] = []
@@ -62,6 +63,8 @@ final class TestMembers: MemberGroup, ClusterOperations {
     func set(_ entries: [LogEntry]) { state.withLock { $0.entries = entries } }
     func set(knowsLeader: Bool) { state.withLock { $0.knowsLeader = knowsLeader } }
     func set(isLeading: Bool) { state.withLock { $0.isLeading = isLeading } }
+    func set(_ loop: AlertLoop) { state.withLock { $0.alertLoop = loop } }
+    var alertLoop: AlertLoop? { state.withLock { $0.alertLoop } }
     func set(level: Int) { state.withLock { $0.level = level } }
     var removed: [String] { state.withLock { $0.removed } }
     var added: [String] { state.withLock { $0.added } }

@@ -1,10 +1,17 @@
 internal import Model
+import Platform
 internal import Store
 
 /// The messages of tasks that wait for their data. Each says what a user can do.
 enum VolumeWait {
     /// Begins all of them.
     static let prefix = "waiting for volume "
+    private static let notRestored = "it is not restored yet"
+
+    /// Whether the wait with this message does not end by itself.
+    static func needsPerson(_ text: String) -> Bool {
+        text.hasSuffix(notRestored) || text.cut(bytes: "'clusterctl ").after != nil
+    }
 
     /// - Parameter objection: why the node does not take the task, if it is up.
     static func text(
@@ -12,7 +19,7 @@ enum VolumeWait {
     ) -> String {
         let host = records[0].hostname
         if records.contains(where: { $0.awaitedBackup != nil }) {
-            return "\(prefix)\(names(records)): it is not restored yet"
+            return "\(prefix)\(names(records)): \(notRestored)"
         }
         let begin = "\(prefix)\(names(records)) on node \(host)"
         let copied = records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }.first {

@@ -11,6 +11,10 @@ struct RouteOverview {
         static let expiry: Duration = .seconds(14 * 86_400)
     }
 
+    private static let nodeIsDown =
+        "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
+    private static let nextAttempt = "The next attempt is at"
+
     let status: ProxyStatus
     let view: AccessView
     let now: Timestamp
@@ -20,23 +24,57 @@ struct RouteOverview {
 
     /// - Parameter serviceIDs: nil for all services.
     func listing(of serviceIDs: Set<String>?) -> RouteListing {
-        let services = plan.services.values.filter {
-            view.shows($0.service) && serviceIDs?.contains($0.service.id) != false
-        }
-        .sorted { $0.service.name ?? "" < $1.service.name ?? "" }
+        let services = services.filter { serviceIDs?.contains($0.service.id) != false }
         let routes = services.flatMap { service in service.routes.map { summary(of: $0, service.service) } }
-        var warnings = services.flatMap { service in service.claims.notes.map { "\(service.service.name ?? ""): \($0)" }
-        }
-        // A missing setting concerns many hosts at once.
-        var hosts: [String: Set<String>] = [:]
-        for (route, entry) in zip(routes, services.lazy.flatMap(\.routes)) {
-            if let problem = route.problem { warnings.append("\(route.id) of \(route.service): \(problem)") }
-            if let problem = route.certificate?.problem { hosts[problem, default: []].insert(entry.route.host.text) }
-        }
-        warnings += hosts.map { "the certificate of \(Self.list($0.value.sorted())): \($0.key)" }.sorted()
         return RouteListing(
             routes: routes.sorted { ($0.id, $0.service) < ($1.id, $1.service) },
-            warnings: (routes.isEmpty ? [] : proxyWarnings) + warnings)
+            warnings: alerts(about: services, routes).map(\.reason))
+    }
+
+    /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
+    var findings: [Finding] {
+        let services = services
+        let routes = services.flatMap { service in service.routes.map { summary(of: $0, service.service) } }
+        return alerts(about: services, routes).filter { !$0.reason.hasSuffix(Self.nodeIsDown) }.map {
+            Finding($0, for: .service)
+        }
+    }
+
+    private var services: [RoutedService] {
+        plan.services.values.filter { view.shows($0.service) }.sorted { $0.service.name ?? "" < $1.service.name ?? "" }
+    }
+
+    /// - Parameter routes: the routes of the services, in their order.
+    private func alerts(about services: [RoutedService], _ routes: [RouteSummary]) -> [Alert] {
+        var alerts =
+            routes.isEmpty ? [] : proxyWarnings.map { Alert(.routeProblem, about: .cluster, key: $0, reason: $0) }
+        for routed in services {
+            let (service, name) = (routed.service, routed.service.name ?? "")
+            let object = Alert.Object("service", id: service.id, name: name, stack: service.spec.stack)
+            alerts += routed.claims.notes.map { Alert(.routeProblem, about: object, key: $0, reason: "\(name): \($0)") }
+        }
+        // A missing setting concerns many hosts at once. The text about a failed order changes with each attempt.
+        var certificates: [String: (problem: String, route: Alert.Object, hosts: Set<String>)] = [:]
+        for (route, entry) in zip(routes, services.lazy.flatMap(\.routes)) {
+            let host = entry.route.host.text
+            let object = Alert.Object(
+                "route", name: route.id, stack: plan.services[route.serviceID]?.service.spec.stack)
+            if let problem = route.problem {
+                let reason = "\(route.id) of \(route.service): \(problem)"
+                alerts.append(Alert(.routeProblem, about: object, key: route.serviceID, reason: reason))
+            }
+            guard let problem = route.certificate?.problem else { continue }
+            let key = problem.cut(bytes: Self.nextAttempt).after == nil ? problem : host
+            certificates[key, default: (problem, object, [])].hosts.insert(host)
+        }
+        return alerts
+            + certificates.map { key, found in
+                let reason = "the certificate of \(Self.list(found.hosts.sorted())): \(found.problem)"
+                // The ID does not depend on the route, because callers see different ones.
+                var alert = Alert(.certificateNotRenewed, about: .cluster, key: key, reason: reason)
+                alert.object = found.route
+                return alert
+            }.sorted { $0.reason < $1.reason }
     }
 
     private func summary(of entry: ProxyRoute, _ service: Service) -> RouteSummary {
@@ -110,12 +148,12 @@ struct RouteOverview {
 
     private func words(of failure: SiteCertificate.Failure, _ host: RouteHost) -> String {
         let next = Timestamp(seconds: max(failure.retryAt, now).seconds)
-        guard let wrong = failure.wrongAddresses else { return "\(failure.message). The next attempt is at \(next)" }
+        guard let wrong = failure.wrongAddresses else { return "\(failure.message). \(Self.nextAttempt) \(next)" }
         let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter(view.shows).compactMap(
             \.status.address)
         return (wrong.isEmpty ? "\(host) has no address in DNS" : "\(host) points to \(Self.list(wrong))")
             + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes.sorted()))")
-            + ". The authority says: \(failure.message). The next attempt is at \(next), or when the name is corrected"
+            + ". The authority says: \(failure.message). \(Self.nextAttempt) \(next), or when the name is corrected"
     }
 
     // MARK: Proxies
@@ -134,9 +172,8 @@ struct RouteOverview {
                     ? "HAProxy is not installed. Run 'apt install haproxy' there"
                     : "its version has none. Upgrade clusterd there", id)
         }
-        let outdated = "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
         for id in plan.nodes.ids {
-            if let problem = isDown(id) ? outdated : status.reports[id]?.problem { add(problem, id) }
+            if let problem = isDown(id) ? Self.nodeIsDown : status.reports[id]?.problem { add(problem, id) }
         }
         let warnings = nodes.map { "the proxy on \(Self.list(Set($0.value).sorted())): \($0.key)" }.sorted()
         let isNowhere = plan.nodes.ids.isEmpty && plan.nodes.lacking.isEmpty

@@ -39,7 +39,7 @@ struct ServiceOverview {
 extension Service {
     /// A job, an init service, or a service whose tasks have all completed and are not restarted.
     fileprivate var isMeantToEnd: Bool {
-        if spec.isJob || spec.group?.role == .before { return true }
+        if spec.runsToCompletion { return true }
         guard spec.taskTemplate.restartPolicy?.condition ?? .any != .any, let status = serviceStatus else {
             return false
         }
@@ -48,7 +48,4 @@ extension Service {
 
     /// Whether the run goes on that `serviceStatus` counts the tasks of.
     fileprivate var isInRun: Bool { jobRuns?.contains { !$0.isOver && $0.cause != .request } ?? false }
-
-    /// The latest run that has completed or failed.
-    fileprivate var lastResult: JobRun? { jobRuns?.first { $0.state == .complete || $0.state == .failed } }
 }

@@ -9,7 +9,8 @@ enum Status: Command {
     static let syntax = Syntax(
         path: ["status"], summary: "Show managers, nodes and services at a glance",
         notes: [
-            "On a worker, and while the cluster has no leader, it shows what this node knows."
+            "It ends with the alerts that 'clusterctl alert ls' lists.",
+            "On a worker, and while the cluster has no leader, it shows what this node knows.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -30,30 +31,29 @@ enum Status: Command {
         }
         let services = try await session.engine.fetch(
             [Fetched<Service>].self, ["services"], query: [("status", "true")])
+        let alerts = try await session.alerts()
         guard case .table = session.format else {
             let all = JSONValue.object([
                 "Info": info.raw, "Nodes": .array(nodes.map(\.raw)), "Services": .array(services.map(\.raw)),
+                "Alerts": .array(alerts?.map(\.raw) ?? []),
             ])
             if case .template(let template) = session.format {
                 return session.console.line(try template.line(cells: [:], object: all))
             }
             return session.console.line(all.pretty)
         }
-        // Earlier managers keep no records of volumes, and a token may lack the right to list them.
-        let volumes =
-            nodes.isEmpty ? [] : (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         let routes = services.contains { RouteSet.mayBeIn($0.value.spec) } ? try? await session.routes().value : nil
         let backups = nodes.isEmpty ? nil : try? await session.backups()
-        let stacks = (try? await session.engine.fetch([String].self, ["cluster", "git", "warnings"])) ?? []
         session.console.write(
             text(
-                info.value, nodes.map(\.value), services.map(\.value), volumes, routes: routes, backups: backups,
-                stacks: stacks))
+                info.value, nodes.map(\.value), services.map(\.value), alerts?.map(\.value), routes: routes,
+                backups: backups))
     }
 
-    static func text(
-        _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ volumes: [VolumeSummary],
-        routes: RouteListing? = nil, backups: BackupListing? = nil, stacks: [String] = []
+    /// - Parameter alerts: nil if the managers keep none.
+    private static func text(
+        _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ alerts: [Alert]?, routes: RouteListing?,
+        backups: BackupListing?
     ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
@@ -100,12 +100,23 @@ enum Status: Command {
         }
         // This node reports some of its warnings to the managers as well.
         let reported = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }?.problem ?? ""
-        let warnings =
-            warnings(info).filter { !reported.contains($0) }
-            + ClusterWarnings(nodes: nodes, services: services, volumes: volumes).lines
-            + ((routes?.warnings ?? []) + (backups?.warnings ?? []) + stacks).map { Terminal.harmless($0) }
-        if !warnings.isEmpty { text += "\n" + warnings.map { "Warning: \($0)\n" }.joined() }
+        let lines =
+            warnings(info).filter { !reported.contains($0) }.map { "Warning: \($0)" }
+            + (alerts?.map(line) ?? warnings(withoutAlerts: nodes, services).map { "Warning: \($0)" })
+        if !lines.isEmpty { text += "\n" + lines.map { Terminal.harmless($0) + "\n" }.joined() }
         return text
+    }
+
+    private static func line(of alert: Alert) -> String {
+        "\(alert.severity == .critical ? "Critical" : "Warning"): \(alert.text)"
+            + (alert.silencedUntil.map { " (silenced until \($0))" } ?? "")
+    }
+
+    /// The alerts that follow from the lists of nodes and services, for managers of versions without alerts.
+    private static func warnings(withoutAlerts nodes: [Node], _ services: [Service]) -> [String] {
+        let names = nodes.namesByID
+        let alerts = nodes.filter { $0.status.state != .down }.flatMap(\.reportedAlerts) + nodes.oldEntryAlerts
+        return services.flatMap { $0.portWarnings(nodes: names) }.sorted() + alerts.map(\.text).sorted()
     }
 
     /// Warnings of this node, as Docker's command shows them.

@@ -1,0 +1,58 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Collects all findings of the cluster. Those about nodes, services, stacks and volumes are reused while their tables are unchanged,
+/// so that the survey of an idle cluster reads no node and no task.
+struct ClusterSurvey {
+    /// What the leader knows beyond the replicated state.
+    struct Reports {
+        var members: [GroupMember] = []
+        var failover: (failover: Failover, now: Duration)?
+        var proxies: ProxyStatus?
+    }
+
+    /// How long deliveries to a receiver may fail. Several retries fall into this time.
+    static let receiverDelay: Duration = .seconds(30)
+
+    private var stamps: [UInt64] = []
+    private var time = SurveyTime(.zero)
+    private var stored: [Finding] = []
+
+    mutating func findings(in snapshot: Snapshot, _ reports: Reports, at now: Timestamp) -> [Finding] {
+        refresh(from: snapshot, at: now)
+        var findings = stored
+        NodeFindings.addQuorum(of: reports.members, in: snapshot, to: &findings)
+        findings += VolumeFindings.reported(VolumeOverview(snapshot, reports.failover, at: now))
+        findings +=
+            reports.proxies.map { RouteOverview(status: $0, view: AccessView(whole: snapshot), now: now).findings }
+            ?? []
+        findings += BackupOverview(snapshot: snapshot, now: now).listing.warnings.map {
+            Finding(Alert(.backupFailed, about: .cluster, key: $0, reason: $0), for: .volume)
+        }
+        return findings
+            + snapshot.alertJournal.failures.map { name, failure in
+                let alert = Alert(
+                    .receiverFailing, about: .cluster, key: AlertReceiver.failureKey(of: name),
+                    reason: "the receiver \(name) cannot be reached: \(failure)",
+                    advice: ("Correct it, and send a test", "clusterctl alert test \(name)"))
+                return Finding(alert, for: .cluster, after: Self.receiverDelay)
+            }
+    }
+
+    private mutating func refresh(from snapshot: Snapshot, at now: Timestamp) {
+        let present = [
+            snapshot.stamp(of: Node.self), snapshot.stamp(of: Service.self), snapshot.stamp(of: ClusterTask.self),
+            snapshot.stamp(of: StackRelease.self), snapshot.stamp(of: StackSettings.self),
+            snapshot.stamp(of: ClusterVolume.self),
+        ]
+        if present == stamps, time.now <= now, time.validUntil.map({ now < $0 }) ?? true { return }
+        (stamps, time) = (present, SurveyTime(now))
+        stored = NodeFindings.all(in: snapshot) + VolumeFindings.stored(in: snapshot, at: now)
+        let nodes = snapshot.nodesWithTakenPorts
+        for service in snapshot.all(Service.self) {
+            stored += ServiceFindings(service: service, snapshot: snapshot, nodesWithTakenPorts: nodes).all(&time)
+        }
+        StackFindings.add(in: snapshot, to: &stored, &time)
+    }
+}

@@ -1,0 +1,55 @@
+internal import APIClient
+internal import Model
+internal import Platform
+internal import Store
+
+/// Finds nodes that are down or report problems, and a quorum that tolerates no further failure.
+enum NodeFindings {
+    enum Limits {
+        /// The time that a host gets to come back after an orderly shutdown.
+        static let reboot: Duration = .seconds(300)
+        /// How long a manager may be unreachable. A new leader needs a moment to hear from all of them.
+        static let unreachable: Duration = .seconds(10)
+    }
+
+    static func all(in snapshot: Snapshot) -> [Finding] {
+        let nodes = snapshot.all(Node.self)
+        let oldEntries = Dictionary(nodes.oldEntryAlerts.map { ($0.object.id, $0) }) { first, _ in first }
+        return nodes.flatMap { node in
+            if let alert = oldEntries[node.id] { return [Finding(alert, of: node, snapshot)] }
+            guard !node.status.hasLeft else { return [] }
+            let isDown = node.status.state == .down
+            let reported = node.reportedAlerts.map { Finding($0, of: node, snapshot, after: isDown ? nil : .zero) }
+            // Whoever drains a node expects it to go down.
+            guard isDown, node.spec.availability != .drain else { return reported }
+            let alert = Alert(
+                .nodeDown, .critical, about: node.alertObject,
+                reason: "\(node.displayName) is down" + (node.status.message.map { ": \($0)" } ?? ""),
+                advice: ("Bring it back, or drain it if it is meant to be off", "clusterctl node drain \(node.id)"))
+            let delay = node.isShuttingDown == true ? Limits.reboot : .zero
+            return [Finding(alert, of: node, snapshot, after: delay)] + reported
+        }
+    }
+
+    /// Adds a finding if managers are unreachable and the rest is the smallest majority. It covers their being down.
+    static func addQuorum(of members: [GroupMember], in snapshot: Snapshot, to findings: inout [Finding]) {
+        let voters = members.filter(\.isVoter)
+        let lost = voters.filter { !$0.isReachable }
+        guard !lost.isEmpty, voters.count - lost.count <= voters.count / 2 + 1 else { return }
+        let nodes = lost.map { $0.nodeID.flatMap { snapshot.get(Node.self, $0) } }
+        let names = zip(lost, nodes).map { $1?.displayName ?? $0.address }.sorted().joined(separator: ", ")
+        let alert = Alert(
+            .quorumAtRisk, .critical, about: .cluster,
+            reason:
+                "\(voters.count - lost.count) of \(voters.count) managers are reachable, so the cluster stops taking "
+                + "changes if one more fails. Unreachable: \(names)",
+            advice: ("Bring them back, or replace them", "clusterctl manager ls"))
+        let isPlanned = nodes.allSatisfy { $0?.isShuttingDown == true || $0?.status.isStopped == true }
+        let isDown = nodes.contains { $0?.status.state == .down }
+        var quorum = Finding(alert, for: .node, after: isPlanned ? Limits.reboot : isDown ? .zero : Limits.unreachable)
+        for index in findings.indices where findings[index].alert.kind == Alert.Kind.nodeDown.rawValue {
+            if lost.contains(where: { $0.nodeID == findings[index].alert.object.id }) { quorum.cover(&findings[index]) }
+        }
+        findings.append(quorum)
+    }
+}

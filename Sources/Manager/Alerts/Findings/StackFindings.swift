@@ -1,0 +1,50 @@
+import APIClient
+internal import Model
+internal import Platform
+internal import Store
+
+/// Finds failed releases, and stacks that cannot follow their repository.
+enum StackFindings {
+    /// - Parameter findings: has those of the services. A failed release covers the ones that it has caused.
+    static func add(in snapshot: Snapshot, to findings: inout [Finding], _ time: inout SurveyTime) {
+        for release in snapshot.all(StackRelease.self, where: { $0.state == .failed }) {
+            // Its own automatic rollback does not end the alert. Any other later release does.
+            let newest = snapshot.releases(of: release.stack).last
+            guard newest?.number == release.successor ?? release.number, newest == release || newest?.state != .failed
+            else { continue }
+            let effects = findings.indices.filter { isEffect(findings[$0].alert, of: release) }
+            let isPaused = effects.contains {
+                snapshot.get(Service.self, findings[$0].alert.object.id)?.isPaused == true
+            }
+            guard time.isRecent(release.endedAt ?? .zero, within: ServiceFindings.Limits.event) || isPaused else {
+                continue
+            }
+            let alert = Alert(
+                .releaseFailed, about: object(release.stack), key: release.id,
+                reason: "release \(release.number) of \(release.stack) has failed"
+                    + (release.successor == nil ? "" : " and was rolled back") + ": \(release.failure ?? "")",
+                advice: (
+                    "Deploy a correction, or choose an earlier release", "clusterctl stack releases \(release.stack)"
+                )
+            )
+            var finding = Finding(alert, of: release, snapshot)
+            for index in effects { finding.cover(&findings[index]) }
+            findings.append(finding)
+        }
+        for settings in snapshot.all(StackSettings.self, where: { $0.upstream?.problem != nil }) {
+            let reason = "the stack \(settings.id) does not follow its repository: \(settings.upstream?.problem ?? "")"
+            let alert = Alert(.repositoryProblem, about: object(settings.id), reason: reason)
+            findings.append(Finding(alert, of: settings, snapshot))
+        }
+    }
+
+    private static func object(_ stack: String) -> Alert.Object { Alert.Object("stack", name: stack, stack: stack) }
+
+    private static func isEffect(_ alert: Alert, of release: StackRelease) -> Bool {
+        guard alert.object.stack == release.stack, let kind = Alert.Kind(rawValue: alert.kind) else { return false }
+        if kind == .updateFailed { return true }
+        // After a rollback, the tasks are not those of the failed release.
+        return release.successor == nil && release.awaited?.contains(alert.object.id) == true
+            && [.serviceRestarting, .jobFailed].contains(kind)
+    }
+}

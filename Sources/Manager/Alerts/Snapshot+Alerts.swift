@@ -1,0 +1,10 @@
+internal import Model
+internal import Store
+
+extension Snapshot {
+    /// Empty until a receiver or a silence was added.
+    var alertSettings: AlertSettings { self.get(AlertSettings.self, AlertSettings.onlyID) ?? AlertSettings() }
+
+    /// Empty until the first alert has begun.
+    var alertJournal: AlertJournal { self.get(AlertJournal.self, AlertJournal.onlyID) ?? AlertJournal() }
+}

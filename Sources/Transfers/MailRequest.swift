@@ -1,0 +1,77 @@
+import CCurl
+import Platform
+
+/// A mail for an SMTP server outside of the cluster.
+public struct MailRequest: Sendable {
+    /// `smtp://HOST:PORT` or `smtps://HOST:PORT`.
+    public let server: String
+    public let from: String
+    public let to: [String]
+    /// Sent only over TLS, to a server that has proved who it is.
+    public var login: (user: String, password: String)?
+    /// The header and the body (RFC 5322).
+    public var message: [UInt8] = []
+
+    /// Nil unless the server is an smtp or smtps URL without a user or a path, and all addresses are plain ones such as `a@example.com`.
+    public init?(server: String, from: String, to: [String]) {
+        let (scheme, rest) = server.cut(bytes: "://")
+        guard scheme == "smtp" || scheme == "smtps", let rest, !rest.contains(byte: "#"),
+            WebAddress("http://\(rest)")?.target == "/", !to.isEmpty, ([from] + to).allSatisfy(Self.isAddress)
+        else { return nil }
+        (self.server, self.from, self.to) = (server, from, to)
+    }
+
+    /// Whether the text can stand in an SMTP command and in a header field without quoting.
+    private static func isAddress(_ text: String) -> Bool {
+        let parts = text.split(byte: "@", omittingEmptySubsequences: false)
+        return text.utf8.count <= 254 && parts.count == 2 && parts.allSatisfy { TransferRequest.isToken(String($0)) }
+    }
+
+    /// Delivers the mail on a thread of its own. Cancelling the task does not interrupt it.
+    ///
+    /// - Throws: `TransferError`.
+    public func send(within timeout: Duration) async throws {
+        try await runOnThread(named: "mail") {
+            guard let handle = CurlHandle() else {
+                throw TransferError(reason: .unreachable, description: "libcurl has no memory")
+            }
+            let recipients = to.reduce(nil) { curl_slist_append($0, "<\($1)>") }
+            defer { curl_slist_free_all(recipients) }
+            handle.set(CURLOPT_MAIL_RCPT, pointer: recipients)
+            handle.set(CURLOPT_TIMEOUT_MS, Int(max(1, timeout.nanoseconds / 1_000_000)))
+            configure(handle)
+            var unsent = message[...]
+            try withUnsafeMutablePointer(to: &unsent) { unsent in
+                handle.set(CURLOPT_READDATA, pointer: unsent)
+                if let error = handle.perform() { throw error }
+            }
+        }
+    }
+
+    private func configure(_ handle: CurlHandle) {
+        handle.set(CURLOPT_URL, server)
+        handle.set(CURLOPT_PROTOCOLS_STR, "smtp,smtps")
+        handle.set(CURLOPT_PROXY, "")
+        handle.set(CURLOPT_NOSIGNAL, true)
+        handle.set(CURLOPT_MAIL_FROM, "<\(from)>")
+        handle.set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
+        if let login {
+            handle.set(CURLOPT_USE_SSL, Int(CURLUSESSL_ALL.rawValue))
+            handle.set(CURLOPT_USERNAME, login.user)
+            handle.set(CURLOPT_PASSWORD, login.password)
+        } else if server.hasPrefix(bytes: "smtp:") {
+            // Opportunistic TLS (RFC 7435): a local relay often has a self-signed certificate, and plain text would be accepted too.
+            handle.set(CURLOPT_USE_SSL, Int(CURLUSESSL_TRY.rawValue))
+            handle.set(CURLOPT_SSL_VERIFYPEER, false)
+            handle.set(CURLOPT_SSL_VERIFYHOST, 0)
+        }
+        handle.set(CURLOPT_UPLOAD, true)
+        ccurl_set_data_function(handle.pointer, CURLOPT_READFUNCTION) { bytes, size, count, context in
+            guard let unsent = context?.assumingMemoryBound(to: ArraySlice<UInt8>.self) else { return 0 }
+            let piece = unsent.pointee.prefix(size * count)
+            UnsafeMutableRawBufferPointer(start: bytes, count: piece.count).copyBytes(from: piece)
+            unsent.pointee.removeFirst(piece.count)
+            return piece.count
+        }
+    }
+}

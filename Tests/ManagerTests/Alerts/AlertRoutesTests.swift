@@ -1,0 +1,142 @@
+import HTTP
+import Model
+import Platform
+import Store
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Manager
+
+@Suite(.timeLimit(.minutes(15))) struct AlertRoutesTests {
+    /// The API and the loop of a leader whose rounds the test runs, with a receiver in memory.
+    private final class Leader: Sendable {
+        let cluster: TestCluster
+        let sent = Mutex<[String]>([])
+        let failure = Mutex<String?>(nil)
+
+        init() async throws {
+            cluster = try await TestCluster()
+            beginTerm()
+        }
+
+        func beginTerm() {
+            let sender = AlertSender { [unowned self] formats in
+                let failure = failure.withLock { $0 }
+                if failure == nil { sent.withLock { $0.append(formats.message.title) } }
+                return failure
+            }
+            let loop = AlertLoop(
+                store: cluster.store, proposer: cluster.proposer, members: cluster.members, clock: cluster.time,
+                sender: sender
+            ) { .init() }
+            cluster.members.set(loop)
+        }
+
+        func run(seconds: Int) async throws {
+            for _ in 0..<seconds / 2 {
+                cluster.time.advance(by: .seconds(2))
+                try await cluster.members.alertLoop?.round()
+            }
+        }
+
+        @discardableResult
+        func call(_ method: HTTPMethod, _ path: String = "", _ body: String = "", as token: String? = nil) async throws
+            -> TestAPI.Answer
+        {
+            let api = ClusterAPI(store: cluster.store, proposer: cluster.proposer, operations: cluster.members) {
+                [cluster] in cluster.time.wall
+            }
+            var request = HTTPRequest(method, "/cluster/alerts" + path, body: HTTPBody(body))
+            request.headers[AccessToken.callerField] = token
+            let response = try await api.router().respond(to: request)
+            return TestAPI.Answer(status: response.status.code, bytes: try await response.body.collect(upTo: 1 << 20))
+        }
+
+        func alerts(as token: String? = nil) async throws -> [Alert] {
+            try await call(.get, as: token).decode([Alert].self)
+        }
+    }
+
+    private static let hook =
+        #"{"Name": "hook", "Type": "webhook", "URL": "https://hooks.test/s3cret", "Password": "s3cret"}"#
+
+    @Test func aTokenWithLabelsSeesOnlyTheAlertsOfItsObjects() async throws {
+        let leader = try await Leader()
+        try await leader.cluster.addNode("n1", state: .down)
+        for team in ["a", "b"] {
+            try await leader.cluster.addService(team)
+            try await leader.cluster.change(Service.self, team) {
+                ($0.spec.labels, $0.updateStatus) = (["team": team], UpdateStatus(state: "paused"))
+            }
+        }
+        let policy = AccessPolicy(rules: [.init(kind: .service, access: .read, labels: ["team=a"])])
+        try await leader.cluster.write {
+            try $0.put(AccessToken(id: "t", createdAt: start, name: "t", hash: "", policy: policy))
+        }
+        #expect(try await leader.alerts().map(\.object.name) == ["n1", "a", "b"])
+        #expect(try await leader.alerts(as: "t").map(\.object.name) == ["a"])
+    }
+
+    @Test func theNextLeaderKeepsTheBeginningAndSendsOnlyTheEnd() async throws {
+        let leader = try await Leader()
+        try await leader.call(.post, "/receivers", Self.hook)
+        try await leader.cluster.addNode("n1", state: .down)
+        try await leader.run(seconds: 20)
+        let before = try await leader.alerts()
+        leader.beginTerm()
+        try await leader.run(seconds: 20)
+        #expect(try await leader.alerts() == before)
+        try await leader.cluster.change(Node.self, "n1") { $0.status.state = .ready }
+        try await leader.run(seconds: 20)
+        #expect(leader.sent.withLock { $0 } == ["Critical: node-down n1", "Resolved: node-down n1"])
+    }
+
+    @Test func aFailingReceiverIsAnAlertUntilATestReachesIt() async throws {
+        let leader = try await Leader()
+        try await leader.call(.post, "/receivers", Self.hook)
+        leader.failure.withLock { $0 = "it answers with the status 500" }
+        try await leader.cluster.addNode("n1", state: .down)
+        try await leader.run(seconds: 60)
+        #expect(try await leader.alerts().map(\.kind) == ["node-down", "receiver-failing"])
+        let listed = try await leader.call(.get, "/receivers").text
+        #expect(listed.contains("status 500") && listed.contains("hooks.test") && !listed.contains("s3cret"))
+        await #expect(throws: HTTPError.self) { try await leader.call(.post, "/receivers/hook/test") }
+        leader.failure.withLock { $0 = nil }
+        try await leader.call(.post, "/receivers/hook/test")
+        #expect(try await leader.alerts().map(\.kind) == ["node-down"])
+    }
+
+    @Test func aSilencedAlertStaysInTheList() async throws {
+        let leader = try await Leader()
+        try await leader.cluster.addNode("n1", state: .down)
+        try await leader.call(.post, "/silences", #"{"Match": "node-down", "Seconds": 60}"#)
+        #expect(try await leader.alerts().map(\.silencedUntil) == [start + .seconds(60)])
+        try await leader.run(seconds: 60)
+        #expect(try await leader.alerts().map(\.silencedUntil) == [nil])
+        #expect(try await leader.call(.get, "/silences").decode([AlertSilence].self).isEmpty)
+    }
+
+    @Test(arguments: [
+        ("/silences", #"{"Match": "*", "Seconds": 9223372036854775807}"#),
+        ("/silences", #"{"Match": "", "Seconds": 1}"#),
+        ("/receivers", #"{"Name": "a/b", "Type": "ntfy", "URL": "https://x.test/s3cret"}"#),
+        ("/receivers", #"{"Name": "a", "Type": "slack", "URL": "file:///s3cret"}"#),
+        ("/receivers", #"{"Name": "a", "Type": "ping", "URL": "https://me:s3cret@x.test/"}"#),
+        ("/receivers", #"{"Name": "a", "Type": "ntfy", "URL": "https://x.test/", "Password": "s3cret\r\nX: y"}"#),
+        (
+            "/receivers",
+            #"{"Name": "a", "Type": "mail", "URL": "smtp://me:s3cret@x.test", "From": "a@x", "To": ["b@x"]}"#
+        ),
+        (
+            "/receivers",
+            #"{"Name": "a", "Type": "mail", "URL": "smtp://x.test", "From": "a@x", "To": ["b@x>\r\nDATA"]}"#
+        ),
+        ("/receivers", #"{"Name": "a", "Type": "mail", "URL": "smtp://x.test", "From": "a@x"}"#),
+    ])
+    func invalidSettingsAreRefusedWithoutQuotingSecrets(path: String, body: String) async throws {
+        let leader = try await Leader()
+        let refusal = await #expect(throws: Refusal.self) { try await leader.call(.post, path, body) }
+        #expect(refusal?.code == .invalid && refusal?.description.contains("s3cret") == false)
+    }
+}
