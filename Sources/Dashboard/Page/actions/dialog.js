@@ -1,0 +1,137 @@
+// The dialog of every action: its fields, its plan, the command that does the same, and then its progress.
+
+import { markChanged } from '../cluster/state.js';
+import { closeDialog, openDialog } from '../ui/dialog.js';
+import { redraw } from '../ui/draw.js';
+import { h, withText } from '../ui/element.js';
+import { capitalized, errorText } from '../ui/format.js';
+import { button, command, loading, notice, select, status, warnings } from '../ui/parts.js';
+
+/**
+ * @typedef {object} Action
+ * @property {string} title
+ * @property {string} verb The label of the button that starts it.
+ * @property {boolean} [isDestructive]
+ * @property {Field[]} [fields]
+ * @property {(values: Labels) => string} command
+ * @property {(values: Labels) => Promise<Plan>} plan Changes nothing.
+ */
+/**
+ * @typedef {object} Field
+ * @property {string} name
+ * @property {string} label
+ * @property {string} [value]
+ * @property {[value: string, title: string][]} [options]
+ * @property {Record<string, unknown>} [input] Attributes of its input element.
+ */
+/**
+ * @typedef {object} Plan
+ * @property {Child} view
+ * @property {string[]} [warnings]
+ * @property {() => Promise<() => Progress>} [apply] Does what was planned. Absent if there is nothing to do.
+ */
+/** @typedef {State & {view?: Child}} Progress It is computed in each draw. The tone is `busy` until the end. */
+
+const TYPING_PAUSE_MS = 250;
+
+/** @param {Action} action */
+export function openAction(action) {
+  const run = new ActionRun(action);
+  openDialog(() => run.view());
+}
+
+/**
+ * A button that opens an action.
+ * @param {string} label
+ * @param {() => Action} action
+ * @param {Parameters<button>[2]} [options]
+ */
+export const actionButton = (label, action, options) => button(label, () => openAction(action()), options);
+
+/** @param {Progress} progress */
+const progressView = (progress) => [h('p.outcome', { role: 'status' }, status(progress)), progress.view];
+
+class ActionRun {
+  /** @param {Action} action */
+  constructor(action) {
+    this.action = action;
+    this.values = Object.fromEntries((action.fields ?? []).map((field) =>
+      [field.name, field.value ?? field.options?.[0]?.[0] ?? '']));
+    /** @type {Plan | undefined} */
+    this.plan = undefined;
+    /** @type {(() => Progress) | undefined} */
+    this.progress = undefined;
+    this.problem = '';
+    /** While a plan is made or applied, the one that is shown cannot be applied. */
+    this.isBusy = true;
+    this.timer = 0;
+    this.replan(0);
+  }
+
+  /** @param {number} delayMs @param {string} [problem] Why the last plan was not applied. */
+  replan(delayMs, problem = '') {
+    clearTimeout(this.timer);
+    this.isBusy = true;
+    const timer = setTimeout(async () => {
+      const outcome = await this.action.plan({ ...this.values })
+        .then((plan) => ({ plan, problem }), (error) => ({ plan: undefined, problem: errorText(error) }));
+      if (timer === this.timer) Object.assign(this, outcome, { isBusy: false });
+      redraw();
+    }, delayMs);
+    this.timer = timer;
+    redraw();
+  }
+
+  async apply() {
+    if (this.isBusy || !this.plan?.apply) return;
+    this.isBusy = true;
+    redraw();
+    try {
+      this.progress = await this.plan.apply();
+      markChanged('action');
+    } catch (error) {
+      // The object may have changed since the plan, so the user gets a new one.
+      this.replan(0, errorText(error));
+    }
+  }
+
+  view() {
+    const { action, plan } = this;
+    const progress = this.progress?.();
+    const onsubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (progress) closeDialog();
+      else this.apply();
+    };
+    return h('form.action', { onsubmit },
+      h('h2', { id: 'dialog-title' }, action.title),
+      h('div.body', { tabindex: 0 }, progress ? progressView(progress) : [
+        action.fields?.map((field) => this.field(field)),
+        h('div', { role: 'alert' }, this.problem && notice('bad', capitalized(this.problem))),
+        plan ? h('div', { 'aria-busy': `${this.isBusy}` }, h('h3', 'Plan'), plan.view, warnings(plan.warnings))
+          : this.isBusy && loading(),
+      ]),
+      command(action.command(this.values)),
+      h('footer',
+        !progress && button('Cancel', closeDialog),
+        progress?.tone === 'busy' && h('span.muted', 'It goes on if you close this.'),
+        // The same element in both phases, and never `disabled`, so that it keeps the focus.
+        h('button.primary', {
+          class: !progress && action.isDestructive && 'destructive',
+          'aria-disabled': `${!progress && (this.isBusy || !plan?.apply)}`,
+        }, progress ? 'Close' : action.verb)));
+  }
+
+  /** @param {Field} field */
+  field({ name, label, options, input }) {
+    const accept = (/** @type {string} */ value) => {
+      this.values[name] = value;
+      this.replan(options ? 0 : TYPING_PAUSE_MS);
+    };
+    const props = { value: this.values[name], name };
+    const onfocus = (/** @type {{target: HTMLInputElement}} */ { target }) =>
+      target.type === 'number' && target.select();
+    return h('label.field', h('span', label), options ? select(props, options, accept)
+      : h('input', { ...props, ...input, autocomplete: 'off', onfocus, oninput: withText(accept) }));
+  }
+}

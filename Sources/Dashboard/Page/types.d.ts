@@ -1,0 +1,173 @@
+// Types that the JSDoc comments share. `Api` has those fields of Sources/Model that the page reads.
+
+type Child = import('./ui/element.js').Child;
+type Children = Child[];
+type Labels = Record<string, string>;
+type Tone = 'good' | 'busy' | 'warning' | 'bad' | 'idle';
+interface State { tone: Tone; text: string }
+interface Query<T> { value?: T; error?: Error }
+
+interface JSON { rawJSON(text: string): unknown }
+
+/** xterm.js, as far as its versions 3 and 5 agree. Version 3 has `on`, and version 5 `onData`. */
+declare class Terminal {
+  constructor(options: object);
+  cols: number;
+  rows: number;
+  open(parent: HTMLElement): void;
+  write(text: string): void;
+  resize(columns: number, rows: number): void;
+  focus(): void;
+  dispose(): void;
+  on(event: 'data', listener: (text: string) => void): void;
+  onData?(listener: (text: string) => void): void;
+}
+
+declare namespace Api {
+  type Access = 'read' | 'write' | 'admin';
+  interface Rule { kind: string; access: Access; labels?: string[]; prefix?: string; key?: string }
+  interface Caller { Name: string; ReadOnly: boolean; Policy?: { rules: Rule[] } }
+
+  interface Change {
+    Kind?: 'node' | 'service' | 'release' | 'task'; Set?: any[]; Removed?: string[];
+    Mark?: 'overview' | 'complete'; Stale?: string[]; Leader?: string;
+  }
+
+  interface Stored { ID: string; Version: { Index: number }; CreatedAt: string; UpdatedAt: string }
+
+  interface Node extends Stored {
+    Spec: { Labels?: Labels; Role: string; Availability: 'active' | 'pause' | 'drain' };
+    Description: {
+      Hostname: string;
+      Platform: { OS?: string; Architecture?: string };
+      Resources: { NanoCPUs?: number; MemoryBytes?: number };
+      Engine: { EngineVersion: string };
+    };
+    Status: { State: string; Message?: string; Addr?: string };
+    ManagerStatus?: { Leader?: boolean; Reachability: string };
+  }
+
+  interface ServiceSpec {
+    Name: string;
+    Labels?: Labels;
+    Mode?: { Replicated?: { Replicas?: number }; Global?: {}; ReplicatedJob?: {}; GlobalJob?: {} };
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: string;
+        Mounts?: { Type?: string; Source?: string; Target: string }[];
+        Secrets?: { SecretName: string }[];
+        Configs?: { ConfigName: string }[];
+      };
+      RestartPolicy?: { Condition?: string };
+      Placement?: { Constraints?: string[] };
+      ForceUpdate?: number;
+    };
+  }
+
+  interface Service extends Stored {
+    Spec: ServiceSpec;
+    Endpoint: { Ports?: { PublishedPort?: number; TargetPort: number; Protocol?: string }[] };
+    UpdateStatus?: { State: string; StartedAt?: string; Message?: string; AwaitsPromotion?: boolean };
+    ServiceStatus: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number; VolumeWaits?: string[] };
+    JobRuns?: JobRun[];
+  }
+
+  interface ServiceVersion extends Stored {
+    Number: number; Spec: ServiceSpec; Author?: string; Reason: string;
+    Worked?: boolean; Present?: boolean; Missing?: string[];
+  }
+
+  interface Step {
+    Action: 'create' | 'replace' | 'stop' | 'stay' | 'wait';
+    Task: string; Node?: string; FormerNode?: string; Reason?: string; AfterPromotion?: boolean;
+  }
+  interface ServicePlan { Steps: Step[]; Warnings: string[]; Image?: string }
+
+  /** As the stream of changes has it. */
+  interface Task {
+    ID: string; ServiceID: string; NodeID?: string; Slot?: number; State: string; DesiredState: string;
+    Since: string; CreatedAt: string; Err?: string; ExitCode?: number; Unhealthy?: boolean;
+  }
+
+  interface TaskDetail extends Stored {
+    Spec: ServiceSpec['TaskTemplate'];
+    Status: { FailedCheck?: string; ContainerStatus?: { ContainerID?: string } };
+    NetworksAttachments?: { Network: { Spec: { Name: string } }; Addresses: string[] }[];
+    BoundVolumes?: string[];
+  }
+
+  interface Placement { Nodes: { NodeID: string; Node: string; Rank?: number; Reasons: string[] }[] }
+
+  interface Release extends Stored {
+    Stack: string; Number: number; Origin: number; Author?: string; Reason: string; Labels?: Labels;
+    State: 'applying' | 'settling' | 'done' | 'failed' | 'replaced';
+    Source?: { Commit: string; Branch?: string }; Failure?: string; Successor?: number;
+  }
+  interface ReleaseProgress { Release: Release; Lines: { Text: string; Warning: boolean }[] }
+
+  interface Remark { File?: string; Line?: number; Message: string }
+  interface Difference { Path: string; Text: string }
+  interface StackChange {
+    Action: 'create' | 'update' | 'remove' | 'keep'; Kind: string; Name: string;
+    Differences?: Difference[]; Steps?: Step[];
+  }
+  interface StackPlan { Errors?: Remark[]; Warnings?: Remark[]; Changes?: StackChange[]; Release?: unknown }
+
+  interface JobRun {
+    Number: number; Cause: string; State: string; StartedAt: string; EndedAt?: string;
+    Message?: string; TaskID?: string; Parameters?: Labels;
+  }
+  interface Job { ID: string; Name: string; Schedule?: string; NextRun?: string; Parameters?: string; Runs: JobRun[] }
+
+  interface Alert {
+    ID: string; Kind: string; Severity: 'critical' | 'warning'; Since: string; Reason: string;
+    Object: { Type: string; ID: string; Name: string; Stack?: string };
+    Action?: string; Command?: string; SilencedUntil?: string;
+  }
+
+  interface Usage {
+    ID: string; NanoCPUs?: number; CPULimit?: number; MemoryBytes?: number; MemoryLimit?: number;
+    Requests?: number; Errors?: number;
+  }
+  type Figure = 'NanoCPUs' | 'MemoryBytes' | 'DiskBytes' | 'ReceivedBytes' | 'SentBytes' | 'Requests' | 'Errors';
+  type Series = { ID: string } & Partial<Record<Figure, (number | null)[]>>;
+  interface History { Start: string; StepSeconds: number; Series: Series[] }
+
+  interface Route {
+    Route: string; URL: string; ServiceID: string; Service: string; Tasks: string[];
+    Redirect?: string; Maintenance: boolean; Problem?: string;
+    Certificate?: { Issuer: string; ExpiresAt?: string; Problem?: string };
+  }
+
+  interface Volume {
+    Name: string; Driver: string; NodeID: string; Node: string; Size?: number; Status: string; Users: string[];
+    Labels?: Labels; Copies?: { Node: string; Age?: number; Status: string }[]; Warning?: string;
+  }
+  interface VolumeOperation {
+    ID: string; Kind: string; Volumes: string[]; Slots: string[]; Source: string; Target: string;
+    Phase: 'waiting' | 'copying' | 'stopping' | 'finishing' | 'done' | 'failed';
+    Error?: string; Size?: number; Received?: number;
+  }
+  interface Snapshot { ID: string; Name?: string; Kind: string; CreatedAt: string }
+  interface VolumeBackup extends Stored {
+    BackupID: string; Hostname: string; Method: string; Volume: { Size?: number };
+  }
+  interface Backup { ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[] }
+  interface Backups { Settings?: { Schedule?: string }; NextAt?: string; Backups: Backup[]; Warnings: string[] }
+
+  interface Image { Id: string; RepoTags: string[]; Size: number; Nodes: string[] }
+  interface DiskUse {
+    LayersSize: number;
+    Containers?: { SizeRw?: number }[];
+    Volumes?: { UsageData?: { Size: number } }[];
+    BuildCache?: { Size: number }[];
+  }
+  interface File extends Stored { Spec: { Name: string; Labels?: Labels; Data?: string } }
+  interface Key { Key: string; Value: string | null; ModifyIndex: number; Session?: string }
+  interface Instance {
+    Node: { Node: string; Address: string };
+    Service: { ID: string; Address: string; Port: number };
+    Checks: { Status: string; Output: string }[];
+  }
+  interface Event { Type: string; Action: string; Actor: { ID: string; Attributes?: Labels }; timeNano: number }
+}

@@ -1,0 +1,121 @@
+// An editor for a Compose file, with errors at their line and the plan beside it.
+
+import { actionButton } from '../actions/dialog.js';
+import { changeList, deployStack } from '../actions/stack.js';
+import { exactly, path, send } from '../cluster/client.js';
+import { releasesOf } from '../cluster/objects.js';
+import { query } from '../cluster/query.js';
+import { href } from '../ui/address.js';
+import { redraw, retain } from '../ui/draw.js';
+import { h, withText } from '../ui/element.js';
+import { header, link, loaded, notice } from '../ui/parts.js';
+
+const TYPING_PAUSE_MS = 400;
+const EXAMPLE = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]';
+
+/** @typedef {{name: string, text: string, variables: string, prunes: boolean}} Draft */
+
+/** @type {Map<string, Draft>} By the stack in the address. Only in memory, because a file may contain secrets. */
+const drafts = new Map();
+
+/** @param {string} [stack] */
+export function deployView(stack = '') {
+  const draft = drafts.get(stack) ?? { name: stack, text: '', variables: '', prunes: false };
+  drafts.set(stack, draft);
+  const editor = retain(`editor ${stack}`, () => ({ planned: { ...draft }, timer: 0 }));
+  const edit = (/** @type {Partial<Draft>} */ change) => {
+    Object.assign(draft, change);
+    clearTimeout(editor.timer);
+    editor.timer = setTimeout(() => {
+      editor.planned = { ...draft };
+      redraw();
+    }, TYPING_PAUSE_MS);
+    redraw();
+  };
+  retain(`text ${stack}`, () => deployedText(stack).then((text) => draft.text || edit({ text })));
+  const plan = editor.planned.text.trim() && editor.planned.name ? planOf(editor.planned) : undefined;
+  const isCurrent = JSON.stringify(draft) === JSON.stringify(editor.planned);
+  const ready = isCurrent && plan?.value?.Release && plan.value.Changes?.length ? plan.value : undefined;
+  return [
+    header(stack ? `Deploy ${stack}` : 'Deploy a stack', {
+      parents: [stack ? link(href('stacks', stack), stack) : link(href('stacks'), 'Stacks')],
+      tools: ready
+        && actionButton('Deploy', () => deployStack(draft.name, ready, draft.prunes), { key: 'd', isPrimary: true }),
+    }),
+    h('div.deploy',
+      h('div', fields(draft, edit), textEditor(draft.text, plan?.value, (text) => edit({ text }))),
+      h('section.card', { 'aria-busy': `${!isCurrent}` }, h('h2', 'Plan'),
+        plan ? loaded(plan, planView)
+          : h('p.muted', 'Name the stack and paste its Compose file. Nothing changes until you deploy.'))),
+  ];
+}
+
+/**
+ * The text of the newest release. Only a release that was deployed as text has one.
+ * @param {string} stack
+ */
+async function deployedText(stack) {
+  const [release] = releasesOf(stack);
+  if (!release) return '';
+  const route = path`/cluster/stacks/${stack}/releases/${release.Number}/compose`;
+  return send('GET', route).then((response) => response.text(), () => '');
+}
+
+/** @param {Draft} draft @returns {Query<Api.StackPlan>} */
+function planOf(draft) {
+  const assignments = [...draft.variables.matchAll(/(\w+)=(\S*)/g)].map(([, name, value]) => [name, value]);
+  const body = { Compose: draft.text, Variables: Object.fromEntries(assignments), Prune: draft.prunes };
+  const load = () => exactly('POST', path`/cluster/stacks/${draft.name}/plan`, body);
+  return query(`plan ${JSON.stringify(draft)}`, { load, on: ['release'], everyMs: Infinity });
+}
+
+/** @param {Draft} draft @param {(change: Partial<Draft>) => void} edit */
+function fields(draft, edit) {
+  const openFile = async (/** @type {{target: HTMLInputElement}} */ { target }) => {
+    const text = await target.files?.[0]?.text();
+    target.value = '';
+    if (text) edit({ text });
+  };
+  return h('div.toolbar',
+    h('label.field', h('span', 'Stack'),
+      h('input', { value: draft.name, oninput: withText((name) => edit({ name })) })),
+    h('label.field.spread', h('span', 'Variables'), h('input', {
+      value: draft.variables, placeholder: 'TAG=2 MODE=fast', oninput: withText((variables) => edit({ variables })),
+    })),
+    h('label.button', 'Open a file', h('input.unseen', { type: 'file', accept: '.yaml,.yml', onchange: openFile })),
+    h('label.check',
+      h('input', { type: 'checkbox', checked: draft.prunes, onchange: () => edit({ prunes: !draft.prunes }) }),
+      'Remove services that are not in the file'));
+}
+
+/** @param {string} text @param {Api.StackPlan | undefined} plan @param {(text: string) => void} accept */
+function textEditor(text, plan, accept) {
+  const isNamed = (/** @type {Api.Remark[] | undefined} */ remarks, /** @type {number} */ line) =>
+    remarks?.some(({ Line }) => Line === line);
+  const numbers = text.split('\n').map((_, index) => index + 1);
+  return h('div.editor.card',
+    h('div.gutter', { 'aria-hidden': 'true' }, numbers.map((line) =>
+      h('div', { class: isNamed(plan?.Errors, line) ? 'bad' : isNamed(plan?.Warnings, line) && 'warning' }, line))),
+    h('textarea', {
+      'aria-label': 'Compose file', placeholder: EXAMPLE, spellcheck: 'false', autocapitalize: 'off', wrap: 'off',
+      rows: numbers.length + 1, value: text, oninput: withText(accept),
+    }));
+}
+
+/** @param {Api.StackPlan} plan */
+function planView({ Errors = [], Warnings = [], Changes = [] }) {
+  /** @param {Tone} tone @param {Api.Remark[]} remarks */
+  const list = (tone, remarks) => remarks.map(({ Line, Message }) => notice(tone,
+    Line && h('button.line', { type: 'button', onclick: () => selectLine(Line) }, `Line ${Line}`), ' ', Message));
+  return [list('bad', Errors), list('warning', Warnings), !Errors.length && changeList(Changes)];
+}
+
+/** @param {number} line Counted from 1. */
+function selectLine(line) {
+  const field = /** @type {HTMLTextAreaElement} */ (document.querySelector('.editor textarea'));
+  const lines = field.value.split('\n');
+  const end = lines.slice(0, line).join('\n').length;
+  field.focus({ preventScroll: true });
+  field.setSelectionRange(end - (lines[line - 1]?.length ?? 0), end);
+  document.querySelector('.gutter')?.children[line - 1]?.scrollIntoView({ block: 'center' });
+}

@@ -1,0 +1,40 @@
+// A table of tasks, as a service and a node show it.
+
+import { isLive, nodeName, rank, taskName, taskState } from '../../cluster/objects.js';
+import { cluster } from '../../cluster/state.js';
+import { href, parameter, setParameters } from '../../ui/address.js';
+import { h } from '../../ui/element.js';
+import { button, link, loading, status, time } from '../../ui/parts.js';
+import { table } from '../../ui/table.js';
+
+/** @param {string | undefined} id */
+export const nodeLink = (id) => (id && cluster.node.get(id) ? link(href('nodes', id), nodeName(id)) : nodeName(id));
+
+/**
+ * The tasks that run or are about to, and on request those that have ended.
+ * @param {Api.Task[]} tasks
+ */
+export function taskSection(tasks) {
+  const live = tasks.filter(isLive);
+  const showsAll = parameter('tasks') === 'all';
+  const toggle = () => setParameters({ tasks: showsAll ? '' : 'all' });
+  return h('section', { key: 'Tasks' },
+    h('div.heading', h('h2', 'Tasks'), live.length < tasks.length
+      && button(showsAll ? 'Hide ended tasks' : `Show ${tasks.length - live.length} ended`, toggle, { key: 'e' })),
+    !cluster.hasTasks ? loading() : table({
+      name: 'Tasks', rows: showsAll ? tasks : live, key: ({ ID }) => ID, whenEmpty: 'No task runs.',
+      columns: [
+        { title: 'Task', width: 14, sort: taskName, cell: (task) => link(href('tasks', task.ID), taskName(task)) },
+        {
+          title: 'State', width: 9, sort: (task) => -rank(taskState(task).tone),
+          cell: (task) => status(taskState(task)),
+        },
+        { title: 'Node', width: 10, sort: (task) => nodeName(task.NodeID), cell: (task) => nodeLink(task.NodeID) },
+        {
+          title: 'Since', width: 8, class: 'minor', sort: ({ Since }) => Date.parse(Since),
+          cell: ({ Since }) => time(Since),
+        },
+        { title: 'Reason', class: 'minor wrap', cell: (task) => task.Err },
+      ],
+    }));
+}

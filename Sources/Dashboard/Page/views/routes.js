@@ -1,0 +1,52 @@
+// Routes and their certificates.
+
+import { routes, usage } from '../cluster/lists.js';
+import { href } from '../ui/address.js';
+import { count, relative, rounded, UNKNOWN } from '../ui/format.js';
+import { filterField, header, link, loaded, muted, status, warnings } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+import { routeLink } from './parts/service-table.js';
+
+export function routesView() {
+  const used = usage('routes');
+  /**
+   * @param {string} title
+   * @param {'Requests' | 'Errors'} figure
+   * @returns {import('../ui/table.js').Column<Api.Route>}
+   */
+  const rate = (title, figure) => ({
+    title, width: 7, class: 'number minor', sort: ({ Route }) => used.get(Route)?.[figure],
+    cell: ({ Route }) => (used.has(Route) ? `${rounded(used.get(Route)?.[figure] ?? 0)}/s` : UNKNOWN),
+  });
+  return [header('Routes', { tools: filterField() }), loaded(routes(), ({ Routes, Warnings }) => [
+    warnings(Warnings),
+    table({
+      name: 'Routes', rows: Routes, key: (route) => `${route.Route} ${route.ServiceID}`,
+      text: (route) => `${route.URL} ${route.Service}`,
+      whenEmpty: 'There are no routes. The label martlet.route gives a service a host name with HTTPS.',
+      columns: [
+        { title: 'Service', width: 11, cell: ({ Service }) => link(href('services', Service), Service) },
+        { title: 'Address', sort: (route) => route.URL, cell: routeLink },
+        { title: 'State', class: 'wrap', cell: (route) => status(routeState(route)) },
+        { title: 'Certificate', class: 'minor wrap', cell: certificate },
+        rate('Requests', 'Requests'),
+        rate('Failed', 'Errors'),
+      ],
+    }),
+  ])];
+}
+
+/** @param {Api.Route} route @returns {State} */
+function routeState({ Problem, Maintenance, Redirect, Tasks }) {
+  if (Problem) return { tone: 'bad', text: Problem };
+  if (Maintenance) return { tone: 'warning', text: 'maintenance' };
+  if (Redirect) return { tone: 'idle', text: `redirects to ${Redirect}` };
+  return { tone: Tasks.length ? 'good' : 'bad', text: count(Tasks.length, 'task') };
+}
+
+/** @param {Api.Route} route */
+function certificate({ Certificate }) {
+  if (!Certificate) return UNKNOWN;
+  if (Certificate.Problem) return status({ tone: 'warning', text: Certificate.Problem });
+  return [Certificate.Issuer, Certificate.ExpiresAt && muted(`, expires ${relative(Certificate.ExpiresAt)}`)];
+}

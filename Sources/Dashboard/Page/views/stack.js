@@ -1,0 +1,61 @@
+// One stack: its services, logs and releases.
+
+import { actionButton } from '../actions/dialog.js';
+import { rollBackStack, rollbackTargets } from '../actions/stack.js';
+import { path } from '../cluster/client.js';
+import { releasesOf, releaseState, servicesOf, stackOf, stackState } from '../cluster/objects.js';
+import { may } from '../cluster/rights.js';
+import { logPane } from '../logs/pane.js';
+import { href } from '../ui/address.js';
+import { h } from '../ui/element.js';
+import { header, link, muted, notFound, status, tabs, time } from '../ui/parts.js';
+import { table } from '../ui/table.js';
+import { concernList, concerns } from './parts/concerns.js';
+import { serviceTable } from './parts/service-table.js';
+import { deployLink } from './stacks.js';
+
+/** @param {string} stack @param {string} part */
+export function stackView(stack, part) {
+  const services = servicesOf(stack);
+  if (!services.length && !releasesOf(stack).length) return notFound('stack', stack);
+  const mayChange = services.every(({ Spec }) => may('write', 'service', Spec.Labels));
+  const mayRollBack = mayChange && rollbackTargets(stack).length > 0;
+  const own = concerns().filter(({ service, alert }) =>
+    (service ? stackOf(service) : alert?.Object.Type === 'stack' && alert.Object.Name) === stack);
+  return [
+    header(stack, {
+      parents: [link(href('stacks'), 'Stacks')],
+      state: stackState(stack),
+      tools: [
+        mayRollBack && actionButton('Roll back', () => rollBackStack(stack), { key: 'b' }),
+        mayChange && deployLink(stack),
+      ],
+    }),
+    tabs(href('stacks', stack), part, [['', 'Services', 'o'], ['logs', 'Logs', 'l'], ['releases', 'Releases', 'v']]),
+    !part && [concernList(own), serviceTable(services)],
+    part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`)),
+    part === 'releases' && releaseTable(stack, mayRollBack),
+  ];
+}
+
+/** @param {string} stack @param {boolean} mayRollBack */
+function releaseTable(stack, mayRollBack) {
+  /** @param {Api.Release} release */
+  const description = ({ Reason, Source, Failure }) =>
+    [Reason, Source && muted(` ${Source.Commit.slice(0, 8)}`), Failure && h('p.muted', Failure)];
+  return table({
+    name: 'Releases', rows: releasesOf(stack), key: ({ ID }) => ID, whenEmpty: 'This stack has no releases.',
+    columns: [
+      { title: 'Release', width: 6, cell: (release) => `#${release.Number}` },
+      { title: 'State', width: 8, cell: (release) => status(releaseState(release)) },
+      { title: 'Reason', class: 'wrap minor', cell: description },
+      { title: 'By', width: 10, class: 'minor', cell: (release) => release.Author },
+      { title: 'Made', width: 8, cell: (release) => time(release.CreatedAt) },
+      mayRollBack && {
+        title: 'Action', width: 8, class: 'number',
+        cell: (release) => rollbackTargets(stack).includes(release)
+          && actionButton('Return to it', () => rollBackStack(stack, release.Number)),
+      },
+    ],
+  });
+}

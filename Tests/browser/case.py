@@ -1,0 +1,85 @@
+"""The base of the browser tests. Each test has a page that is logged in, and fails on any script error in it."""
+
+import os
+import re
+import unittest
+
+from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import expect
+
+from dashboard import Dashboard, chromium, ctl
+
+# Waits end as soon as their condition holds. The limit is for a busy machine.
+TIMEOUT_MS = 90_000
+WIDE = {"width": 1360, "height": 850}
+PHONE = {"width": 390, "height": 800}
+
+expect.set_options(timeout=TIMEOUT_MS)
+
+
+class PageTest(unittest.TestCase):
+    def setUp(self):
+        self.log_in(Dashboard())
+
+    def log_in(self, dashboard):
+        self.dashboard = dashboard
+        self.addCleanup(dashboard.stop)
+        context = chromium().new_context(viewport=WIDE, reduced_motion="reduce")
+        self.addCleanup(context.close)
+        context.set_default_timeout(TIMEOUT_MS)
+        self.page = context.new_page()
+        self.main = self.page.locator("main")
+        self.dialog = self.page.get_by_role("dialog")
+        errors = []
+        self.page.on("pageerror", lambda error: errors.append(error.stack))
+        self.page.on("console", lambda line: "Content Security Policy" in line.text and errors.append(line.text))
+        self.addCleanup(lambda: self.assertEqual(errors, []))
+        self.page.goto(dashboard.link())
+        self.expect_title("Overview")
+
+    def open(self, address, title=None):
+        self.page.goto(f"{self.dashboard.address}#/{address}")
+        if title:
+            self.expect_title(title)
+
+    def expect_title(self, title):
+        expect(self.page.get_by_role("heading", level=1)).to_have_text(title)
+
+    def button(self, name):
+        return self.main.get_by_role("button", name=name, exact=True)
+
+    def row(self, text):
+        return self.main.get_by_role("row").filter(has_text=text)
+
+    def deploy(self, name, *options, script=None, wait=True):
+        """Creates a service that is removed after the test, by default with a web server."""
+        self.addCleanup(ctl, "service", "rm", name)
+        ctl("service", "deploy", name, "--image", "web:1", "--update-monitor", "1s", *options,
+            *([] if wait else ["--detach"]), *(["--", "sh", "-c", script] if script else []))
+
+    def confirm(self, verb, plan, command, outcome="Done"):
+        """Checks the plan and the command in the dialog, starts the action, and follows it to its end."""
+        expect(self.dialog.locator("[aria-busy=false]")).to_contain_text(re.compile(plan))
+        expect(self.dialog.locator(".command code")).to_have_text(re.compile(f"^clusterctl {command}$"))
+        name = self._testMethodName.removeprefix("test_")
+        self.inspect(f"plan-{name}-{verb}")
+        self.dialog.get_by_role("button", name=verb, exact=True).click()
+        expect(self.dialog.get_by_role("status")).to_contain_text(outcome)
+        self.inspect(f"outcome-{name}-{verb}")
+        self.dialog.get_by_role("button", name="Close").click()
+        expect(self.dialog).to_be_hidden()
+
+    def inspect(self, name):
+        """Checks what is shown with axe-core and for sideways scrolling: wide and light, then narrow and dark."""
+        expect(self.page.locator(".loading:not(.empty)")).to_have_count(0)
+        for size, scheme in (PHONE, "dark"), (WIDE, "light"):
+            self.page.set_viewport_size(size)
+            self.page.emulate_media(color_scheme=scheme)
+            if folder := os.environ.get("SCREENSHOTS"):
+                self.page.screenshot(path=f"{folder}/{re.sub('[^a-z]+', '-', name.lower())}-{scheme}.png")
+            findings = [
+                f"{finding['id']}: {finding['nodes'][0]['html']}"
+                for finding in Axe().run(self.page).response["violations"]
+                if finding["impact"] in ("serious", "critical")]
+            self.assertEqual(findings, [], f"{name}, {scheme}")
+            self.assertLessEqual(self.page.evaluate("document.documentElement.scrollWidth"), size["width"], name)

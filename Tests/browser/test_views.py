@@ -1,0 +1,101 @@
+"""What the views show, and how a user gets around."""
+
+import re
+
+from playwright.sync_api import expect
+
+from case import PageTest
+from dashboard import ctl
+
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+class ViewTests(PageTest):
+    def test_each_view_shows_the_shop(self):
+        ctl("kv", "put", "shop/colour", "blue")
+        ctl("config", "create", "greeting", "-", stdin="hello, config")
+        self.addCleanup(ctl, "config", "rm", "greeting")
+        for address, text in {
+            "": "All is well", "stacks": "shop.test", "stacks/shop": "shop_redis", "stacks/shop/logs": "shop_db.1",
+            "stacks/shop/releases": "#1", "services": "2 / 2", "services/shop_app": "shop_app.2",
+            "services/shop_app/versions": "present", "services/shop_app/settings": "DATABASE_URL",
+            "jobs": "30 2 * * *", "services/shop_report": "Runs", "nodes": "shop_db.1", "nodes/host2": "linux",
+            "routes": "2 tasks", "volumes": "shop_db-data", "volumes/shop_db-data": "shop_db.1",
+            "backups": "Next backup", "images": "Build cache", "secrets": "shop_migrate", "configs": "greeting",
+            "configs/greeting": "hello, config", "keys": "shop/", "keys/shop%2Fcolour": "blue", "catalog": "shop_app",
+            "catalog/shop_app": "Passing", "events": "container", "deploy": "paste its Compose file",
+            "services/absent": "There is no service", "absent": "names no view",
+        }.items():
+            with self.subTest(address):
+                self.open(address)
+                expect(self.main).to_contain_text(text)
+                self.inspect(f"view-{address}")
+
+    def test_failing_task_shows_its_exit_code_and_last_lines(self):
+        self.deploy("crashes", script="echo 'cannot open /etc/app.conf'; exit 3", wait=False)
+        concern = self.main.locator(".concerns li").filter(has_text="crashes")
+        expect(concern.get_by_role("link", name="See why")).to_be_visible()
+        self.inspect("broken-overview")
+        concern.get_by_role("link", name="See why").click()
+        diagnosis = self.main.locator(".diagnosis")
+        expect(diagnosis).to_contain_text("Exit code 3")
+        expect(diagnosis).to_contain_text("cannot open /etc/app.conf")
+        self.inspect("broken-exit")
+
+    def test_unhealthy_task_shows_the_output_of_its_check(self):
+        self.deploy("sick", "--health-cmd", "echo no answer from the database; exit 1", "--health-interval", "1s",
+                    "--health-retries", "1", wait=False)
+        self.open("services/sick")
+        expect(self.main.locator(".diagnosis")).to_contain_text("no answer from the database")
+
+    def test_unplaced_task_shows_what_each_node_lacks(self):
+        self.deploy("picky", "--constraint", "node.labels.gpu==yes", wait=False)
+        self.open("services/picky")
+        expect(self.main.locator(".diagnosis li")).to_contain_text(["gpu"] * 3)
+        self.inspect("broken-placement")
+        self.open("nodes")
+        expect(self.main.locator(".unplaced")).to_contain_text("picky.1")
+
+    def test_markup_in_labels_keys_and_logs_stays_text(self):
+        self.deploy("markup", "--label", f"note={MARKUP}", script=f"echo '{MARKUP}'; trap exit TERM; sleep 999 & wait")
+        ctl("kv", "put", MARKUP, MARKUP)
+        self.addCleanup(ctl, "kv", "rm", MARKUP)
+        for address in "services/markup", "services/markup/logs", "keys", f"keys/{MARKUP}", f"services/{MARKUP}":
+            self.open(address)
+            expect(self.main).to_contain_text(MARKUP)
+            expect(self.main.locator("img")).to_have_count(0)
+
+    def test_search_and_keys_reach_the_logs_without_a_mouse(self):
+        self.page.keyboard.press("/")
+        self.page.keyboard.type("redis")
+        expect(self.dialog.get_by_role("option").first).to_contain_text("shop_redis")
+        self.inspect("search")
+        self.page.keyboard.press("Enter")
+        self.expect_title("shop_redis")
+        self.page.keyboard.press("j")
+        self.page.keyboard.press("Enter")
+        self.expect_title("shop_redis.1")
+        self.inspect("view-task")
+        self.page.keyboard.press("l")
+        expect(self.main).to_contain_text("Ready to accept connections")
+        self.page.keyboard.press("?")
+        expect(self.dialog).to_contain_text("Pause")
+        self.inspect("keys")
+
+    def test_live_update_keeps_the_focus_and_the_filter(self):
+        self.open("services", "Services")
+        self.page.keyboard.press("f")
+        self.page.keyboard.type("late")
+        self.deploy("latecomer")
+        expect(self.row("latecomer")).to_contain_text("1 / 1")
+        expect(self.main.get_by_label("Filter")).to_be_focused()
+        expect(self.page).to_have_url(re.compile(r"#/services\?q=late$"))
+        expect(self.row("shop_app")).to_have_count(0)
+
+    def test_long_table_has_elements_only_for_visible_rows(self):
+        self.deploy("many", "--replicas", "500", "--constraint", "node.labels.absent==yes", wait=False)
+        self.open("services/many")
+        expect(self.main.get_by_role("table", name="Tasks")).to_have_attribute("aria-rowcount", "501")
+        self.assertLess(self.main.get_by_role("row").count(), 60)
+        self.main.locator(".table.long").press("End")
+        expect(self.row("many.500")).to_be_visible()
