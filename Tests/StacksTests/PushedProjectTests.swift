@@ -29,7 +29,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (["index.php", "package.json"], Language.php), (["go.mod", "package.json"], .go),
+        (["index.php", "package.json"], Language.php), (["public/index.php"], .php), (["go.mod", "package.json"], .go),
         (["Gemfile", "config.ru"], .ruby),
         (["requirements.txt", "app.py", "package.json"], .python), (["package.json", "index.html"], .node),
         (["index.html"], .files),

@@ -7,7 +7,7 @@ package enum Language: String, CaseIterable, Sendable {
     /// The files by which a project is known.
     package var marks: [String] {
         switch self {
-        case .php: ["composer.json", "index.php"]
+        case .php: ["composer.json", "index.php", "public/index.php"]
         case .go: ["go.mod"]
         case .ruby: ["Gemfile"]
         case .python: ["requirements.txt", "pyproject.toml", "Pipfile", "main.py", "app.py"]
