@@ -142,9 +142,10 @@ struct AlertRoutes: Sendable {
     }
 
     private func test(_ receiver: AlertReceiver) async throws {
-        if let failure = try await loop().test(receiver) {
+        let failure = try await loop().test(receiver)
+        try await change { _, journal in journal.failures[receiver.name] = failure }
+        if let failure {
             throw HTTPError(.conflict, "the test did not reach the receiver \(receiver.name): \(failure)")
         }
-        try await change { _, journal in journal.failures[receiver.name] = nil }
     }
 }

@@ -13,7 +13,8 @@ struct AlertTracker {
     private var sightings: [String: Sighting] = [:]
 
     /// - Parameter journal: its open alerts are listed without a delay and keep their beginning, also under a new leader.
-    /// - Returns: the listed findings, the critical ones first, then the oldest.
+    /// - Returns: the listed findings, the critical ones first. Among equals, those about nodes come first, because they
+    ///   often cause the others, and then the oldest.
     mutating func list(_ findings: [Finding], _ journal: AlertJournal, wall: Timestamp, now: Duration) -> [Finding] {
         let open = Dictionary(journal.entries.filter { $0.endedAt == nil }.map { ($0.alert.id, $0.alert.since) }) { $1 }
         let former = sightings
@@ -34,7 +35,9 @@ struct AlertTracker {
         }
         return listed.sorted { left, right in
             let (one, other) = (left.alert, right.alert)
-            return (other.severity, one.since, one.reason, one.id) < (one.severity, other.since, other.reason, other.id)
+            let rank = { (alert: Alert) in ["node", "cluster"].contains(alert.object.type) ? 0 : 1 }
+            return (other.severity, rank(one), one.since, one.reason, one.id)
+                < (one.severity, rank(other), other.since, other.reason, other.id)
         }
     }
 }

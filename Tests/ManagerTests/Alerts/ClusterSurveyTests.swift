@@ -14,7 +14,7 @@ struct ClusterSurveyTests {
         try cluster.run(seconds: 20)
         try cluster.world.updateService("web") { $0.taskTemplate.containerSpec?.image = "bb:2" }
         try cluster.run(seconds: 30)
-        try cluster.world.changeLeader()
+        try cluster.changeLeader()
         try cluster.run(seconds: 150)
         #expect(cluster.world.snapshot.get(Service.self, "web")?.updateStatus?.state == "completed")
         try cluster.world.change(Service.self, "web") { $0.spec.mode = .replicated(2) }
@@ -23,6 +23,17 @@ struct ClusterSurveyTests {
         try cluster.set("node1", .down)
         try cluster.run(seconds: 40)
         #expect(cluster.raised.isEmpty)
+    }
+
+    @Test func newLeadersDoNotPostponeAnAlert() throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.add("web") { $0.taskTemplate.placement = Placement(constraints: ["node.labels.x==y"]) }
+        for _ in 0..<2 {
+            try cluster.run(seconds: 20)
+            try cluster.changeLeader()
+        }
+        try cluster.run(seconds: 2)
+        #expect(cluster.list() == ["critical service-degraded web"])
     }
 
     @Test func aNodeThatIsDownIsOneAlertThoughItHadTasks() throws {
@@ -37,7 +48,7 @@ struct ClusterSurveyTests {
         #expect(cluster.list().isEmpty && cluster.raised.count == 1)
     }
 
-    @Test(arguments: [(3, "critical quorum-at-risk cluster"), (5, "critical node-down node2")])
+    @Test(arguments: [(3, "critical quorum-at-risk node2"), (5, "critical node-down node2")])
     func aLostManagerIsOneAlert(managers: Int, expected: String) throws {
         var cluster = try WatchedWorld(nodes: managers)
         cluster.members = (1...managers).map {
@@ -86,9 +97,9 @@ struct ClusterSurveyTests {
         cluster.world.unhealthy = ["bb:1"]
         try cluster.world.add("web")
         try cluster.run(seconds: 60)
-        cluster.world.elapsed += ServiceHealth.Limits.start
+        cluster.world.elapsed += ServiceHealth.Limits.start - .seconds(90)
         #expect(cluster.list().isEmpty)
-        cluster.world.elapsed += ServiceFindings.Limits.stuck
+        cluster.world.elapsed += .seconds(60)
         #expect(cluster.list() == ["critical service-degraded web"])
     }
 
@@ -138,10 +149,15 @@ struct ClusterSurveyTests {
         var cluster = try WatchedWorld()
         cluster.world.broken = ["bb:2"]
         try cluster.world.add("web", replicas: 3) { $0.updateConfig = UpdateConfig(failureAction: action) }
+        let service = try #require(cluster.world.snapshot.get(Service.self, "web"))
+        try cluster.world.commit { try VersionHistory.note(service, after: nil, by: nil, "create", in: &$0) }
         try cluster.run(seconds: 20)
         try cluster.world.updateService("web") { $0.taskTemplate.containerSpec?.image = "bb:2" }
         try cluster.run(seconds: 90)
-        #expect(cluster.list() == ["warning update-failed web"] && cluster.raised.count == 1)
+        let list = cluster.list()
+        #expect(list == ["warning update-failed web"])
+        #expect(cluster.raised.count == 1)
+        if action == "rollback" { #expect(cluster.raised.first?.value.reason.contains("rolled back. web.") == true) }
     }
 
     @Test func aFailedReleaseCoversItsUpdateAndEndsWithTheNextRelease() throws {
@@ -149,9 +165,10 @@ struct ClusterSurveyTests {
         try cluster.world.add("shop_web", labels: [StackLabel.name: "shop"])
         try cluster.world.change(Service.self, "shop_web") { $0.updateStatus = UpdateStatus(state: "paused") }
         var release = StackRelease(stack: "shop", number: 1, reason: "deploy", at: cluster.world.now)
-        (release.state, release.failure, release.endedAt) = (.failed, "web exits", cluster.world.now)
+        (release.state, release.failure, release.endedAt) = (.failed, "web exits\n  its log", cluster.world.now)
         try cluster.world.commit { try $0.put(release) }
         #expect(cluster.list() == ["warning release-failed shop"])
+        #expect(cluster.findings().first?.alert.reason == "release 1 of shop has failed in shop_web: web exits")
         try cluster.world.change(Service.self, "shop_web") { $0.updateStatus = nil }
         try cluster.world.commit { try $0.put(StackRelease(stack: "shop", number: 2, reason: "deploy", at: $0.now)) }
         #expect(cluster.list().isEmpty)

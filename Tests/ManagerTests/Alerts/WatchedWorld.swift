@@ -22,6 +22,11 @@ struct WatchedWorld {
         return listed
     }
 
+    mutating func changeLeader() throws {
+        try world.changeLeader()
+        (survey, tracker) = (ClusterSurvey(), AlertTracker())
+    }
+
     /// `critical node-down node2` for each listed alert.
     mutating func list() -> [String] {
         findings().map { "\($0.alert.severity) \($0.alert.kind) \($0.alert.object.name)" }

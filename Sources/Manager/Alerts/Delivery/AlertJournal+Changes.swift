@@ -2,15 +2,16 @@ internal import Model
 internal import Platform
 
 extension AlertJournal {
-    /// Adds an alert that has begun, unless it is open already. A full journal gives up its oldest undelivered end for it.
+    /// Adds an alert that has begun, unless it is open already. A full journal gives up its oldest end that only failing receivers lack.
     mutating func open(_ alert: Alert, limit: Int) {
         if let index = entries.firstIndex(where: { $0.alert.id == alert.id }) {
             if entries[index].endedAt != nil { entries[index].restate(alert) }
             return
         }
-        if entries.count >= limit, let ended = entries.firstIndex(where: { $0.endedAt != nil }) {
-            entries.remove(at: ended)
+        let isStuck = { [failures] (entry: Entry) in
+            entry.endedAt != nil && entry.isDelivered.allSatisfy { $0.value || failures[$0.key] != nil }
         }
+        if entries.count >= limit, let ended = entries.firstIndex(where: isStuck) { entries.remove(at: ended) }
         if entries.count < limit { entries.append(Entry(alert)) }
     }
 

@@ -29,6 +29,10 @@ struct AlertMessage: Sendable, Equatable {
 
     /// One line for each event.
     var text: String {
-        events.map { "\($0.label): \($0.endedAt == nil ? $0.alert.text : $0.alert.reason)" }.joined(separator: "\n")
+        events.map { event in
+            let alert = event.alert
+            return "\(event.label): "
+                + (event.endedAt == nil ? alert.text : "\(alert.kind) \(alert.object.name) (was: \(alert.reason))")
+        }.joined(separator: "\n")
     }
 }

@@ -38,12 +38,14 @@ enum NodeFindings {
         guard !lost.isEmpty, voters.count - lost.count <= voters.count / 2 + 1 else { return }
         let nodes = lost.map { $0.nodeID.flatMap { snapshot.get(Node.self, $0) } }
         let names = zip(lost, nodes).map { $1?.displayName ?? $0.address }.sorted().joined(separator: ", ")
-        let alert = Alert(
+        var alert = Alert(
             .quorumAtRisk, .critical, about: .cluster,
             reason:
                 "\(voters.count - lost.count) of \(voters.count) managers are reachable, so the cluster stops taking "
                 + "changes if one more fails. Unreachable: \(names)",
             advice: ("Bring them back, or replace them", "clusterctl manager ls"))
+        // A silence of that node then covers it. The ID stays that of the cluster.
+        if nodes.count == 1, let node = nodes[0] { alert.object = node.alertObject }
         let isPlanned = nodes.allSatisfy { $0?.isShuttingDown == true || $0?.status.isStopped == true }
         let isDown = nodes.contains { $0?.status.state == .down }
         var quorum = Finding(alert, for: .node, after: isPlanned ? Limits.reboot : isDown ? .zero : Limits.unreachable)

@@ -26,7 +26,7 @@ struct ServiceFindings {
         // Whoever runs a one-time command sees its result.
         guard !service.spec.isStopped, !service.spec.isOneTimeCommand else { return [] }
         let health = ServiceHealth(of: service, in: snapshot, &time)
-        var (tasks, memory, update) = (tasks(health), memory(health, &time), update(&time))
+        var (tasks, memory, update) = (tasks(health, &time), memory(health, &time), update(&time))
         if health.trouble?.task.ranOutOfMemory == true { Self.cover(&tasks, by: &memory) }
         if service.isPaused || service.updateStatus?.state == UpdateState.rollbackStarted {
             Self.cover(&tasks, by: &update)
@@ -52,11 +52,14 @@ struct ServiceFindings {
 
     private var readLogs: (String, String) { ("Read its last output", "clusterctl service logs \(name) --tail 50") }
 
-    private func tasks(_ health: ServiceHealth) -> Finding? {
+    private func tasks(_ health: ServiceHealth, _ time: inout SurveyTime) -> Finding? {
         guard let trouble = health.trouble else { return nil }
         let severity: Alert.Severity = health.running == 0 && !service.spec.runsToCompletion ? .critical : .warning
+        // The task's own times count, so that a new leader does not begin the wait again.
+        let since = trouble.task.status.state < .assigned ? trouble.task.createdAt : trouble.task.updatedAt
+        let stuck = time.isRecent(since, within: Limits.stuck) ? Limits.stuck : .zero
         if let waits = VolumeWait.list(of: service, snapshot) {
-            let delay = waits.contains(where: VolumeWait.needsPerson) ? .zero : Limits.stuck
+            let delay = waits.contains(where: VolumeWait.needsPerson) ? .zero : stuck
             return finding(.serviceDegraded, severity, key: Self.tasksKey, waits.joined(separator: "; "), after: delay)
         }
         let (task, count) = (trouble.task, "\(health.running) of \(health.wanted) tasks")
@@ -68,7 +71,7 @@ struct ServiceFindings {
         return finding(
             isLoop ? .serviceRestarting : .serviceDegraded, severity, key: Self.tasksKey,
             "\(name) \(isLoop ? "keeps restarting and " : "")runs \(count). \(detail)", advice: advice,
-            after: trouble.state == .recovering ? nil : trouble.state == .stuck ? Limits.stuck : .zero)
+            after: trouble.state == .recovering ? nil : trouble.state == .stuck ? stuck : .zero)
     }
 
     private func memory(_ health: ServiceHealth, _ time: inout SurveyTime) -> Finding? {
@@ -94,7 +97,14 @@ struct ServiceFindings {
             let cause = snapshot.versions(ofService: service.id).last?.reason.after(bytes: "rollback "),
             !cause.hasPrefix("to "), time.isRecent(status.startedAt ?? .zero, within: Limits.event)
         else { return nil }
-        return finding(.updateFailed, .warning, "the update of \(name) was rolled back \(cause)", advice: readLogs)
+        // The cause ends with the ID of the task that has failed.
+        guard let task = cause.words.last.flatMap({ snapshot.get(ClusterTask.self, String($0)) }) else {
+            return finding(.updateFailed, .warning, "the update of \(name) was rolled back \(cause)")
+        }
+        return finding(
+            .updateFailed, .warning,
+            "the update of \(name) was rolled back. \(task.placeName(in: snapshot)): \(task.status.error ?? "it has ended")",
+            advice: task.status.state == .rejected ? ("See its tasks", "clusterctl service ps \(name)") : readLogs)
     }
 
     private var run: Finding? {

@@ -41,10 +41,12 @@ struct ServiceHealth {
     init(of service: Service, in snapshot: Snapshot, _ time: inout SurveyTime) {
         let tasks = snapshot.taskSet(ofService: service.id)
         var (all, serving, failed) = (Set<SlotKey>(), Set<SlotKey>(), Set<SlotKey>())
+        var filled = Set<SlotKey>()
         // Only the tasks of slots in trouble are copied: a service may have a hundred thousand.
         tasks.each { task in
             guard task.desiredState != .remove, let key = Slot.key(of: task) else { return }
             all.insert(key)
+            if task.desiredState <= .running { filled.insert(key) }
             if task.isServing, task.nodeID.map(snapshot.isUp) == true { serving.insert(key) }
             if RestartPolicy.hasEnded(task) || task.quickEnds != nil { failed.insert(key) }
             if task.ranOutOfMemory, task.specVersion == service.specVersion,
@@ -54,7 +56,11 @@ struct ServiceHealth {
             }
         }
         (running, wanted) = (serving.count, serving.count)
-        let suspect = all.subtracting(serving).union(failed)
+        var suspect = all.subtracting(serving).union(failed)
+        // Slots that were scaled away keep their history.
+        if let replicas = service.spec.mode?.replicated?.replicas, filled.count >= replicas {
+            suspect.formIntersection(filled)
+        }
         guard !suspect.isEmpty else { return }
         for slot in Slot.group(tasks.filter { Slot.key(of: $0).map(suspect.contains) == true }) {
             // A global service has no place for the task of a node that is down or drained, and the node has its own alert.
@@ -68,6 +74,8 @@ struct ServiceHealth {
                     ?? (isServing ? nil : Self.wait(in: slot, of: service, &time))
             else { continue }
             if !isServing { wanted += 1 }
+            // A task that runs for a moment between two crashes does not serve.
+            if isServing, found.state == .recovering { running -= 1 }
             if trouble.map({ $0.state < found.state }) ?? true { trouble = found }
         }
     }

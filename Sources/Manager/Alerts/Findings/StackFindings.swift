@@ -5,7 +5,7 @@ internal import Store
 
 /// Finds failed releases, and stacks that cannot follow their repository.
 enum StackFindings {
-    /// - Parameter findings: has those of the services. A failed release covers the ones that it has caused.
+    /// - Parameter findings: has those of the services. A failed release covers the failed updates of its stack.
     static func add(in snapshot: Snapshot, to findings: inout [Finding], _ time: inout SurveyTime) {
         for release in snapshot.all(StackRelease.self, where: { $0.state == .failed }) {
             // Its own automatic rollback does not end the alert. Any other later release does.
@@ -21,8 +21,7 @@ enum StackFindings {
             }
             let alert = Alert(
                 .releaseFailed, about: object(release.stack), key: release.id,
-                reason: "release \(release.number) of \(release.stack) has failed"
-                    + (release.successor == nil ? "" : " and was rolled back") + ": \(release.failure ?? "")",
+                reason: reason(of: release, covering: effects.map { findings[$0].alert.object.name }),
                 advice: (
                     "Deploy a correction, or choose an earlier release", "clusterctl stack releases \(release.stack)"
                 )
@@ -38,13 +37,17 @@ enum StackFindings {
         }
     }
 
+    /// Names the services whose alerts it stands for, and has the first line of the failure.
+    private static func reason(of release: StackRelease, covering services: [String]) -> String {
+        let names = Set(services).sorted().joined(separator: ", ")
+        return "release \(release.number) of \(release.stack) has failed" + (names.isEmpty ? "" : " in \(names)")
+            + (release.successor == nil ? "" : " and was rolled back") + ": \(release.failure?.lines.first ?? "")"
+    }
+
     private static func object(_ stack: String) -> Alert.Object { Alert.Object("stack", name: stack, stack: stack) }
 
+    /// Services that are new in a release keep their own alerts, because they may fail for reasons of their own.
     private static func isEffect(_ alert: Alert, of release: StackRelease) -> Bool {
-        guard alert.object.stack == release.stack, let kind = Alert.Kind(rawValue: alert.kind) else { return false }
-        if kind == .updateFailed { return true }
-        // After a rollback, the tasks are not those of the failed release.
-        return release.successor == nil && release.awaited?.contains(alert.object.id) == true
-            && [.serviceRestarting, .jobFailed].contains(kind)
+        alert.object.stack == release.stack && alert.kind == Alert.Kind.updateFailed.rawValue
     }
 }
