@@ -63,9 +63,9 @@ public enum DaemonCommand {
         // What is not sent by then is sent after the next start.
         defer { forwarding?.cancel() }
         let gate = EngineAPIRoutes.gate(of: node, audit: audit)
-        let dashboard = configuration.servesDashboard ? TeamDashboard(gate: gate, time: loops.time) : nil
+        let dashboard = TeamDashboard(gate: gate, time: loops.time)
         let server = HTTPServer(loop: loops.api) { request in
-            if let response = await dashboard?.respond(to: request) { return response }
+            if configuration.servesDashboard, let response = await dashboard.respond(onAPI: request) { return response }
             return try await GitLogin.respond(to: request, by: gate)
         }
         // Ends with the daemon.
@@ -116,7 +116,8 @@ public enum DaemonCommand {
         let memory = Task { await FreedMemory.run(loops.time) }
         defer { memory.cancel() }
         await node.startServices()
-        try await node.start(api: server)
+        try await node.start(
+            api: server, dashboard: HTTPServer(loop: loops.api) { await dashboard.respond(behindProxy: $0) })
         let end = try await end(of: node, or: signal)
         switch end {
         case .signal(let number):

@@ -57,7 +57,11 @@ public final class Manager: Sendable {
     }
 
     /// The Engine API's routes over the cluster's state; to be asked of the leader only.
-    public func router(nodeClient: ClusterAPI.NodeClient? = nil) -> Router { api(nodeClient).router() }
+    public func router(nodeClient: ClusterAPI.NodeClient? = nil, planWithImage: HTTPHandler? = nil) -> Router {
+        var api = api(nodeClient)
+        api.planWithImage = planWithImage
+        return api.router()
+    }
 
     private func api(_ nodeClient: ClusterAPI.NodeClient?) -> ClusterAPI {
         var api = ClusterAPI(store: store, proposer: proposer, operations: self, now: { [clock] in clock.wall })

@@ -46,6 +46,7 @@ public actor NodeProxy {
     private let log = Logger("proxy")
     /// Nil while `reconcile` has it.
     private var driver: ProxyDriver?
+    private var dashboard: DashboardPort
     /// The table whose messages are arriving.
     private var incoming = ProxyTable()
     /// The last complete table; at first, the one that an earlier daemon has saved.
@@ -62,9 +63,14 @@ public actor NodeProxy {
 
     /// Takes over the HAProxy that an earlier daemon left running.
     ///
-    /// - Parameter sandbox: returns the path of the network namespace that has the legs on the networks with routes.
-    public init(_ places: Places, loop: EventLoop, sandbox: @escaping @Sendable () async throws -> String) async throws
-    {
+    /// - Parameters:
+    ///   - sandbox: returns the path of the network namespace that has the legs on the networks with routes.
+    ///   - onDashboardVisit: serves a connection of HAProxy for the route of the dashboard.
+    public init(
+        _ places: Places, loop: EventLoop, sandbox: @escaping @Sendable () async throws -> String,
+        onDashboardVisit: @escaping @Sendable (any ByteStream) async -> Void
+    ) async throws {
+        dashboard = DashboardPort(loop: loop, sandbox: sandbox, onVisit: onDashboardVisit)
         let wakes = Signal()
         (self.places, time, self.wakes) = (places, loop.time, wakes)
         meter = TrafficMeter(at: loop.time.monotonic)
@@ -106,7 +112,10 @@ public actor NodeProxy {
     public func run() async {
         wakes.wake()
         var timer: Task<Void, Never>?
-        defer { timer?.cancel() }
+        defer {
+            timer?.cancel()
+            dashboard.close()
+        }
         var nextUpkeep = time.monotonic
         for await _ in wakes.wakes {
             let former = report?.revision
@@ -129,6 +138,7 @@ public actor NodeProxy {
     private func reconcile() async {
         guard let table, var driver = driver.take() else { return }
         defer { self.driver = driver }
+        await followWithDashboard(table)
         let isCurrent = isFromLeader
         // The saved table may be a moment older than what the running proxy has.
         guard isCurrent || driver.layout != nil || !driver.isRunning else { return }
@@ -155,6 +165,12 @@ public actor NodeProxy {
         guard isCurrent, isFromLeader, next != report else { return }
         report = next
         listener?.wake()
+    }
+
+    private func followWithDashboard(_ table: ProxyTable) async {
+        var port = dashboard
+        do { try await port.follow(table) } catch { log.warning("cannot serve the dashboard", ["error": "\(error)"]) }
+        dashboard = port
     }
 
     private func stop(_ driver: inout ProxyDriver) async throws {

@@ -40,7 +40,7 @@ import Testing
         ) { channel in
             do {
                 switch channel.purpose {
-                case .api, .containers, .images, .discovery, .volumes:
+                case .api, .containers, .images, .discovery, .volumes, .dashboard:
                     while true {
                         let bytes = try await channel.stream.read(upTo: 100)
                         if bytes.isEmpty { return }
@@ -107,8 +107,11 @@ import Testing
         let listener = try Self.listen(loop)
         defer { listener.close() }
         let allowed: [PeerIdentity.Role: Set<ChannelPurpose>] = [
-            .manager: [.raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery, .volumes],
-            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes], .stranger: [.join],
+            .manager: [
+                .raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard,
+            ],
+            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard],
+            .stranger: [.join],
         ]
         let roles: [(PeerIdentity.Role, any ChannelAuthentication)] = [
             (.manager, try Self.node("m2", .manager)), (.worker, try Self.node("w1")), (.stranger, Self.joiner),

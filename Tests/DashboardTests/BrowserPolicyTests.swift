@@ -27,9 +27,11 @@ import Testing
         #expect(test.forwarded.isEmpty)
     }
 
-    @Test func siteWithTokensIsServedUnderAnyName() async {
+    @Test func siteWithTokensIsServedUnderAnyName() throws {
         let headers: HTTPHeaders = ["Host": "cluster.test:2376", "Origin": "https://cluster.test:2376"]
-        #expect(await TestSite(login: .token).send(.get, "/session", headers: headers).status == .ok)
+        #expect(throws: Never.self) {
+            try BrowserPolicy.check(HTTPRequest(.get, "/session", headers: headers), isLoopbackOnly: false)
+        }
     }
 
     @Test(arguments: ["/", "/missing", "/api/services"]) func everyAnswerForbidsForeignContent(path: String) async {
@@ -54,7 +56,8 @@ import Testing
             let response = await test.send(
                 round % 2 == 0 ? .get : .post, parts[0], headers: ["Host": parts[1], "Authorization": parts[2]],
                 body: parts[3])
-            #expect(response.status.code < 500, "\(text)")
+            // 501 is the answer to an unknown member of a body.
+            #expect(response.status.code < 500 || response.status == .notImplemented, "\(text)")
         }
         #expect(test.forwarded.isEmpty)
     }

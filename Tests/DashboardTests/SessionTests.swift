@@ -13,7 +13,7 @@ import Testing
 
     @Test func codeOpensOneSession() async throws {
         let test = TestSite()
-        let code = test.site.makeCode()
+        let code = test.links.makeCode()
         #expect(await test.redeem(code).status == .ok)
         #expect(await test.redeem(code).status == .unauthorized)
         #expect(await test.redeem("").status == .unauthorized)
@@ -22,14 +22,14 @@ import Testing
     @Test(arguments: [(59, HTTPStatus.ok), (60, .unauthorized)])
     func codeIsValidForAMinute(seconds: Int, status: HTTPStatus) async {
         let test = TestSite()
-        let code = test.site.makeCode()
+        let code = test.links.makeCode()
         test.clock.advance(by: .seconds(seconds))
         #expect(await test.redeem(code).status == status)
     }
 
     @Test func apiIsNotReachedWithoutASession() async throws {
         let test = TestSite()
-        for secret in [nil, "", "wrong", test.site.makeCode()] {
+        for secret in [nil, "", "wrong", test.links.makeCode()] {
             #expect(await test.send(.get, "/api/services", as: secret).status == .unauthorized)
         }
         #expect(await test.send(.get, "/stream/events?session=wrong").status == .unauthorized)
@@ -61,6 +61,7 @@ import Testing
         async let end = #expect(throws: HTTPError.self) { try await stream.text }
         try await eventually { test.clock.sleeping == 1 }
         #expect(await test.send(.delete, "/session", as: secret).status == .noContent)
+        test.clock.advance(by: SessionRelay.sessionCheck)
         #expect(await end?.status == .unauthorized)
         #expect(await test.send(.get, "/api/events", as: secret).status == .unauthorized)
         #expect(await test.send(.get, "/api/events", as: other).status == .ok)
@@ -74,33 +75,9 @@ import Testing
         #expect(stream.status == .ok)
         async let end = #expect(throws: HTTPError.self) { try await stream.text }
         try await eventually { test.clock.sleeping == 1 }
-        test.clock.advance(by: SessionTable.Limits.expiryCheck)
+        test.clock.advance(by: SessionRelay.sessionCheck)
         #expect(await end?.status == .unauthorized)
         #expect(await test.send(.get, "/api/events", as: secret).status == .unauthorized)
-    }
-
-    @Test func tooManySessionsOfOneTokenEndItsOldestAndNoOthers() async throws {
-        let test = TestSite(login: .token)
-        let other = try await test.logIn(token: "other")
-        var secrets: [String] = []
-        for _ in 0...SessionTable.Limits.sessionsOfOneUser {
-            test.clock.advance(by: .seconds(1))
-            secrets.append(try await test.logIn(token: "busy"))
-        }
-        #expect(await test.send(.get, "/api/info", as: secrets[0]).status == .unauthorized)
-        #expect(await test.send(.get, "/api/info", as: secrets[1]).status == .ok)
-        #expect(await test.send(.get, "/api/info", as: other).status == .ok)
-    }
-
-    @Test func tokenIsCheckedAtLoginAndSentWithEachRequest() async throws {
-        let test = TestSite(login: .token) { request in
-            guard request.headers["Authorization"] == "Bearer good" else { throw HTTPError(.unauthorized, "unknown") }
-            return .text("answer")
-        }
-        for body in [#"{"Token":"bad"}"#, #"{"Token":"good\r\nX: y"}"#, #"{"Code":"\#(test.site.makeCode())"}"#] {
-            #expect(await test.send(.post, "/session", body: body).status == .unauthorized)
-        }
-        #expect(try await test.send(.get, "/api/info", as: try await test.logIn(token: "good")).text == "answer")
     }
 
     @Test(arguments: [(HTTPStatus.unauthorized, HTTPStatus.unauthorized), (.forbidden, .ok), (.badGateway, .ok)])

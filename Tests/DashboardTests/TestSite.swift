@@ -13,17 +13,16 @@ final class TestSite: Sendable {
     }
 
     let clock = HandClock()
+    let links: LinkSessions
     let site: DashboardSite
     private let requests = Requests()
 
-    init(
-        login: DashboardSite.Login = .link, files: PageFiles = PageFiles(),
-        api: @escaping HTTPHandler = { _ in .text("answer") }
-    ) {
-        site = DashboardSite(login: login, files: files, time: clock) { [requests] request in
+    init(files: PageFiles = PageFiles(), api: @escaping HTTPHandler = { _ in .text("answer") }) {
+        links = LinkSessions(time: clock) { [requests] request in
             requests.all.withLock { $0.append(request) }
             return try await api(request)
         }
+        site = DashboardSite(sessions: links, files: files, time: clock)
     }
 
     /// The requests that have reached the API.
@@ -40,10 +39,9 @@ final class TestSite: Sendable {
 
     func redeem(_ code: String) async -> HTTPResponse { await send(.post, "/session", body: #"{"Code":"\#(code)"}"#) }
 
-    /// Opens a session with a new link or with a token, and returns its secret.
-    func logIn(token: String? = nil) async throws -> String {
-        let body = token.map { #"{"Token":"\#($0)"}"# } ?? #"{"Code":"\#(site.makeCode())"}"#
-        return try #require(try await send(.post, "/session", body: body).decode([String: String].self)["Secret"])
+    /// Opens a session with a new link, and returns its secret.
+    func logIn() async throws -> String {
+        try #require(try await redeem(links.makeCode()).decode([String: String].self)["Secret"])
     }
 }
 

@@ -63,7 +63,13 @@ import Testing
         try await withSocket(to: "/terminal/e1?session=\(secret)", of: test) { socket in
             try await socket.write(frame("ls", isMasked: true))
             #expect(try await socket.read(upTo: 100) == frame("ls"))
-            if logsOut { _ = await test.send(.delete, "/session", as: secret) } else { socket.close() }
+            if logsOut {
+                try await eventually { test.clock.sleeping == 1 }
+                _ = await test.send(.delete, "/session", as: secret)
+                test.clock.advance(by: SessionRelay.sessionCheck)
+            } else {
+                socket.close()
+            }
             try await eventually { test.forwarded.last?.path == "/exec/e1/kill" }
         }
     }

@@ -16,7 +16,7 @@ extension Story {
         Story("containers", seconds: 5, needs: "docker"),
         Story("csi", seconds: 130, needs: "docker", "python3"),
         Story("daemon-crash", seconds: 50),
-        Story("dashboard-site", seconds: 40, needs: "python3"),
+        Story("dashboard-site", seconds: 40, needs: "haproxy", "python3"),
         Story("demo", seconds: 25, script: "deploy/demo/run", cleanup: "deploy/demo/down"),
         Story("devices", seconds: 5, needs: "docker"),
         Story("docker-cli", seconds: 20, needs: "docker"),

@@ -82,6 +82,9 @@ public struct RouteRights: Sendable, Equatable {
     /// The same rights without an entry in the audit log. For routes that change nothing and show no credentials.
     public var unaudited: RouteRights { changed { $0.audit = .nothing } }
 
+    /// The same, recorded in the audit log although it needs no right.
+    public var audited: RouteRights { changed { $0.audit = .call } }
+
     /// The same rights; the audit log also records `Name` of the JSON body, or `name` of the query.
     public var auditingName: RouteRights { changed { $0.audit = .callAndName } }
 

@@ -27,11 +27,14 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     /// The data of a volume, for a node that the leader has told to fetch it; on the raw stream. Only for nodes that announce
     /// `DispatchFeatures.volumeOrders`.
     case volumes = 10
+    /// A visitor of the dashboard, whom a node's proxy passes on; HTTP on the raw stream. Only for the route of the dashboard, which
+    /// needs command level 13.
+    case dashboard = 11
 
     /// False: the stream is used as it is.
     public var isFramed: Bool {
         switch self {
-        case .api, .containers, .images, .discovery, .volumes: false
+        case .api, .containers, .images, .discovery, .volumes, .dashboard: false
         case .raft, .dispatch, .join, .renew, .notice: true
         }
     }
@@ -40,7 +43,8 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     public func admits(_ role: PeerIdentity.Role) -> Bool {
         switch self {
         case .raft, .api: role == .manager
-        case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes: role == .manager || role == .worker
+        case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard:
+            role == .manager || role == .worker
         case .join: role == .stranger
         }
     }
@@ -55,7 +59,7 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     var payloadLimit: Int {
         switch self {
         case .join, .renew, .notice: 256 << 10
-        case .raft, .dispatch, .api, .containers, .images, .discovery, .volumes: Frame.payloadLimit
+        case .raft, .dispatch, .api, .containers, .images, .discovery, .volumes, .dashboard: Frame.payloadLimit
         }
     }
 }

@@ -19,10 +19,7 @@ enum EngineAPIRoutes {
         let cluster = ClusterForwarding(time: node.time) { try await node.clusterAuthority() }
         let networks = NetworkRoutes(node: node, cluster: cluster)
         let csi = CSIVolumeForwarding(node: node, cluster: cluster)
-        let names = ServiceImageNames(
-            images: node.images, leader: { try await cluster.respond(to: $0) },
-            takesDigests: { await node.takesImageDigests },
-            pushed: { await node.repositories.digest(of: $0) })
+        let names = node.makeImageNames()
         let registries =
             sharesImages ? PushPullRoutes(node: engine, describe: names.describe) : PushPullRoutes(node: engine)
         let own = APIRoutes { routes in
@@ -79,7 +76,7 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its access log and its usage.
+    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its logs and its usage.
     static func containerHandler(
         for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?,
         _ configuration: DaemonConfiguration, time: any TimeSource
@@ -100,6 +97,10 @@ enum EngineAPIRoutes {
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             if request.path == UsageHistory.Query.path {
                 return try .json(await agent.usage.series(for: request.decode(UsageHistory.Query.self)))
+            }
+            if request.path == AuditListing.nodePath {
+                let reader = configuration.auditLogPath.map { AuditLogReader(path: $0) }
+                return try .json(await runOnThread(named: "audit") { try reader?.newestEntries() ?? [] })
             }
             guard let match = try? table.match(request) else {
                 throw HTTPError(

@@ -28,6 +28,13 @@ struct AccessTokens: Sendable {
         return token
     }
 
+    /// The token that has a session with this secret; nil if the session has ended.
+    func token(ofSession word: String) -> AccessToken? {
+        AccessToken.parts(of: word).flatMap { id, secret in
+            tokens[id].flatMap { $0.hasSession(secret, now: now) ? $0 : nil }
+        }
+    }
+
     static let unknown = HTTPError(
         .forbidden, "Permission denied: the token is unknown or expired")
 

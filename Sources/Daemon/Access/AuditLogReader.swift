@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import Platform
 
 /// Reads the files of an audit log in the order of their writing: whole lines, each once.
@@ -52,6 +53,20 @@ struct AuditLogReader: Sendable {
             // Nothing is added to a file that has a younger one.
             guard index > 0 else { return nil }
             place = Place(beginning: files[index - 1].beginning, offset: 0)
+        }
+    }
+
+    /// The entries in the last 256 KiB of the log, the oldest first. Lines that are cut or damaged are left out.
+    func newestEntries() throws(SystemError) -> [AuditListing.Entry] {
+        var bytes: [UInt8] = []
+        for (path, _) in files() where bytes.count < Self.pieceBytes {
+            let file = try Files.open(path, O_RDONLY)
+            let wanted = Self.pieceBytes - bytes.count
+            try checked(lseek(file.rawValue, off_t(max(try Files.size(path) - wanted, 0)), SEEK_SET), "lseek", path)
+            bytes = try Files.read(file.rawValue, upTo: wanted, path) + bytes
+        }
+        return bytes.split(separator: UInt8(ascii: "\n")).suffix(AuditListing.entryLimit).compactMap {
+            try? QuickJSON.decode(AuditListing.Entry.self, from: Array($0))
         }
     }
 

@@ -68,11 +68,15 @@ struct Caller: Sendable, Equatable {
         }
     }
 
-    /// Finds the caller by its certificate, or else by its token.
+    /// Finds the caller by its session, its certificate, or else its token.
     ///
     /// - Throws: `HTTPError` 401 or 403.
     init(_ request: HTTPRequest, _ tokens: () -> AccessTokens?) throws(HTTPError) {
-        if case .secured(nil) = request.peer.entrance, let word = AccessTokens.word(of: request) {
+        if request.peer.entrance == .browser, let word = AccessTokens.word(of: request),
+            let token = tokens()?.token(ofSession: word)
+        {
+            self.init(token)
+        } else if case .secured(nil) = request.peer.entrance, let word = AccessTokens.word(of: request) {
             guard let tokens = tokens() else {
                 throw HTTPError(
                     .forbidden,
@@ -98,6 +102,7 @@ struct Caller: Sendable, Equatable {
         switch peer.entrance {
         case .local(let user): (identity, right) = (.local(user: user), .all)
         case .open: (identity, right) = (.anyone, .all)
+        case .browser: throw HTTPError(.unauthorized, "the session has ended")
         case .secured(nil):
             throw HTTPError(
                 .unauthorized,

@@ -77,7 +77,12 @@ actor AgentRole {
         let disk = DiskWatch(directory: engine.configuration.dataDirectory, time: links.loop.time)
         var places = configuration.proxyPlaces
         places.cgroup = "\(engine.configuration.cgroupParent)/proxy"
-        let proxy = try await NodeProxy(places, loop: links.loop) { try await network.openProxySandbox() }
+        let dashboard = DashboardRelay(ownID: identity.nodeID, links: links) {
+            await environment.discovery.worker.managers()
+        }
+        let proxy = try await NodeProxy(
+            places, loop: links.loop, sandbox: { try await network.openProxySandbox() },
+            onDashboardVisit: dashboard.serve)
         let session = DispatcherSession(
             worker: worker,
             connector: ManagerConnector(

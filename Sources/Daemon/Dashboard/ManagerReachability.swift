@@ -37,10 +37,10 @@ actor ManagerReachability {
         askedAt = time.monotonic
         let request = HTTPRequest(.get, "/nodes", query: [("filters", #"{"role":["manager"]}"#)])
         // After a failure the last answer stays: a leader that is gone is noticed by the election.
-        guard
-            let nodes = try? await withTimeLimit(
-                Limits.wait, on: time, { try await leader.send(request).decode([Node].self) })
-        else { return }
+        let nodes = try? await withTimeLimit(Limits.wait, on: time) {
+            try await leader.send(request).decode([Node].self)
+        }
+        guard let nodes else { return }
         known = nodes.reduce(into: [:]) { $0[$1.id] = $1.managerStatus }
     }
 }

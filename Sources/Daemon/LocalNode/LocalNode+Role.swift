@@ -2,6 +2,7 @@ import DockerAPI
 import HTTP
 import Manager
 import Model
+import Registry
 import Stacks
 import Store
 
@@ -71,6 +72,14 @@ extension LocalNode {
             guard let role = await membership?.manager else { return true }
             return role.members.level().level >= CommandLevel.imageDigests
         }
+    }
+
+    /// Resolves the images of services with what this node and the leader know.
+    nonisolated func makeImageNames() -> ServiceImageNames {
+        let cluster = ClusterForwarding(time: time) { try await self.clusterAuthority() }
+        return ServiceImageNames(
+            images: images, leader: { try await cluster.respond(to: $0) },
+            takesDigests: { await self.takesImageDigests }, pushed: { await self.repositories.digest(of: $0) })
     }
 
     /// The `Swarm` header of `/_ping`.

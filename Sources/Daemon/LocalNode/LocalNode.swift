@@ -42,6 +42,7 @@ actor LocalNode {
     var isChanging: Bool { transition != nil || !hasStarted }
     /// The whole API, for calls that other managers forward here.
     private var api: HTTPServer?
+    private var dashboard: HTTPServer?
 
     static func open(_ configuration: DaemonConfiguration, loops: Loops) async throws -> LocalNode {
         var settings = NodeEngine.Configuration(
@@ -87,9 +88,10 @@ actor LocalNode {
 
     // MARK: Life
 
-    /// Takes up the part in the cluster that the node had, if it had one. `api` serves what managers forward.
-    func start(api: HTTPServer) async throws {
-        self.api = api
+    /// Takes up the part in the cluster that the node had, if it had one. `api` serves what managers forward, and `dashboard` what
+    /// proxies pass on.
+    func start(api: HTTPServer, dashboard: HTTPServer) async throws {
+        (self.api, self.dashboard) = (api, dashboard)
         // Ended by `stop`.
         volumeUpkeep = Task { [volumes] in await volumes?.run() }
         defer {
@@ -339,9 +341,11 @@ actor LocalNode {
         guard let api = server ?? api else {
             throw HTTPError(.serviceUnavailable, "the node is still starting. Try again in a moment")
         }
+        let plan: HTTPHandler = { [names = makeImageNames()] in try await names.plan($0) }
         return MembershipEnvironment(
             configuration: configuration, agent: agent, loops: loops, identityFile: identityFile, api: api,
-            containers: containers, images: images, volumes: volumes, discovery: discovery,
+            dashboard: dashboard, containers: containers, images: images,
+            planWithImage: configuration.sharesImages ? plan : nil, volumes: volumes, discovery: discovery,
             onFailure: { [failures] in failures.continuation.yield($0) })
     }
 

@@ -25,7 +25,8 @@ extension ManagerRole {
             guard let node = snapshot.get(Node.self, peer.nodeID) else { return removed }
             return node.isManager(incarnation: peer.incarnation) ? nil : demoted
         // What it was is good for learning what it is.
-        case .renew, .discovery, .images, .volumes: return snapshot.get(Node.self, peer.nodeID) == nil ? removed : nil
+        case .renew, .discovery, .images, .volumes, .dashboard:
+            return snapshot.get(Node.self, peer.nodeID) == nil ? removed : nil
         case .dispatch, .join, .notice, .containers: return nil
         }
     }

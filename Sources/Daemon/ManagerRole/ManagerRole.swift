@@ -338,6 +338,9 @@ actor ManagerRole {
             await servers.images.serve(
                 channel.stream, peer: HTTPPeer(nodeID: channel.peer.nodeID, role: channel.peer.role.word))
         case .volumes: await environment.volumes?.serve(channel.stream, to: channel.peer.nodeID)
+        case .dashboard:
+            guard store.snapshot.all(ProxyConfiguration.self).first?.settings.dashboardHost != nil else { return }
+            await environment.dashboard?.serve(channel.stream)
         case .discovery:
             await servers.discovery.serve(
                 channel.stream,

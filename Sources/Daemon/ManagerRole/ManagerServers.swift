@@ -39,7 +39,7 @@ struct ManagerServers: Sendable {
                 node: environment.discovery, manager: manager, store: store,
                 feed: CatalogFeed(environment.discovery.catalog, loop: loop) { store.revision }
             ).respond)
-        var router = manager.router(nodeClient: nodes.client)
+        var router = manager.router(nodeClient: nodes.client, planWithImage: environment.planWithImage)
         TaskContainerCalls(manager: manager, connections: nodes)
             .register(EngineAPIRoutes.containerRoutes(of: environment.agent.engine), in: &router)
         self.router = router

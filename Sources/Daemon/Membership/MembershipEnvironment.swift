@@ -12,10 +12,14 @@ struct MembershipEnvironment: Sendable {
     let identityFile: IdentityFile
     /// The whole API, for calls that other managers forward here.
     let api: HTTPServer
+    /// The dashboard, for visitors whom a proxy passes on to this manager.
+    var dashboard: HTTPServer?
     /// Answers managers that ask about containers of this node.
     let containers: HTTPServer
     /// Gets images from other nodes.
     let images: ClusterImages
+    /// Looks up the image of a service, and has the leader plan its change.
+    var planWithImage: HTTPHandler?
     /// Moves and copies the volumes of this node.
     var volumes: NodeVolumeWork?
     /// Told which manager it answers for.

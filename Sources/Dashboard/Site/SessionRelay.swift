@@ -3,10 +3,14 @@ import Platform
 
 /// Forwards the requests of one session to the API. Streamed answers end with the session.
 struct SessionRelay: Sendable {
-    let session: SessionTable.Session
-    let sessions: SessionTable
-    let api: HTTPHandler
+    let secret: String
+    /// The browser, for the audit log.
+    let peer: HTTPPeer
+    let sessions: any SessionKeeper
+    let time: any TimeSource
 
+    /// Between two checks of the session of an open stream.
+    static let sessionCheck: Duration = .seconds(2)
     /// The only headers of a browser that reach the API. Others could carry credentials, or ask for a raw stream.
     private static let forwardedHeaders = ["Accept", "Content-Type", "X-Registry-Auth"]
     /// Bytes that are read at a time from a WebSocket whose input is dropped.
@@ -67,8 +71,9 @@ struct SessionRelay: Sendable {
     private func kill(_ exec: String) async {
         // Not structured, because the caller is cancelled when its session ends.
         _ = await Task {
-            guard try await call(HTTPRequest(.get, exec + "/json")).decode(Command.self).isRunning else { return }
-            _ = try await call(HTTPRequest(.post, exec + "/kill"))
+            let command = try await sessions.send(HTTPRequest(.get, exec + "/json"), as: nil)
+            guard try await command.decode(Command.self).isRunning else { return }
+            _ = try await sessions.send(HTTPRequest(.post, exec + "/kill"), as: nil)
         }.result
     }
 
@@ -77,17 +82,26 @@ struct SessionRelay: Sendable {
         _ = try HTTPResponse.webSocket(request) { _ in }
     }
 
-    /// Sends a request with the session's token. The session ends if the API no longer knows its maker.
     private func call(_ request: HTTPRequest) async throws -> HTTPResponse {
         var request = request
-        request.headers["Authorization"] = session.token.map { "Bearer \($0)" }
-        let response: HTTPResponse
-        do { response = try await api(request) } catch { response = .failure(HTTPError(describing: error)) }
-        if response.status == .unauthorized { sessions.end(session) }
-        return response
+        request.peer = peer
+        return try await sessions.send(request, as: secret)
     }
 
+    /// The answer with a body that is cancelled when the session ends.
     private func held(_ response: HTTPResponse) -> HTTPResponse {
-        response.held { try await sessions.run(during: session, $0) }
+        response.held { body in
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { try await body() }
+                group.addTask {
+                    while true {
+                        try await time.sleep(for: Self.sessionCheck)
+                        try sessions.check(secret)
+                    }
+                }
+                defer { group.cancelAll() }
+                try await group.next()
+            }
+        }
     }
 }

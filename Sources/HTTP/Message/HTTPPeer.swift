@@ -11,6 +11,8 @@ public struct HTTPPeer: Sendable, Hashable {
         case secured(Certificate?)
         /// TCP, as anybody can.
         case open
+        /// The server itself passes the request on for a browser, which has a session and no other proof.
+        case browser
     }
 
     /// Where the connection comes from; nil on a unix socket without a name, or a channel.

@@ -14,6 +14,8 @@ public struct ClusterAPI: Sendable {
     var clock: any TimeSource = SystemTime()
     /// Nil where no node can be asked.
     var nodeClient: NodeClient?
+    /// Answers `POST /cluster/services/plan` as for a client, with a lookup of the image. Nil where there are no images.
+    var planWithImage: HTTPHandler?
 
     /// Gives the client for requests to a node, by the node's ID and its name for messages.
     public typealias NodeClient = @Sendable (_ nodeID: String, _ name: String) -> HTTPClient
@@ -37,6 +39,8 @@ public struct ClusterAPI: Sendable {
         JobRoutes.register(in: &leader)
         ClusterUsageRoutes.register(in: &leader)
         UsageHistoryRoute.register(in: &leader)
+        AuditRoute.register(in: &leader)
+        SessionRoutes.register(in: &leader)
         NodeRoutes.register(in: &leader)
         NetworkRoutes.register(in: &leader)
         ClusterRoutes.register(in: &leader)
@@ -113,5 +117,13 @@ public struct ClusterAPI: Sendable {
     /// Checks that the specification has not changed. Changes by managers to the rest of the object do not matter.
     func check(_ object: some SpecifiedObject, isAt seen: UInt64) throws {
         guard object.hasSameSpec(asAt: seen) else { throw Self.outOfSequence }
+    }
+}
+
+extension ClusterAPI {
+    /// The way to a node; nil unless it is ready and has announced the feature.
+    func client(of node: Node, having feature: DispatchFeatures) -> HTTPClient? {
+        guard node.status.state == .ready, node.features?.contains(feature) == true else { return nil }
+        return nodeClient?(node.id, node.description.hostname)
     }
 }

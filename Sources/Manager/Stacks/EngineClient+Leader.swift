@@ -23,6 +23,9 @@ extension EngineClient {
             {
                 throw Refusal(.forbidden, "Permission denied: the token is unknown or expired")
             }
+            if let plan = api.planWithImage, request.path.hasSuffix("/cluster/services/plan") {
+                return try await plan(request)
+            }
             return try await router.respond(to: request)
         } unreachable: { error, _ in
             if error is CancellationError { return error }

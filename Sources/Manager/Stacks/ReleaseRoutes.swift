@@ -44,8 +44,11 @@ struct ReleaseRoutes: Sendable {
             return try show(api.snapshot.rollback(to: try await Self(api, request).rollbackTarget()))
         }
         leader.post("/cluster/stacks/{name}/rollback", write) { try await Self($0, $1).rollBack() }
-        leader.post("/cluster/stacks/{name}/plan", write) { try .json(await Self($0, $1).planText()) }
-        leader.post("/cluster/stacks/{name}/rollback/plan", write) { try .json(await Self($0, $1).planRollback()) }
+        // Plans change nothing, and the editor asks for one at each pause in typing.
+        leader.post("/cluster/stacks/{name}/plan", write.unaudited) { try .json(await Self($0, $1).planText()) }
+        leader.post("/cluster/stacks/{name}/rollback/plan", write.unaudited) {
+            try .json(await Self($0, $1).planRollback())
+        }
         leader.delete("/cluster/stacks/{name}", .write(.service, .byLabels, reach: .never)) { api, request in
             let routes = try await Self(api, request)
             try await api.update { transaction in

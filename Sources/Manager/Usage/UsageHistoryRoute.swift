@@ -75,10 +75,9 @@ struct UsageHistoryRoute: Sendable {
     }
 
     private func ask(_ nodeID: String, _ query: UsageHistory.Query) async throws -> [UsageHistory.Series]? {
-        guard let node = api.snapshot.get(Node.self, nodeID), node.status.state == .ready,
-            node.features?.contains(.usageHistory) == true,
-            let client = api.nodeClient?(nodeID, node.description.hostname)
-        else { return nil }
+        guard let node = api.snapshot.get(Node.self, nodeID), let client = api.client(of: node, having: .history) else {
+            return nil
+        }
         return try await withTimeLimit(Limits.answer, on: api.clock) {
             try await client.callNode(.post, UsageHistory.Query.path, json: query).decode([UsageHistory.Series].self)
         }

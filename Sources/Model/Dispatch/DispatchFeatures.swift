@@ -65,14 +65,14 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let builds = DispatchFeatures(rawValue: 1 << 28)
     /// An agent fetches and mounts the images of mounts of type `image`.
     public static let imageMounts = DispatchFeatures(rawValue: 1 << 30)
-    /// An agent answers `UsageHistory.Query` where it takes `callContainers`.
-    public static let usageHistory = DispatchFeatures(rawValue: 1 << 31)
+    /// An agent answers `UsageHistory.Query` and `AuditListing.nodePath` where it takes `callContainers`.
+    public static let history = DispatchFeatures(rawValue: 1 << 31)
 
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes, .volumeOrders,
-        .builds, .imageMounts, .usageHistory,
+        .builds, .imageMounts, .history,
     ]
 }

@@ -19,6 +19,8 @@ public struct AccessToken: ClusterObject {
     public var policy: AccessPolicy
     /// Nil: until it is removed.
     public var expiresAt: Timestamp?
+    /// Its logins to the dashboard, the oldest first.
+    public var sessions: [TokenSession]?
 
     public var name: String? { tokenName }
 
@@ -43,6 +45,7 @@ public struct AccessToken: ClusterObject {
         case hash = "Hash"
         case policy = "Policy"
         case expiresAt = "ExpiresAt"
+        case sessions = "Sessions"
     }
 
     /// The word for a token's id and secret, as users have it.
@@ -65,6 +68,12 @@ public struct AccessToken: ClusterObject {
         guard given.count == kept.count else { return false }
         let difference = zip(given, kept).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) }
         return difference == 0 && (expiresAt.map { now < $0 } ?? true)
+    }
+
+    /// Whether the secret is that of a session which has not ended.
+    public func hasSession(_ secret: String, now: Timestamp) -> Bool {
+        let hash = Self.hash(of: secret)
+        return sessions?.contains { $0.hash == hash && now < $0.expiresAt } ?? false
     }
 }
 

@@ -16,6 +16,9 @@ public struct ProxySettings: Codable, Sendable, Equatable {
     public var trustedRanges: [String]?
     /// Prefixes of load balancers that begin each connection with the PROXY protocol.
     public var proxyProtocolRanges: [String]?
+    /// The host name under which the proxies serve the dashboard, and the prefixes of those who may visit it.
+    public var dashboardHost: String?
+    public var dashboardRanges: [String]?
 
     /// The URL of the ACME directory.
     public var directory: String?
@@ -59,6 +62,8 @@ public struct ProxySettings: Codable, Sendable, Equatable {
         case readsTraefikLabels = "TraefikLabels"
         case trustedRanges = "TrustedRanges"
         case proxyProtocolRanges = "ProxyProtocolRanges"
+        case dashboardHost = "DashboardHost"
+        case dashboardRanges = "DashboardRanges"
         case directory = "Directory"
         case acceptsTerms = "AcceptTerms"
         case email = "Email"

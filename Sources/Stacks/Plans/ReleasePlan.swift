@@ -2,6 +2,7 @@ package import APIClient
 import Compose
 import HTTP
 import Model
+import Platform
 
 /// What a release would change, or why it cannot be made. For clients that cannot read Compose files themselves.
 package struct ReleasePlan: Codable, Sendable {
@@ -17,11 +18,18 @@ package struct ReleasePlan: Codable, Sendable {
     package init(
         of text: ComposeText, as name: String, _ engine: EngineClient, checkRights: (ReleaseSpec) throws -> Void
     ) async throws {
+        var text = text
+        if Stack.isName(name), let stored = try? await engine.settings(of: name).stack.variables {
+            text.variables = stored.mapValues(\.value).merging(text.variables ?? [:]) { _, given in given }
+        }
         var spec: ReleaseSpec
         do {
             spec = ReleaseSpec(try await text.load(as: name), prunes: text.prunes ?? false)
         } catch let error as ComposeError {
-            errors = [PlanMessage(error.message, at: error.place)]
+            let lacksFile = error.message.hasPrefix(bytes: "the file ") && error.message.hasSuffix(" does not exist")
+            let advice =
+                ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
+            errors = [PlanMessage(error.message + (lacksFile ? advice : ""), at: error.place)]
             return
         }
         warnings = spec.stack.notices.map { PlanMessage(placed: $0.description) }

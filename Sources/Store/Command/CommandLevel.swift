@@ -51,6 +51,8 @@ public enum CommandLevel {
     public static let releases = 13
     /// The level from which managers keep the receivers, the silences and the journal of alerts.
     public static let alerts = 13
+    /// The level from which managers keep the sessions of tokens.
+    public static let sessions = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

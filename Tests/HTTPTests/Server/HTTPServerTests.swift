@@ -182,7 +182,7 @@ import Testing
             let text =
                 switch request.peer.entrance {
                 case .local(let user): "local \(user.map { "\($0)" } ?? "")"
-                case .open: "open"
+                case .open, .browser: "open"
                 case .secured(let certificate): "secured \(certificate == nil)"
                 case nil: "nowhere"
                 }

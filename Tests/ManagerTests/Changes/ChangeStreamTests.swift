@@ -69,8 +69,8 @@ import Testing
             received.withLock { $0 += lines }
         }
 
-        nonisolated(nonsending) func read(upTo limit: Int) -> [UInt8] { [] }
-        nonisolated(nonsending) func shutdownWrite() {}
+        func read(upTo limit: Int) -> [UInt8] { [] }
+        func shutdownWrite() {}
         func close() {}
     }
 

@@ -43,6 +43,27 @@ import Testing
         #expect(refusal { try world.route("web", route, as: "red") }.contains(words))
     }
 
+    @Test func dashboardSharesItsHostWithNoService() throws {
+        var world = try cluster()
+        try world.route("web", "shared.test/app", as: "red")
+        var changes = ProxySettings()
+        changes.dashboardHost = "shared.test"
+        #expect(refusal { _ = try ProxySettings().updated(by: changes) }.contains("--dashboard-range"))
+        changes.dashboardRanges = ["192.0.2.7/24"]
+        let settings = try ProxySettings().updated(by: changes)
+        #expect(refusal { try RouteRules.checkDashboard(settings, in: world.snapshot) }.contains("by the service web"))
+        // Traefik's labels can bring such a route back when they are turned on.
+        try world.commit { transaction in
+            var configuration = transaction.proxyConfiguration
+            configuration.settings = settings
+            try transaction.put(configuration)
+        }
+        let plan = AssignmentPlan(world.snapshot).proxies
+        #expect(plan.table.routes.values.map(\.route.options.allowedRanges) == [["192.0.2.0/24"]])
+        #expect(plan.wantedHosts.map(\.text) == ["shared.test"])
+        #expect(refusal { try world.route("other", "shared.test/x", as: "red") }.contains("in use by the dashboard"))
+    }
+
     @Test func hostWithAllItsPathsBelongsToOneTeam() throws {
         var world = try cluster()
         try world.route("hidden", "shared.test", as: "red")

@@ -1,3 +1,4 @@
+import Compose
 import HTTP
 import Model
 import Platform
@@ -30,6 +31,16 @@ import Testing
     }
 
     private func summary(_ plan: ReleasePlan) -> [String] { plan.changes.map { "\($0.action) \($0.kind) \($0.name)" } }
+
+    @Test func textReadsTheVariablesOfItsStackAfterTheGivenOnes() async throws {
+        try await deploy(ComposeText(compose: Self.file()))
+        try await test.engine().editSettings(of: "shop") {
+            $0.variables = ["A": .init("stored", isSecret: false), "B": .init("stored", isSecret: false)]
+        }
+        let text = ComposeText(compose: Self.file("command: $A $B"), variables: ["B": "given"])
+        let service = try await plan(text).release?.stack.services.first
+        #expect(service?.spec.taskTemplate.containerSpec?.args == ["stored", "given"])
+    }
 
     @Test func planChangesNothingAndItsReleaseDeploysTheText() async throws {
         let text = ComposeText(

@@ -41,6 +41,9 @@ struct ProxyRoutes: Sendable {
             let former = configuration.settings
             configuration.settings = try former.updated(by: changes)
             guard configuration.settings != former else { return }
+            if configuration.settings.dashboardHost != former.dashboardHost {
+                try RouteRules.checkDashboard(configuration.settings, in: transaction.snapshot)
+            }
             // An account has the contact and the binding that it was created with.
             if (former.email, former.bindingID) != (configuration.settings.email, configuration.settings.bindingID) {
                 configuration.account = nil

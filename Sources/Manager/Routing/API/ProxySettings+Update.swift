@@ -26,13 +26,13 @@ extension ProxySettings {
         var next = self
         for path in [
             \ProxySettings.directory, \.email, \.directoryRoots, \.bindingID, \.bindingKey, \.dnsServer, \.dnsKey,
-            \.dnsCommand,
+            \.dnsCommand, \.dashboardHost,
         ] {
             if let text = changes[keyPath: path], text != Self.hidden {
                 next[keyPath: path] = text.isEmpty ? nil : text
             }
         }
-        for path in [\ProxySettings.constraints, \.trustedRanges, \.proxyProtocolRanges] {
+        for path in [\ProxySettings.constraints, \.trustedRanges, \.proxyProtocolRanges, \.dashboardRanges] {
             if let list = changes[keyPath: path] { next[keyPath: path] = list.isEmpty ? nil : list }
         }
         (next.httpPort, next.httpsPort) = (changes.httpPort ?? httpPort, changes.httpsPort ?? httpsPort)
@@ -44,9 +44,10 @@ extension ProxySettings {
         do {
             next.trustedRanges = try next.trustedRanges.map(RouteValue.ranges)
             next.proxyProtocolRanges = try next.proxyProtocolRanges.map(RouteValue.ranges)
+            next.dashboardRanges = try next.dashboardRanges.map(RouteValue.ranges)
             _ = try ConstraintSet(next.constraints)
         } catch { throw Refusal(.invalid, "\(error)") }
-        if let problem = next.listenerProblem ?? next.accountProblem ?? next.dnsProblem {
+        if let problem = next.listenerProblem ?? next.dashboardProblem ?? next.accountProblem ?? next.dnsProblem {
             throw Refusal(.invalid, problem)
         }
         return next
@@ -55,6 +56,16 @@ extension ProxySettings {
     private var listenerProblem: String? {
         listeners.ports.contains(0) || listeners.httpPort == listeners.httpsPort
             ? "the ports for HTTP and HTTPS must be two numbers from 1 to 65535" : nil
+    }
+
+    private var dashboardProblem: String? {
+        guard let dashboardHost else { return nil }
+        guard RouteHost(dashboardHost)?.isPattern == false else {
+            return "the dashboard's host must be a name such as cluster.example.com"
+        }
+        return dashboardRanges == nil
+            ? "name the addresses that may visit the dashboard with --dashboard-range. 0.0.0.0/0 and ::/0 allow all"
+            : nil
     }
 
     private var accountProblem: String? {

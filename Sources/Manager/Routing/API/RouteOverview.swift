@@ -25,17 +25,18 @@ struct RouteOverview {
     /// - Parameter serviceIDs: nil for all services.
     func listing(of serviceIDs: Set<String>?) -> RouteListing {
         let services = services.filter { serviceIDs?.contains($0.service.id) != false }
-        let routes = services.flatMap { service in service.routes.map { summary(of: $0, service.service) } }
+        let entries = services.flatMap(\.routes) + (serviceIDs == nil ? dashboard : [])
         return RouteListing(
-            routes: routes.sorted { ($0.id, $0.service) < ($1.id, $1.service) },
-            warnings: alerts(about: services, routes).map(\.reason))
+            routes: entries.map(summary).sorted { ($0.id, $0.service) < ($1.id, $1.service) },
+            warnings: alerts(about: services, entries).map(\.reason))
     }
 
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
     var findings: [Finding] {
         let services = services
-        let routes = services.flatMap { service in service.routes.map { summary(of: $0, service.service) } }
-        return alerts(about: services, routes).filter { !$0.reason.hasSuffix(Self.nodeIsDown) }.map {
+        return alerts(about: services, services.flatMap(\.routes) + dashboard).filter {
+            !$0.reason.hasSuffix(Self.nodeIsDown)
+        }.map {
             Finding($0, for: .service)
         }
     }
@@ -44,10 +45,11 @@ struct RouteOverview {
         plan.services.values.filter { view.shows($0.service) }.sorted { $0.service.name ?? "" < $1.service.name ?? "" }
     }
 
-    /// - Parameter routes: the routes of the services, in their order.
-    private func alerts(about services: [RoutedService], _ routes: [RouteSummary]) -> [Alert] {
+    private var dashboard: [ProxyRoute] { view.isWhole ? plan.table.routes.values.filter(\.isDashboard) : [] }
+
+    private func alerts(about services: [RoutedService], _ entries: [ProxyRoute]) -> [Alert] {
         var alerts =
-            routes.isEmpty ? [] : proxyWarnings.map { Alert(.routeProblem, about: .cluster, key: $0, reason: $0) }
+            entries.isEmpty ? [] : proxyWarnings.map { Alert(.routeProblem, about: .cluster, key: $0, reason: $0) }
         for routed in services {
             let (service, name) = (routed.service, routed.service.name ?? "")
             let object = Alert.Object("service", id: service.id, name: name, stack: service.spec.stack)
@@ -55,8 +57,8 @@ struct RouteOverview {
         }
         // A missing setting concerns many hosts at once. The text about a failed order changes with each attempt.
         var certificates: [String: (problem: String, route: Alert.Object, hosts: Set<String>)] = [:]
-        for (route, entry) in zip(routes, services.lazy.flatMap(\.routes)) {
-            let host = entry.route.host.text
+        for entry in entries {
+            let (route, host) = (summary(of: entry), entry.route.host.text)
             let object = Alert.Object(
                 "route", name: route.id, stack: plan.services[route.serviceID]?.service.spec.stack)
             if let problem = route.problem {
@@ -77,12 +79,12 @@ struct RouteOverview {
             }.sorted { $0.reason < $1.reason }
     }
 
-    private func summary(of entry: ProxyRoute, _ service: Service) -> RouteSummary {
+    private func summary(of entry: ProxyRoute) -> RouteSummary {
         let route = entry.route
         let url = plan.table.listeners.origin(
             of: route.host.text, isSecure: route.tls != .off && (route.host != .any || route.tls == .required))
         var summary = RouteSummary(
-            id: route.id, url: url + route.path, tls: route.tls, serviceID: service.id, service: entry.serviceName)
+            id: route.id, url: url + route.path, tls: route.tls, serviceID: entry.serviceID, service: entry.serviceName)
         summary.tasks = entry.targets.map { "\(entry.serviceName).\($0.slot):\($0.port)" }.sorted()
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
         summary.isInMaintenance = route.options.isInMaintenance == true

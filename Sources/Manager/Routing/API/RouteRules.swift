@@ -73,7 +73,11 @@ struct RouteRules {
     func checkHolders(of routes: [WebRoute], besides serviceID: String) throws(Refusal) {
         guard !routes.isEmpty else { return }
         let held = Self.holders(of: Set(routes.map(\.host)), in: view.snapshot)
+        let dashboard = ProxyRoute(ofDashboard: view.snapshot.proxySettings)?.route.host
         for route in routes {
+            guard route.host != dashboard else {
+                throw Refusal(.invalid, "the host \(route.host) is in use by the dashboard")
+            }
             let all = held[route.host] ?? []
             let isOwn = all.isEmpty || all.contains { view.allows(.write, $0.service) }
             let rival = all.first { other in
@@ -89,6 +93,14 @@ struct RouteRules {
             let reason = isOwn ? "TLS passthrough takes a whole host" : "A host with all its paths belongs to one team"
             throw Refusal(isOwn ? .invalid : .forbidden, "the host \(route.host) is in use by \(name). \(reason)")
         }
+    }
+
+    /// Refuses a host for the dashboard that a service has.
+    static func checkDashboard(_ settings: ProxySettings, in snapshot: Snapshot) throws(Refusal) {
+        guard let host = ProxyRoute(ofDashboard: settings)?.route.host,
+            let holder = holders(of: [host], in: snapshot)[host]?.first
+        else { return }
+        throw Refusal(.invalid, "the host \(host) is in use by the service \(holder.service.name ?? "")")
     }
 
     private static func holders(

@@ -61,6 +61,7 @@ struct ProxyPlan: Sendable {
     private mutating func makeTable(_ snapshot: Snapshot, after former: ProxyPlan?) {
         table.listeners = snapshot.proxySettings.listeners
         addRoutes()
+        addDashboard(snapshot.proxySettings)
         if let former, former.stamps == stamps, former.ownCertificates == ownCertificates,
             hasSameHosts(as: former.table)
         {
@@ -99,6 +100,13 @@ struct ProxyPlan: Sendable {
             }
             ownCertificates.merge(service.claims.certificates) { older, _ in older }
         }
+    }
+
+    /// The dashboard has its host alone: a page of a service in the same origin could read the secrets of sessions.
+    private mutating func addDashboard(_ settings: ProxySettings) {
+        guard let dashboard = ProxyRoute(ofDashboard: settings) else { return }
+        table.routes = table.routes.filter { $0.value.route.host != dashboard.route.host }
+        table.routes[dashboard.route.id] = dashboard
     }
 
     private mutating func addCertificates(_ snapshot: Snapshot) {

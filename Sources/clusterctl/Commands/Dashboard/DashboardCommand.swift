@@ -25,12 +25,13 @@ enum DashboardCommand: Command {
         let port = try arguments.integer("port", in: 0...Int(UInt16.max)).map(UInt16.init)
         // A daemon that is not reached is better explained here than on the page.
         try await session.engine.call(.get, ["_ping"])
+        let time = SystemTime()
+        let sessions = LinkSessions(time: time, api: session.forward)
         let site = DashboardSite(
-            login: .link, files: PageFiles(folder: session.environment[PageFiles.folderVariable]), time: SystemTime(),
-            api: session.forward)
+            sessions: sessions, files: PageFiles(folder: session.environment[PageFiles.folderVariable]), time: time)
         let server = HTTPServer(loop: try EventLoop(name: "dashboard")) { await site.respond(to: $0) }
         let address = try listen(server, on: port)
-        let link = { @Sendable in "http://\(address)/#code=\(site.makeCode())" }
+        let link = { @Sendable in "http://\(address)/#code=\(sessions.makeCode())" }
         session.console.line(link())
         session.console.warn("The link works once, for a minute. Press Enter for a new one, and Ctrl-C to stop.")
         // Both end with the process: a browser may run for long, and a read of the input cannot be cancelled.

@@ -20,6 +20,8 @@ enum ProxyUpdate: Command {
             .value("traefik-labels", "on|off", "Serve the routes of Traefik's labels too (default off)"),
             .repeated("trusted-range", "CIDR", "Addresses of load balancers whose X-Forwarded-* headers are believed"),
             .repeated("proxy-protocol-range", "CIDR", "Addresses of load balancers that use the PROXY protocol"),
+            .value("dashboard-host", "HOST", "Serve the dashboard under this name. Users log in with an access token"),
+            .repeated("dashboard-range", "CIDR", "Addresses that may visit the dashboard"),
             .value("acme-directory", "URL", "Directory of the certificate authority (default: Let's Encrypt)"),
             .value("acme-ca", "FILE", "Root certificate of that directory, if the managers do not trust it already"),
             .value("eab-id", "ID", "Key ID for external account binding"),
@@ -63,6 +65,9 @@ enum ProxyUpdate: Command {
         settings.readsTraefikLabels = try arguments.choice("traefik-labels", of: ["on", "off"]).map { $0 == "on" }
         settings.constraints = list("constraint")
         (settings.trustedRanges, settings.proxyProtocolRanges) = (list("trusted-range"), list("proxy-protocol-range"))
+        (settings.dashboardHost, settings.dashboardRanges) = (
+            arguments.value("dashboard-host"), list("dashboard-range")
+        )
         (settings.email, settings.directory) = (arguments.value("email"), arguments.value("acme-directory"))
         settings.directoryRoots = try file("acme-ca")
         (settings.bindingID, settings.bindingKey) = (arguments.value("eab-id"), try file("eab-key"))
