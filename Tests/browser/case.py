@@ -1,13 +1,15 @@
 """The base of the browser tests. Each test has a page that is logged in, and fails on any script error in it."""
 
+import json
 import os
 import re
+import subprocess
 import unittest
 
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import expect
 
-from dashboard import Dashboard, chromium, ctl
+from dashboard import Dashboard, chromium, ctl, socket_of
 
 # Waits end as soon as their condition holds. The limit is for a busy machine.
 TIMEOUT_MS = 90_000
@@ -24,7 +26,7 @@ class PageTest(unittest.TestCase):
     def log_in(self, dashboard):
         self.dashboard = dashboard
         self.addCleanup(dashboard.stop)
-        context = chromium().new_context(viewport=WIDE, reduced_motion="reduce")
+        context = chromium().new_context(viewport=WIDE, reduced_motion="reduce", ignore_https_errors=True)
         self.addCleanup(context.close)
         context.set_default_timeout(TIMEOUT_MS)
         self.page = context.new_page()
@@ -57,10 +59,19 @@ class PageTest(unittest.TestCase):
         ctl("service", "deploy", name, "--image", "web:1", "--update-monitor", "1s", *options,
             *([] if wait else ["--detach"]), *(["--", "sh", "-c", script] if script else []))
 
-    def confirm(self, verb, plan, command, outcome="Done"):
+    def create(self, name, **container):
+        """Like `deploy`, through the API, for settings that clusterctl has no option for."""
+        spec = {"Name": name, "TaskTemplate": {"ContainerSpec": {"Image": "web:1", **container}}}
+        subprocess.run(["curl", "-sfo", os.devnull, "--unix-socket", socket_of("host1").removeprefix("unix://"),
+                        "-d", json.dumps(spec), "http://localhost/services/create"], check=True)
+        self.addCleanup(ctl, "service", "rm", name)
+        self.open(f"services/{name}", name)
+        expect(self.main.locator(".title")).to_contain_text("Running")
+
+    def confirm(self, verb, plan, command, outcome="Done", variables=""):
         """Checks the plan and the command in the dialog, starts the action, and follows it to its end."""
         expect(self.dialog.locator("[aria-busy=false]")).to_contain_text(re.compile(plan))
-        expect(self.dialog.locator(".command code")).to_have_text(re.compile(f"^clusterctl {command}$"))
+        expect(self.dialog.locator(".command code")).to_have_text(re.compile(f"^{variables}clusterctl {command}$"))
         name = self._testMethodName.removeprefix("test_")
         self.inspect(f"plan-{name}-{verb}")
         self.dialog.get_by_role("button", name=verb, exact=True).click()

@@ -9,6 +9,7 @@ from playwright.sync_api import sync_playwright
 
 CLUSTERCTL = os.path.join(os.environ["BIN"], "clusterctl")
 HOSTS = os.environ["DEMO_DIR"]
+TEAM_HOST = "cluster.test"
 
 
 def socket_of(host):
@@ -28,9 +29,9 @@ def ctl(*words, host="host1", stdin="", check=True):
 def chromium():
     playwright = sync_playwright().start()
     atexit.register(playwright.stop)
-    # Only the loopback address can be reached.
+    # Only the loopback address and the proxy of host1 can be reached.
     flags = ["--disable-background-networking", "--no-proxy-server",
-             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
+             f"--host-resolver-rules=MAP {TEAM_HOST} {os.environ['DEMO_SUBNET']}.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
     return playwright.chromium.launch(executable_path="/usr/bin/chromium", args=flags)
 
 

@@ -7,7 +7,7 @@ import signal
 from playwright.sync_api import expect
 
 from case import PageTest
-from dashboard import HOSTS, Dashboard, ctl
+from dashboard import HOSTS, TEAM_HOST, Dashboard, ctl
 
 
 class AccessTests(PageTest):
@@ -60,6 +60,33 @@ class AccessTests(PageTest):
         ctl("token", "rm", "web")
         self.expect_title("Log in")
 
+    def test_team_logs_in_under_the_host_name_and_opens_a_terminal(self):
+        ctl("proxy", "update", "--dashboard-host", TEAM_HOST, "--dashboard-range", f"{os.environ['DEMO_SUBNET']}.0/24")
+        self.addCleanup(ctl, "proxy", "update", "--dashboard-host", "")
+        token = ctl("token", "create", "ops", "--policy", '{"rules": [{"kind": "*", "access": "write"}]}', "--quiet")
+        self.addCleanup(ctl, "token", "rm", "ops")
+        self.open("routes")
+        expect(self.row(TEAM_HOST)).to_contain_text("expires")
+        self.page.goto(f"https://{TEAM_HOST}/#/services/shop_redis")
+        self.page.get_by_label("Access token").fill("mt-wrong-token")
+        self.page.keyboard.press("Enter")
+        expect(self.page.get_by_role("alert")).to_contain_text("unknown or expired")
+        self.inspect("login-token")
+        self.page.get_by_label("Access token").fill(token)
+        self.page.keyboard.press("Enter")
+        self.main.get_by_role("link", name="Terminal").click()
+        expect(self.main.get_by_role("status")).to_have_text("Connected")
+        self.page.keyboard.type("echo $((6 * 7))x\n")
+        expect(self.main.locator(".xterm-rows")).to_contain_text("42x")
+        self.page.get_by_role("link", name="Keys").click()
+        expect(self.main.locator(".table, .empty")).to_be_visible()
+        self.page.route("**/session", lambda route: route.fulfill(status=503), times=1)
+        self.page.get_by_role("button", name="Log out").click()
+        expect(self.dialog).to_contain_text("You are still logged in")
+        self.page.keyboard.press("Escape")
+        self.page.get_by_role("button", name="Log out").click()
+        self.expect_title("Log in")
+
 
 class ConnectionTests(PageTest):
     def freeze(self, pid):
@@ -81,7 +108,7 @@ class ConnectionTests(PageTest):
         expect(leader).not_to_contain_text(lost)
         self.inspect("broken-map")
         self.open("")
-        expect(self.main.locator(".concerns")).to_contain_text("Node down")
+        expect(self.main.locator(".concerns").first).to_contain_text("Quorum at risk")
         self.inspect("broken-node")
         os.kill(pid, signal.SIGCONT)
         expect(self.main.locator(".verdict")).to_have_text("All is well")

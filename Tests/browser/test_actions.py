@@ -39,10 +39,11 @@ class ActionTests(PageTest):
 
     def test_restart(self):
         # This number has more digits than JavaScript's numbers keep.
-        self.deploy("restarted", "--stop-grace-period", "9007199254740993ns")
+        self.create("restarted", Ulimits=[{"Name": "core", "Soft": 0, "Hard": 9007199254740993}])
         before = ctl("service", "ps", "restarted", "--quiet")
         self.open("services/restarted")
-        self.button("Restart").click()
+        self.page.keyboard.press("/")
+        self.page.keyboard.type("restart\n")
         self.confirm("Restart", "restarted.1 (is replaced|moves)", "service update restarted --force")
         self.assertNotEqual(ctl("service", "ps", "restarted", "--quiet"), before)
         self.assertIn("9007199254740993", ctl("service", "inspect", "restarted", "--format", "json"))
@@ -59,7 +60,7 @@ class ActionTests(PageTest):
         self.assertEqual(image_of("front"), "web:2")
         self.open("services/front")
         self.button("Roll back").click()
-        self.confirm("Roll back", "web:2.* → web:1", "service rollback front --to 1", outcome="wait to be promoted")
+        self.confirm("Roll back", "web:2.* → web:1", "service rollback front --to 1")
         self.assertEqual(image_of("front"), "web:1")
 
     def test_change_after_the_plan_is_not_overwritten(self):
@@ -85,21 +86,23 @@ class ActionTests(PageTest):
         self.addCleanup(ctl, "stack", "rm", "blog")
         self.open("deploy")
         self.main.get_by_label("Stack").fill("blog")
-        self.main.get_by_label("Variables").fill("TAG=1")
+        self.main.get_by_label("Variables").fill('TAG=1 NOTE="two words"')
         self.main.get_by_label("Compose file").fill(COMPOSE.replace("replicas: 2", "replicas: many"))
         self.button("Line 5").click()
         expect(self.main.locator(".gutter .bad")).to_have_text("5")
         self.inspect("broken-compose")
         self.page.keyboard.type("      replicas: 2")
         self.button("Deploy").click()
-        self.confirm("Deploy", "service blog_web is created", "stack deploy blog -c compose.yaml")
+        expect(self.dialog).not_to_contain_text("neither on a node")
+        self.confirm("Deploy", "service blog_web is created", "stack deploy blog -c compose.yaml",
+                     variables="TAG=1 NOTE='two words' ")
 
         self.open("deploy/blog")
         expect(self.main.get_by_label("Compose file")).to_have_value(COMPOSE)
         self.main.get_by_label("Variables").fill("TAG=2")
         expect(self.main.locator("[aria-busy=false]")).to_contain_text("web:2")
         self.button("Deploy").click()
-        self.confirm("Deploy", "web:1.* → web:2", "stack deploy blog -c compose.yaml")
+        self.confirm("Deploy", "web:1.* → web:2", "stack deploy blog -c compose.yaml", variables="TAG=2 ")
         self.assertEqual(image_of("blog_web"), "web:2")
 
         self.open("stacks/blog")
@@ -141,7 +144,10 @@ class ActionTests(PageTest):
         concern = self.main.locator(".concerns li").filter(has_text="noisy")
         concern.get_by_role("button", name="Silence").click()
         self.confirm("Silence", "not sent", r"alert silence \w+ --for 2h")
-        expect(concern).to_contain_text("silence ends in")
+        expect(concern).to_contain_text("silence ends in 2 h")
+        concern.get_by_role("button", name="End silence").click()
+        self.confirm("End silence", "are sent", r"alert unsilence \w+")
+        self.assertEqual(ctl("alert", "silence", "--format", "{{.Match}}"), "")
 
     def wait_until_running(self, service):
         self.open(f"services/{service}", service)

@@ -34,7 +34,7 @@ class LogTests(PageTest):
 
     def test_time_range_leaves_out_other_lines(self):
         script = "echo early; sleep 1; echo middle; sleep 1; echo late; trap exit TERM; sleep 999 & wait"
-        self.deploy("phases", "--tty", script=script)
+        self.create("phases", TTY=True, Args=["sh", "-c", script])
         self.open("services/phases/logs")
         lines = self.main.locator(".log-line")
         expect(lines).to_contain_text(["early", "middle", "late"])

@@ -23,7 +23,8 @@ class ViewTests(PageTest):
             "routes": "2 tasks", "volumes": "shop_db-data", "volumes/shop_db-data": "shop_db.1",
             "backups": "Next backup", "images": "Build cache", "secrets": "shop_migrate", "configs": "greeting",
             "configs/greeting": "hello, config", "keys": "shop/", "keys/shop%2Fcolour": "blue", "catalog": "shop_app",
-            "catalog/shop_app": "Passing", "events": "container", "deploy": "paste its Compose file",
+            "catalog/shop_app": "Passing", "events": "container", "audit": "POST /configs/create greeting",
+            "deploy": "paste its Compose file",
             "services/absent": "There is no service", "absent": "names no view",
         }.items():
             with self.subTest(address):
@@ -85,11 +86,11 @@ class ViewTests(PageTest):
     def test_live_update_keeps_the_focus_and_the_filter(self):
         self.open("services", "Services")
         self.page.keyboard.press("f")
-        self.page.keyboard.type("late")
+        self.page.keyboard.type("latec")
         self.deploy("latecomer")
         expect(self.row("latecomer")).to_contain_text("1 / 1")
         expect(self.main.get_by_label("Filter")).to_be_focused()
-        expect(self.page).to_have_url(re.compile(r"#/services\?q=late$"))
+        expect(self.page).to_have_url(re.compile(r"#/services\?q=latec$"))
         expect(self.row("shop_app")).to_have_count(0)
 
     def test_long_table_has_elements_only_for_visible_rows(self):

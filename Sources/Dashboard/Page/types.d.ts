@@ -169,5 +169,9 @@ declare namespace Api {
     Service: { ID: string; Address: string; Port: number };
     Checks: { Status: string; Output: string }[];
   }
+  interface AuditEntry {
+    time: string; who: string; from: string; method: string; path: string; object?: string; status: number;
+    node: string;
+  }
   interface Event { Type: string; Action: string; Actor: { ID: string; Attributes?: Labels }; timeNano: number }
 }

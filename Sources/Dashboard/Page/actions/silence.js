@@ -1,6 +1,6 @@
-// Silencing an alert.
+// Silencing an alert, and ending its silences.
 
-import { post } from '../cluster/client.js';
+import { get, path, post, send } from '../cluster/client.js';
 import { h } from '../ui/element.js';
 import { clusterctl } from '../ui/format.js';
 
@@ -18,3 +18,26 @@ export const silence = (alert) => ({
     },
   }),
 });
+
+/** @param {Api.Alert} alert @returns {import('./dialog.js').Action} */
+export function unsilence(alert) {
+  let matches = [alert.ID];
+  return {
+    title: `End the silence of the alert about ${alert.Object.Name}`,
+    verb: 'End silence',
+    command: () => clusterctl('alert', 'unsilence', ...matches),
+    async plan() {
+      /** @type {{Match: string}[]} */
+      const silences = await get('/cluster/alerts/silences');
+      const names = ['*', alert.ID, alert.Kind, alert.Object.Name, alert.Object.Stack];
+      matches = silences.map(({ Match }) => Match).filter((match) => names.includes(match));
+      return {
+        view: h('p', `The silence of ${matches.join(' and ')} ends, and the alerts that it covers are sent.`),
+        async apply() {
+          for (const match of matches) await send('DELETE', path`/cluster/alerts/silences?match=${match}`);
+          return () => ({ tone: 'good', text: 'done: the silence has ended' });
+        },
+      };
+    },
+  };
+}

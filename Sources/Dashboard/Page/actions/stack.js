@@ -3,7 +3,7 @@
 import { path, post } from '../cluster/client.js';
 import { releasesOf } from '../cluster/objects.js';
 import { h } from '../ui/element.js';
-import { clusterctl } from '../ui/format.js';
+import { clusterctl, quoted } from '../ui/format.js';
 import { differenceList, planList, stepList } from './plan.js';
 import { releaseProgress } from './progress.js';
 
@@ -38,11 +38,20 @@ export const rollBackStack = (stack, number) => ({
   },
 });
 
-/** @param {string} stack @param {Api.StackPlan} plan @param {boolean} prunes @returns {Action} */
-export const deployStack = (stack, plan, prunes) => ({
+/**
+ * @param {string} stack
+ * @param {Api.StackPlan} plan
+ * @param {boolean} prunes
+ * @param {Labels} variables
+ * @returns {Action}
+ */
+export const deployStack = (stack, plan, prunes, variables) => ({
   title: `Deploy ${stack}`,
   verb: 'Deploy',
-  command: () => clusterctl('stack', 'deploy', stack, '-c', 'compose.yaml', prunes && '--prune'),
+  command: () => [
+    ...Object.entries(variables).map(([name, value]) => `${name}=${quoted(value)}`),
+    clusterctl('stack', 'deploy', stack, '-c', 'compose.yaml', prunes && '--prune'),
+  ].join(' '),
   plan: async () => ({
     view: changeList(plan.Changes ?? []),
     warnings: plan.Warnings?.map((warning) => warning.Message),

@@ -29,7 +29,7 @@ export function moveVolume({ Name, Node, NodeID }) {
 
 /** @param {Api.Volume} volume @param {Api.VolumeBackup} backup @returns {Action} */
 export const restoreBackup = ({ Name }, backup) => ({
-  title: `Restore ${Name} from the backup of ${new Date(backup.CreatedAt).toLocaleString()}`,
+  title: `Restore ${Name} from the backup of ${new Date(backup.CreatedAt).toLocaleString('sv')}`,
   verb: 'Restore',
   isDestructive: true,
   fields: [{ name: 'as', label: 'Into a new volume (optional)', input: { placeholder: 'Name' } }],

@@ -31,7 +31,9 @@ export async function send(method, target, { body, signal } = {}) {
     throw new ApiError(0, 'the dashboard’s server does not answer');
   });
   if (response.ok) return response;
-  if (response.status === 401 && secret === session.secret) forgetSession('Your session has ended.');
+  // Every known caller may ask who it is, so a refusal of that means that its token is gone.
+  const hasEnded = response.status === 401 || (response.status === 403 && target === '/cluster/caller');
+  if (hasEnded && secret === session.secret) forgetSession('Your session has ended.');
   const text = await response.text();
   const message = text.startsWith('{') ? JSON.parse(text).message : text;
   throw new ApiError(response.status, message || `the API answered with status ${response.status}`);

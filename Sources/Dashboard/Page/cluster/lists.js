@@ -5,12 +5,16 @@ import { query } from './query.js';
 
 /** The most objects whose history one request can ask for. */
 const MOST_SERIES = 100;
+const MINUTE_MS = 60000;
 
 /** @returns {Query<Api.Alert[]>} */
 export const alerts = () => query('/cluster/alerts', { on: ['alert', 'node', 'service', 'release'] });
 
-/** @returns {Query<{Routes: Api.Route[], Warnings: string[]}>} */
-export const routes = () => query('/cluster/routes', { on: ['service'] });
+/**
+ * @param {number} [everyMs] Addresses change only with services, but the state of certificates changes by itself.
+ * @returns {Query<{Routes: Api.Route[], Warnings: string[]}>}
+ */
+export const routes = (everyMs = MINUTE_MS) => query('/cluster/routes', { on: ['service'], everyMs });
 
 /** @returns {Query<Api.Volume[]>} */
 export const volumes = () => query('/cluster/volumes', { on: ['volume', 'node'] });
@@ -45,7 +49,7 @@ export function usage(of) {
 export function usageHistory(of, objects, seconds) {
   if (!objects.length) return undefined;
   const ids = objects.slice(0, MOST_SERIES).map(({ ID }) => path`&id=${ID}`).join('');
-  return query(path`/cluster/usage/history?of=${of}&seconds=${seconds}` + ids, { everyMs: 30000 }).value;
+  return query(path`/cluster/usage/history?of=${of}&seconds=${seconds}` + ids, { everyMs: MINUTE_MS }).value;
 }
 
 /**

@@ -60,6 +60,9 @@ export function isLive(task) {
   return isWanted(task) || (!hasEnded(task) && cluster.node.get(task.NodeID)?.Status.State !== 'down');
 }
 
+const isOnLostNode = (/** @type {Api.Task} */ task) =>
+  isWanted(task) && cluster.node.get(task.NodeID)?.Status.State === 'down';
+
 /** @param {Tone} tone @param {string} text @returns {State} */
 const state = (tone, text) => ({ tone, text });
 
@@ -89,7 +92,9 @@ export function serviceState(service) {
   const isRestarted = (service.Spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
   if (!isRestarted && !running && completed >= Math.max(desired, 1)) return state('idle', 'completed');
   if (!desired) return state('idle', 'stopped');
-  if (running + (isRestarted ? 0 : completed) < desired) {
+  // A global service has no other place for the task of a node that is down.
+  const lost = service.Spec.Mode?.Global && running ? tasksOf(service).filter(isOnLostNode).length : 0;
+  if (running + lost + (isRestarted ? 0 : completed) < desired) {
     if (cluster.hasTasks && !troubledTasks(service).length) return state('busy', 'starting');
     return running ? state('warning', 'degraded') : state('bad', 'down');
   }

@@ -34,10 +34,11 @@ export async function logIn(proof) {
   redraw();
 }
 
+/** @throws {Error} if the session may still be open. The page then keeps it, so that the user can try again. */
 export async function logOut() {
-  const headers = authorization();
+  const response = await fetch('session', { method: 'DELETE', headers: authorization() });
+  if (!response.ok && response.status !== 401) throw new Error(`the cluster answered with status ${response.status}`);
   forgetSession('');
-  await fetch('session', { method: 'DELETE', headers });
 }
 
 /** @param {string} problem */

@@ -1,6 +1,6 @@
 // The page's copy of the cluster's nodes, services, releases and tasks, kept current by the stream of changes.
 
-import { redraw } from '../ui/draw.js';
+import { drawNow, redraw } from '../ui/draw.js';
 import { compareText, errorText } from '../ui/format.js';
 import { get } from './client.js';
 import { Collection } from './collection.js';
@@ -83,7 +83,11 @@ function apply(change, objects) {
   }
   change.Stale?.forEach(markChanged);
   // After a lost connection, the former objects stay on the page until the new ones are complete.
-  if (change.Mark === 'overview' && !cluster.hasOverview) Object.assign(cluster, objects, { hasOverview: true });
+  if (change.Mark === 'overview' && !cluster.hasOverview) {
+    // Tasks are shown when all are there, or each frame would sort them again.
+    Object.assign(cluster, objects, { task: cluster.task, hasOverview: true });
+    drawNow();
+  }
   if (change.Mark === 'complete') {
     if (cluster.hasTasks) markChanged('connection');
     Object.assign(cluster, objects, { hasTasks: true, problem: '' });

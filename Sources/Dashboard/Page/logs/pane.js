@@ -66,7 +66,7 @@ class LogPane {
         onscroll: (/** @type {{target: Element}} */ { target }) => this.scrolled(target),
       },
       h('div.log-lines', { style: size }, lines.slice(start, end).map((line) => lineView(line, wanted))),
-      !lines.length && h('p.empty.loading', text ? 'No line matches.' : 'No lines so far.')),
+      !lines.length && h('p.empty.loading', emptyText(Boolean(text)))),
     ];
   }
 
@@ -103,6 +103,12 @@ class LogPane {
     this.paused = isPaused ? this.paused ?? { lines: [...this.feed.lines()], received: this.feed.received } : undefined;
     redraw();
   }
+}
+
+/** @param {boolean} isSearched */
+function emptyText(isSearched) {
+  if (!cluster.hasLeader || cluster.problem) return 'Logs cannot be read at the moment.';
+  return isSearched ? 'None of the loaded lines matches. A time range loads others.' : 'No lines so far.';
 }
 
 function rangeFields() {

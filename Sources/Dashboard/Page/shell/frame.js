@@ -4,25 +4,41 @@ import { alerts } from '../cluster/lists.js';
 import { logOut } from '../cluster/session.js';
 import { cluster } from '../cluster/state.js';
 import { href, segments } from '../ui/address.js';
+import { closeDialog, openDialog } from '../ui/dialog.js';
 import { redraw, retain } from '../ui/draw.js';
 import { h } from '../ui/element.js';
+import { errorText } from '../ui/format.js';
 import { button, empty, header, loading } from '../ui/parts.js';
+import { overviewView } from '../views/overview.js';
 import { openKeyHelp } from './keys.js';
+import { later } from './later.js';
 import { openSearch } from './search.js';
-import { sections, visibleSections } from './sections.js';
+import { visibleSections } from './sections.js';
 import { toggleTheme } from './theme.js';
 
 export function frame() {
   const [name = '', id, part = ''] = segments();
-  const section = sections.find((candidate) => candidate.name === name);
-  const view = () => (id ? section?.detail?.(id, part) : section?.list?.())
-    ?? [header('Not found'), empty('This address names no view.')];
+  const view = () => {
+    const views = later()?.views;
+    if (!name) return overviewView();
+    if (!views) return loading();
+    return (id ? views[name]?.detail?.(id, part) : views[name]?.list?.())
+      ?? [header('Not found'), empty('This address names no view.')];
+  };
   return [
     h('button.skip', { type: 'button', onclick: () => document.querySelector('main')?.focus() }, 'Skip to the content'),
     sidebar(name === 'tasks' ? 'services' : name === 'deploy' ? 'stacks' : name),
     h('div.connection', { role: 'status' }, connectionNotice()),
     h('main', { key: `${name}/${id}`, tabindex: -1 }, cluster.hasOverview ? view() : loading()),
   ];
+}
+
+/** @param {unknown} error */
+function showFailedLogout(error) {
+  openDialog(() => h('div.action',
+    h('h2', { id: 'dialog-title' }, 'You are still logged in'),
+    h('p.body', `The session could not be ended: ${errorText(error)}. Try again when the cluster has a leader.`),
+    h('footer', button('Close', closeDialog))));
 }
 
 function connectionNotice() {
@@ -42,7 +58,8 @@ function sidebar(present) {
   return h('aside.sidebar', { class: menu.isOpen && 'open' },
     h('a.brand', { href: href() }, h('img', { src: 'icon.svg', alt: '' }), 'Martlet'),
     h('button.find', { type: 'button', onclick: openSearch, 'data-key': '/' }, h('span', 'Search'), h('kbd', '/')),
-    h('button.menu', { type: 'button', onclick: toggleMenu, 'aria-expanded': `${menu.isOpen}` }, 'Menu'),
+    h('button.menu', { type: 'button', onclick: toggleMenu, 'aria-expanded': `${menu.isOpen}` },
+      'Menu', Boolean(alertCount) && h('span.badge', alertCount)),
     h('nav', { 'aria-label': 'Sections' }, visibleSections().map(({ name, title, group, key }, index, all) => [
       group && group !== all[index - 1].group && h('p', group),
       h('a', { href: href(name), 'aria-current': name === present && 'page', 'data-key': key },
@@ -50,5 +67,6 @@ function sidebar(present) {
     ])),
     h('div.account',
       h('p.muted', cluster.caller?.Name, cluster.caller?.ReadOnly && ' (read-only)'),
-      button('Theme', toggleTheme), button('Keys', openKeyHelp, { key: '?' }), button('Log out', logOut)));
+      button('Theme', toggleTheme), button('Help', openKeyHelp, { key: '?' }),
+      button('Log out', () => logOut().catch(showFailedLogout))));
 }

@@ -1,9 +1,10 @@
-// The search over all objects and views.
+// The search over all objects and views, and the actions of the present view.
 
 import { files, images, routes, volumes } from '../cluster/lists.js';
 import {
   isJob, isLive, nodeName, nodeState, serviceState, stackNames, taskName, taskState,
 } from '../cluster/objects.js';
+import { query } from '../cluster/query.js';
 import { may, maySome } from '../cluster/rights.js';
 import { cluster } from '../cluster/state.js';
 import { filteredHref, href, volumeHref } from '../ui/address.js';
@@ -13,7 +14,15 @@ import { h, withText } from '../ui/element.js';
 import { muted, status } from '../ui/parts.js';
 import { visibleSections } from './sections.js';
 
-/** @typedef {{kind: string, name: string, address: string, id?: string, state?: () => State}} Entry */
+/**
+ * @typedef {object} Entry
+ * @property {string} kind
+ * @property {string} name
+ * @property {string} [address]
+ * @property {HTMLElement} [button] For an action, instead of an address.
+ * @property {string} [id]
+ * @property {() => State} [state]
+ */
 
 const MOST_RESULTS = 10;
 
@@ -22,7 +31,8 @@ export function openSearch() {
   const open = (/** @type {Entry | undefined} */ entry) => {
     if (!entry) return;
     closeDialog();
-    location.hash = entry.address;
+    if (entry.address) location.hash = entry.address;
+    else entry.button?.click();
   };
   /** @type {Entry[]} */
   let entries = [];
@@ -65,8 +75,9 @@ export function openSearch() {
 function bestMatches(entries, text) {
   const wanted = text.trim().toLowerCase();
   const words = wanted.split(/\s+/);
-  const score = (/** @type {Entry} */ { name }) =>
-    Number(name.toLowerCase() === wanted) + Number(name.toLowerCase().startsWith(wanted));
+  // A service of a stack is also known by its name in the Compose file.
+  const score = (/** @type {Entry} */ { name }) => Number(name.toLowerCase() === wanted)
+    + Number(`_${name.toLowerCase()}`.includes(`_${wanted}`));
   return entries
     .filter(({ kind, name, id }) => {
       const searched = `${name} ${kind}`.toLowerCase();
@@ -82,7 +93,9 @@ function allEntries() {
   const readable = (kind, list) => (maySome('read', kind) && list().value) || [];
   /** @param {string} kind @param {string} name */
   const listed = (kind, name) => ({ kind, name, address: filteredHref(`${kind}s`, name) });
+  const buttons = /** @type {HTMLElement[]} */ ([...document.querySelectorAll('main header :is(button, a.button)')]);
   return [
+    ...buttons.map((button) => ({ kind: 'action in this view', name: button.textContent ?? '', button })),
     ...stackNames().map((name) => ({ kind: 'stack', name, address: href('stacks', name) })),
     ...cluster.service.all().map((service) => ({
       kind: isJob(service) ? 'job' : 'service', name: service.Spec.Name, id: service.ID,
@@ -99,6 +112,8 @@ function allEntries() {
     ...readable('config', () => files('config')).map(({ Spec }) => listed('config', Spec.Name)),
     ...((may('read', 'image') && images().value) || [])
       .flatMap(({ RepoTags }) => RepoTags.map((name) => listed('image', name))),
+    ...((may('read', 'key') && query('/v1/kv/?keys').value) || [])
+      .map((/** @type {string} */ name) => ({ kind: 'key', name, address: href('keys', name) })),
     ...cluster.task.all().filter(isLive).map((task) => ({
       kind: 'task', name: taskName(task), id: task.ID, address: href('tasks', task.ID), state: () => taskState(task),
     })),

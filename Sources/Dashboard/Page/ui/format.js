@@ -38,7 +38,8 @@ export function duration(seconds) {
 export function relative(time) {
   const seconds = (Date.now() - new Date(time).getTime()) / 1000;
   if (Math.abs(seconds) < 5) return 'just now';
-  return seconds > 0 ? `${duration(seconds)} ago` : `in ${duration(-seconds)}`;
+  // Two hours from a moment ago are still 2 h.
+  return seconds > 0 ? `${duration(seconds)} ago` : `in ${duration(-seconds * 1.02)}`;
 }
 
 /** @param {number} number @param {string} noun */
@@ -57,11 +58,11 @@ export const errorText = (error) => (error instanceof Error ? error.message : St
  * A command line that is safe to paste into a shell.
  * @param {(string | false | undefined)[]} words
  */
-export function clusterctl(...words) {
-  /** @param {string} word */
-  const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`);
-  return ['clusterctl', ...words.flatMap((word) => (word ? quoted(word) : []))].join(' ');
-}
+export const clusterctl = (...words) =>
+  ['clusterctl', ...words.flatMap((word) => (word ? quoted(word) : []))].join(' ');
+
+/** @param {string} word */
+export const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`);
 
 /**
  * The text that Base64 encodes, or the size of data that is not UTF-8.

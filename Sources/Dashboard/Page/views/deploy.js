@@ -25,6 +25,7 @@ export function deployView(stack = '') {
   const editor = retain(`editor ${stack}`, () => ({ planned: { ...draft }, timer: 0 }));
   const edit = (/** @type {Partial<Draft>} */ change) => {
     Object.assign(draft, change);
+    if (change.text && !draft.name) draft.name = /^name: *["']?([\w-]+)["']?\s*\n/m.exec(change.text)?.[1] ?? '';
     clearTimeout(editor.timer);
     editor.timer = setTimeout(() => {
       editor.planned = { ...draft };
@@ -40,7 +41,8 @@ export function deployView(stack = '') {
     header(stack ? `Deploy ${stack}` : 'Deploy a stack', {
       parents: [stack ? link(href('stacks', stack), stack) : link(href('stacks'), 'Stacks')],
       tools: ready
-        && actionButton('Deploy', () => deployStack(draft.name, ready, draft.prunes), { key: 'd', isPrimary: true }),
+        && actionButton('Deploy', () => deployStack(draft.name, ready, draft.prunes, variablesOf(draft)),
+          { key: 'd', isPrimary: true }),
     }),
     h('div.deploy',
       h('div', fields(draft, edit), textEditor(draft.text, plan?.value, (text) => edit({ text }))),
@@ -61,11 +63,23 @@ async function deployedText(stack) {
   return send('GET', route).then((response) => response.text(), () => '');
 }
 
+/**
+ * Reads assignments as a shell does: `TAG=2 GREETING="good day"`.
+ * @param {Draft} draft
+ * @returns {Labels}
+ */
+function variablesOf({ variables }) {
+  const assignment = /(\w+)=(?:"([^"]*)"|'([^']*)'|([^\s"']*))(?:\s+|$)/g;
+  const rest = variables.replace(assignment, '').trim();
+  if (rest) throw new Error(`“${rest}” in the variables is not NAME=VALUE. Put a value with spaces into quotes`);
+  return Object.fromEntries([...variables.matchAll(assignment)]
+    .map(([, name, double, single, bare]) => [name, double ?? single ?? bare]));
+}
+
 /** @param {Draft} draft @returns {Query<Api.StackPlan>} */
 function planOf(draft) {
-  const assignments = [...draft.variables.matchAll(/(\w+)=(\S*)/g)].map(([, name, value]) => [name, value]);
-  const body = { Compose: draft.text, Variables: Object.fromEntries(assignments), Prune: draft.prunes };
-  const load = () => exactly('POST', path`/cluster/stacks/${draft.name}/plan`, body);
+  const load = async () => exactly('POST', path`/cluster/stacks/${draft.name}/plan`,
+    { Compose: draft.text, Variables: variablesOf(draft), Prune: draft.prunes });
   return query(`plan ${JSON.stringify(draft)}`, { load, on: ['release'], everyMs: Infinity });
 }
 

@@ -1,7 +1,7 @@
 // The images of all nodes, and the disk use of the node that answers.
 
 import { images, localNodeName } from '../cluster/lists.js';
-import { imageOf } from '../cluster/objects.js';
+import { imageOf, nodeName } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { may } from '../cluster/rights.js';
 import { cluster } from '../cluster/state.js';
@@ -18,7 +18,7 @@ export function imagesView() {
     header('Images', { tools: filterField() }),
     loaded(images(), (rows) => table({
       name: 'Images', rows, key: ({ Id, RepoTags }) => `${Id} ${RepoTags}`, whenEmpty: 'There are no images.',
-      text: ({ Id, RepoTags, Nodes }) => `${RepoTags} ${Id} ${Nodes}`,
+      text: ({ Id, RepoTags, Nodes }) => `${RepoTags} ${Id} ${Nodes.map(nodeName)}`,
       columns: [
         {
           title: 'Image', sort: ({ RepoTags }) => RepoTags[0],
@@ -26,7 +26,7 @@ export function imagesView() {
         },
         { title: 'ID', width: 9, class: 'minor', cell: ({ Id }) => h('code', Id.replace('sha256:', '').slice(0, 12)) },
         { title: 'Used by', class: 'minor', cell: (image) => users(image).join(', ') },
-        { title: 'Nodes', class: 'minor', cell: ({ Nodes }) => Nodes.join(', ') },
+        { title: 'Nodes', class: 'minor', cell: ({ Nodes }) => Nodes.map(nodeName).sort().join(', ') },
         { title: 'Size', width: 7, class: 'number', sort: ({ Size }) => Size, cell: ({ Size }) => bytes(Size) },
       ],
     })),

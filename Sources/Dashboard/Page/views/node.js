@@ -10,7 +10,7 @@ import { href } from '../ui/address.js';
 import { bytes, capitalized, count, pairs, processor } from '../ui/format.js';
 import { facts, header, lines, link, muted, notFound } from '../ui/parts.js';
 import { chartSection } from './parts/charts.js';
-import { concernList, concerns } from './parts/concerns.js';
+import { alertConcerns, concernList } from './parts/concerns.js';
 import { taskSection } from './parts/task-table.js';
 
 /** @param {string} id Or its host name. */
@@ -19,6 +19,7 @@ export function nodeView(id) {
   if (!node) return notFound('node', id);
   const { Hostname, Platform, Resources, Engine } = node.Description;
   const used = usage('nodes').get(node.ID);
+  const cores = (Resources.NanoCPUs ?? 0) / 1e9;
   return [
     header(Hostname, {
       parents: [link(href('nodes'), 'Nodes')],
@@ -28,11 +29,11 @@ export function nodeView(id) {
         node.Spec.Availability !== 'drain' && actionButton('Drain', () => drain(node), { key: 'd' }),
       ],
     }),
-    concernList(concerns().filter(({ address }) => address === href('nodes', node.ID))),
+    concernList(alertConcerns().filter(({ address }) => address === href('nodes', node.ID))),
     facts([
       ['Role', capitalized(roleOf(node))],
       ['Address', node.Status.Addr],
-      ['Processor', [processor(used?.NanoCPUs), muted(` on ${count((Resources.NanoCPUs ?? 0) / 1e9, 'core')}`)]],
+      ['Processor', [processor(used?.NanoCPUs && used.NanoCPUs / cores), muted(` of ${count(cores, 'core')}`)]],
       ['Memory', [bytes(used?.MemoryBytes), muted(` of ${bytes(Resources.MemoryBytes)}`)]],
       ['Platform', `${Platform.OS} ${Platform.Architecture}`],
       ['Version', Engine.EngineVersion],

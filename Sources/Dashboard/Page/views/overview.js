@@ -1,29 +1,30 @@
 // Is everything well? What needs a person comes first.
 
 import { alerts, usage } from '../cluster/lists.js';
-import { isJob, nodeState, releaseState, serviceState, stackNames, stackOf } from '../cluster/objects.js';
-import { may, maySome } from '../cluster/rights.js';
+import { isJob, releaseState, serviceState, stackNames, stackOf } from '../cluster/objects.js';
+import { may } from '../cluster/rights.js';
 import { cluster } from '../cluster/state.js';
 import { href } from '../ui/address.js';
 import { h } from '../ui/element.js';
 import { bytes, count, rounded, UNKNOWN } from '../ui/format.js';
 import { command, empty, header, link, meter, muted, notice, section, status, time } from '../ui/parts.js';
-import { concernList, concerns } from './parts/concerns.js';
+import { alertConcerns, concernList, serviceConcerns } from './parts/concerns.js';
 import { serviceTable } from './parts/service-table.js';
 import { deployLink, stackTable } from './stacks.js';
 
 const RECENT_RELEASES = 5;
 
 export function overviewView() {
-  const open = concerns();
+  const [alerted, unready] = [alertConcerns(), serviceConcerns()];
   const single = cluster.service.all().filter((service) => !stackOf(service));
   const { error } = alerts();
   return [
     header('Overview', { tools: deployLink() }),
-    verdict(open),
-    error && !cluster.problem && notice('warning', `The alerts cannot be read: ${error.message}`),
-    concernList(open),
-    h('div.tiles', serviceTile(), maySome('read', 'node') && nodeTiles()),
+    verdict(alerted, unready),
+    error && !cluster.problem && cluster.hasLeader && notice('warning', `The alerts cannot be read: ${error.message}`),
+    concernList(alerted),
+    unready.length > 0 && section('Changing or not ready', concernList(unready)),
+    h('div.tiles', serviceTile(), cluster.node.all().length > 0 && nodeTiles()),
     stackNames().length > 0 && section('Stacks', stackTable()),
     single.length > 0 && section('Services without a stack', serviceTable(single)),
     !cluster.service.all().length && empty(
@@ -33,18 +34,21 @@ export function overviewView() {
   ];
 }
 
-/** @param {ReturnType<concerns>} open */
-function verdict(open) {
-  const urgent = open.filter(({ tone }) => tone === 'bad' || tone === 'warning');
+/** @param {ReturnType<alertConcerns>} alerted @param {ReturnType<alertConcerns>} unready */
+function verdict(alerted, unready) {
+  const urgent = alerted.filter(({ tone }) => tone !== 'idle');
   /** @type {State} */
-  let state = { tone: 'good', text: open.length ? 'Nothing needs attention' : 'All is well' };
+  let state = { tone: 'good', text: alerted.length ? 'All alerts are silenced' : 'All is well' };
   if (urgent.length) {
-    const text = `${count(urgent.length, 'thing')} ${urgent.length === 1 ? 'needs' : 'need'} attention`;
+    const text = `${count(urgent.length, 'alert')} ${urgent.length === 1 ? 'needs' : 'need'} attention`;
     state = { tone: urgent[0].tone, text };
   } else if (cluster.problem || !cluster.hasLeader || alerts().error) {
     state = { tone: 'idle', text: 'The present state is unknown' };
   } else if (!alerts().value) {
     state = { tone: 'idle', text: 'Checking…' };
+  } else if (unready.length) {
+    const text = `${count(unready.length, 'service')} ${unready.length === 1 ? 'is' : 'are'} changing or not ready`;
+    state = { tone: unready[0].tone, text };
   }
   return h('p.verdict', { role: 'status' }, status(state));
 }
@@ -63,7 +67,7 @@ function serviceTile() {
 
 function nodeTiles() {
   const nodes = cluster.node.all();
-  const up = nodes.filter((node) => nodeState(node).tone !== 'bad');
+  const up = nodes.filter((node) => node.Status.State === 'ready');
   const rows = up.flatMap((node) => usage('nodes').get(node.ID) ?? []);
   const total = (/** @type {Exclude<keyof Api.Usage, 'ID'>} */ figure) =>
     rows.reduce((sum, row) => sum + (row[figure] ?? 0), 0);

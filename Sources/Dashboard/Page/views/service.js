@@ -14,11 +14,12 @@ import { filteredHref, href } from '../ui/address.js';
 import { h } from '../ui/element.js';
 import { bytes, pairs, processor } from '../ui/format.js';
 import {
-  facts, header, lines, link, loaded, muted, notFound, notice, preformatted, section, tabs, time,
+  facts, header, lines, link, loaded, muted, notFound, preformatted, section, tabs, time,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { runTable } from './jobs.js';
 import { chartSection } from './parts/charts.js';
+import { alertConcerns, concernList } from './parts/concerns.js';
 import { serviceDiagnosis } from './parts/diagnosis.js';
 import { addresses, replicas } from './parts/service-table.js';
 import { taskSection } from './parts/task-table.js';
@@ -59,7 +60,7 @@ function actions(service) {
     actionButton('Restart', () => restart(service), { key: 'r' }),
     service.Spec.Mode?.Replicated && actionButton('Scale', () => scale(service), { key: 's' }),
     actionButton('Change image', () => changeImage(service), { key: 'i' }),
-    update && actionButton('Roll back', () => rollBack(service), { key: 'b' }),
+    update?.State.startsWith('rollback') === false && actionButton('Roll back', () => rollBack(service), { key: 'b' }),
     update?.AwaitsPromotion && actionButton('Promote', () => promote(service), { key: 'm', isPrimary: true }),
   ];
 }
@@ -70,12 +71,13 @@ function summary(service) {
   const { ContainerSpec, Placement } = service.Spec.TaskTemplate;
   const volumes = ContainerSpec.Mounts?.flatMap(({ Type, Source }) => (Type === 'volume' && Source) || []) ?? [];
   const releases = releasesOf(stackOf(service));
-  const update = service.UpdateStatus;
+  const diagnosis = serviceDiagnosis(service);
+  // The diagnosis says more than the alerts about tasks do.
+  const alerts = alertConcerns().filter(({ alert }) =>
+    alert?.Object.ID === service.ID && !(diagnosis && /^(service|job)-/.test(alert.Kind)));
   return [
-    serviceDiagnosis(service),
-    update?.State === 'rollback_completed'
-      && notice('idle', 'The last update was rolled back ', time(update.StartedAt),
-        update.Message && `: ${update.Message}`),
+    concernList(alerts),
+    diagnosis,
     facts([
       ['Replicas', !isJob(service) && [replicas(service), service.Spec.Mode?.Global && muted(' one on each node')]],
       ['Image', imageOf(service.Spec)],

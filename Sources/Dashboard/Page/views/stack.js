@@ -3,14 +3,14 @@
 import { actionButton } from '../actions/dialog.js';
 import { rollBackStack, rollbackTargets } from '../actions/stack.js';
 import { path } from '../cluster/client.js';
-import { releasesOf, releaseState, servicesOf, stackOf, stackState } from '../cluster/objects.js';
+import { releasesOf, releaseState, servicesOf, stackState } from '../cluster/objects.js';
 import { may } from '../cluster/rights.js';
 import { logPane } from '../logs/pane.js';
 import { href } from '../ui/address.js';
 import { h } from '../ui/element.js';
-import { header, link, muted, notFound, status, tabs, time } from '../ui/parts.js';
+import { header, link, muted, notFound, preformatted, status, tabs, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
-import { concernList, concerns } from './parts/concerns.js';
+import { alertConcerns, concernList } from './parts/concerns.js';
 import { serviceTable } from './parts/service-table.js';
 import { deployLink } from './stacks.js';
 
@@ -20,8 +20,7 @@ export function stackView(stack, part) {
   if (!services.length && !releasesOf(stack).length) return notFound('stack', stack);
   const mayChange = services.every(({ Spec }) => may('write', 'service', Spec.Labels));
   const mayRollBack = mayChange && rollbackTargets(stack).length > 0;
-  const own = concerns().filter(({ service, alert }) =>
-    (service ? stackOf(service) : alert?.Object.Type === 'stack' && alert.Object.Name) === stack);
+  const own = alertConcerns().filter(({ alert }) => alert?.Object.Stack === stack);
   return [
     header(stack, {
       parents: [link(href('stacks'), 'Stacks')],
@@ -34,15 +33,26 @@ export function stackView(stack, part) {
     tabs(href('stacks', stack), part, [['', 'Services', 'o'], ['logs', 'Logs', 'l'], ['releases', 'Releases', 'v']]),
     !part && [concernList(own), serviceTable(services)],
     part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`)),
-    part === 'releases' && releaseTable(stack, mayRollBack),
+    part === 'releases' && [lastFailure(stack), releaseTable(stack, mayRollBack)],
   ];
+}
+
+/**
+ * Why the newest release has failed, or the one that it has rolled back.
+ * @param {string} stack
+ */
+function lastFailure(stack) {
+  const [newest, former] = releasesOf(stack);
+  const failed = newest?.Reason.startsWith('rollback') && !newest.Failure ? former : newest;
+  return failed?.Failure && h('section.diagnosis.card.bad',
+    h('h2', `Why has release ${failed.Number} failed?`), preformatted(failed.Failure));
 }
 
 /** @param {string} stack @param {boolean} mayRollBack */
 function releaseTable(stack, mayRollBack) {
   /** @param {Api.Release} release */
   const description = ({ Reason, Source, Failure }) =>
-    [Reason, Source && muted(` ${Source.Commit.slice(0, 8)}`), Failure && h('p.muted', Failure)];
+    [Reason, Source && muted(` ${Source.Commit.slice(0, 8)}`), Failure && muted(`: ${Failure.split('\n')[0]}`)];
   return table({
     name: 'Releases', rows: releasesOf(stack), key: ({ ID }) => ID, whenEmpty: 'This stack has no releases.',
     columns: [

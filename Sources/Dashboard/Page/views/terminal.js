@@ -95,11 +95,11 @@ class Shell {
    * @param {string} execID
    */
   fit(terminal, execID) {
-    const screen = this.element.querySelector('.xterm-screen');
-    if (!screen?.clientWidth) return;
+    const row = this.element.querySelector('.xterm-rows > div');
+    if (!row?.clientWidth) return;
     const scrollbarWidth = 16;
-    const columns = Math.floor(((this.element.clientWidth - scrollbarWidth) * terminal.cols) / screen.clientWidth);
-    const rows = Math.floor((this.element.clientHeight * terminal.rows) / screen.clientHeight);
+    const columns = Math.floor(((this.element.clientWidth - scrollbarWidth) * terminal.cols) / row.clientWidth);
+    const rows = Math.floor(this.element.clientHeight / row.clientHeight);
     terminal.resize(columns, rows);
     // It fails only if the shell has ended, which the socket reports.
     post(path`/exec/${execID}/resize?h=${rows}&w=${columns}`).catch(() => {});

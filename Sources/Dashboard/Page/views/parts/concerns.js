@@ -1,13 +1,9 @@
-// What needs a person: the cluster's alerts, and services that are not well but have no alert yet.
+// What needs a person: the cluster's alerts, and services that are not ready.
 
-import { actionButton } from '../../actions/dialog.js';
-import { runJob } from '../../actions/job.js';
-import { promote, rollBack } from '../../actions/service.js';
-import { silence } from '../../actions/silence.js';
 import { alerts } from '../../cluster/lists.js';
-import { isJob, nodeName, rank, serviceState, troubledTasks } from '../../cluster/objects.js';
-import { may } from '../../cluster/rights.js';
+import { isJob, rank, serviceState, troubledTasks } from '../../cluster/objects.js';
 import { cluster } from '../../cluster/state.js';
+import { later } from '../../shell/later.js';
 import { filteredHref, href } from '../../ui/address.js';
 import { h } from '../../ui/element.js';
 import { capitalized, relative } from '../../ui/format.js';
@@ -27,15 +23,14 @@ import { command, muted, status, time } from '../../ui/parts.js';
 
 const MOST_SHOWN = 20;
 
-/** The most urgent first. */
-export function concerns() {
-  const alerted = alerts().value ?? [];
-  const covered = new Set(alerted.map((alert) => alert.Object.ID));
-  const services = cluster.service.all()
-    .filter(({ ID, UpdateStatus }) => !covered.has(ID) || UpdateStatus?.AwaitsPromotion);
-  const nodes = cluster.node.all().filter(({ ID, Status }) => !covered.has(ID) && Status.State === 'down');
-  return [...alerted.map(ofAlert), ...nodes.map(ofLostNode), ...services.flatMap(ofService)]
-    .sort((a, b) => rank(a.tone) - rank(b.tone));
+/** The list of `clusterctl alert ls`. */
+export const alertConcerns = () => (alerts().value ?? []).map(ofAlert);
+
+/** The services without an alert that start, update, wait for a promotion or have just failed. The worst first. */
+export function serviceConcerns() {
+  const covered = new Set(alerts().value?.map((alert) => alert.Object.ID));
+  return cluster.service.all().filter(({ ID, UpdateStatus }) => !covered.has(ID) || UpdateStatus?.AwaitsPromotion)
+    .flatMap(ofService).sort((a, b) => rank(a.tone) - rank(b.tone));
 }
 
 /** @param {Api.Alert} alert @returns {Concern} */
@@ -49,12 +44,6 @@ function ofAlert(alert) {
   const kind = alert.Kind.replaceAll('-', ' ');
   const service = cluster.service.get(ID);
   return { key: alert.ID, tone, kind, name: Name, address, reason: alert.Reason, service, alert };
-}
-
-/** @param {Api.Node} node @returns {Concern} */
-function ofLostNode({ ID, Status }) {
-  const reason = Status.Message ?? '';
-  return { key: ID, tone: 'bad', kind: 'node down', name: nodeName(ID), address: href('nodes', ID), reason };
 }
 
 /** @param {Api.Service} service @returns {Concern[]} */
@@ -71,30 +60,28 @@ function ofService(service) {
 /** @param {Concern[]} list */
 export function concernList(list) {
   return list.length > 0 && h('ul.concerns.card',
-    list.slice(0, MOST_SHOWN).map(({ key, tone, kind, name, address, reason, service, alert }) => h('li', { key },
-      h('div.what',
-        h('div.title',
-          h('a.row-link', { href: address }, name), status({ tone, text: kind }), alert && muted(time(alert.Since)),
-          alert?.SilencedUntil && muted(`silence ends ${relative(alert.SilencedUntil)}`)),
-        h('p', reason),
-        !service && alert?.Action && h('p.muted', capitalized(alert.Action)),
-        !service && alert?.Command && command(alert.Command)),
-      h('div.tools',
-        service && remedies(service, tone),
-        alert && !alert.SilencedUntil && may('write', 'cluster') && actionButton('Silence', () => silence(alert))))),
+    list.slice(0, MOST_SHOWN).map(concernRow),
     list.length > MOST_SHOWN && h('li.muted', `and ${list.length - MOST_SHOWN} more`));
 }
 
-/** @param {Api.Service} service @param {Tone} tone */
-function remedies(service, tone) {
-  const update = service.UpdateStatus;
-  return [
-    tone !== 'busy' && !update?.AwaitsPromotion
-      && h('a.button', { href: href('services', service.Spec.Name) }, 'See why'),
-    may('write', 'service', service.Spec.Labels) && [
-      update?.AwaitsPromotion && actionButton('Promote', () => promote(service)),
-      update?.State === 'paused' && actionButton('Roll back', () => rollBack(service)),
-      isJob(service) && actionButton('Run again', () => runJob(service)),
-    ],
-  ];
+/** @param {Concern} concern */
+function concernRow(concern) {
+  const { key, tone, kind, name, address, reason, alert } = concern;
+  return h('li', { key },
+    h('div.what',
+      h('div.title',
+        h('a.row-link', { href: address }, name), status({ tone, text: kind }), alert && muted(time(alert.Since)),
+        alert?.SilencedUntil && muted(`silence ends ${relative(alert.SilencedUntil)}`)),
+      h('p', reason),
+      alert && advice(alert)),
+    h('div.tools', later()?.remedies(concern)));
+}
+
+/**
+ * The alert's own advice, unless the buttons beside it lead to the same.
+ * @param {Api.Alert} alert
+ */
+function advice({ Kind, Object: { Type }, Action, Command }) {
+  const hasButtons = Kind === 'release-failed' || (Type === 'service' && Kind !== 'out-of-memory');
+  return !hasButtons && [Action && h('p.muted', capitalized(Action)), Command && command(Command)];
 }

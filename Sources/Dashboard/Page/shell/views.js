@@ -1,0 +1,46 @@
+// Everything that the first picture of the overview does not need. `later.js` loads it.
+
+import { auditView } from '../views/audit.js';
+import { backupsView } from '../views/backups.js';
+import { catalogView } from '../views/catalog.js';
+import { deployView } from '../views/deploy.js';
+import { eventsView } from '../views/events.js';
+import { configView, filesView } from '../views/files.js';
+import { imagesView } from '../views/images.js';
+import { jobsView } from '../views/jobs.js';
+import { keysView } from '../views/keys.js';
+import { mapView } from '../views/map.js';
+import { nodeView } from '../views/node.js';
+import { routesView } from '../views/routes.js';
+import { serviceView } from '../views/service.js';
+import { servicesView } from '../views/services.js';
+import { stackView } from '../views/stack.js';
+import { stacksView } from '../views/stacks.js';
+import { taskView } from '../views/task.js';
+import { volumeView } from '../views/volume.js';
+import { volumesView } from '../views/volumes.js';
+
+export { remedies } from '../views/parts/remedies.js';
+
+/**
+ * By the name of their section: the view at `#/NAME`, and the one at `#/NAME/ID/PART`.
+ * @type {Record<string, {list?: () => Child, detail?: (id: string, part: string) => Child} | undefined>}
+ */
+export const views = {
+  stacks: { list: stacksView, detail: stackView },
+  services: { list: servicesView, detail: serviceView },
+  tasks: { detail: taskView },
+  jobs: { list: jobsView },
+  nodes: { list: mapView, detail: nodeView },
+  routes: { list: routesView },
+  volumes: { list: volumesView, detail: volumeView },
+  backups: { list: backupsView },
+  images: { list: imagesView },
+  secrets: { list: () => filesView('secret') },
+  configs: { list: () => filesView('config'), detail: configView },
+  keys: { list: keysView, detail: keysView },
+  catalog: { list: catalogView, detail: catalogView },
+  events: { list: eventsView },
+  audit: { list: auditView },
+  deploy: { list: deployView, detail: deployView },
+};
