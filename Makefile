@@ -19,7 +19,7 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -31,7 +31,7 @@ help:
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
-	@echo 'make lint       the style: swift format, and the rules of Tests/RepositoryTests'
+	@echo 'make lint       the style: swift format, ESLint and tsc for the dashboard, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
 	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md)'
 	@echo 'make bench      containers, replicas and failover, beside Docker (deploy/bench); make bench-kv: the key-value store, beside etcd'
@@ -39,6 +39,7 @@ help:
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
 	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
 	@echo 'make bench-deploy   git push and rollback of the example shop, beside docker-compose; large stacks'
+	@echo 'make bench-dashboard   the page in Chromium: first picture, delay of changes, idle pages'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
@@ -89,6 +90,8 @@ simulate-cluster: deps
 	CLUSTER_SEEDS=$(SEEDS) CLUSTER_FROM=$(FROM) $(SWIFT) test --disable-xctest --filter '^ManagerTests.ControlPlaneSimulationTests'
 
 lint: deps
+	@$(DEPS) lint
+	Tests/lint-dashboard
 	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
 	SWIFT=$(SWIFT) Tests/run RepositoryTests
 
@@ -137,6 +140,10 @@ bench-volumes: release
 bench-deploy: release
 	@$(DEPS) bench test long
 	deploy/bench/deploy
+
+bench-dashboard: release
+	@$(DEPS) demo long
+	deploy/bench/dashboard
 
 bench-catalog: release
 	@$(DEPS) bench
