@@ -11,7 +11,7 @@ actor ManagerReachability {
     }
 
     private let time: any TimeSource
-    /// By node ID.
+    /// The leader's last answer, by node ID.
     private var known: [String: ManagerStatus] = [:]
     private var askedAt: Duration?
 

@@ -7,7 +7,7 @@ package final class LinkSessions: SessionKeeper {
     enum Limits {
         static let codeLifetime: Duration = .seconds(60)
         static let sessionLifetime: Duration = .seconds(12 * 3600)
-        /// Of codes and of sessions. A further one replaces the oldest.
+        /// The maximum number of codes, and of sessions. A further one replaces the oldest.
         static let count = 100
         static let secretBytes = 32
     }

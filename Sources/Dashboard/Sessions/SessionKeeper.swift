@@ -2,9 +2,9 @@ package import HTTP
 
 /// How users log in to a site.
 package enum Login: String, Sendable, Encodable {
-    /// With the code in a link. Sessions have the rights of the site's own connection, so only loopback names are served.
+    /// Users open a link with a code. Sessions have the rights of the site's own connection, so only loopback names are served.
     case link
-    /// With an access token.
+    /// Users enter an access token.
     case token
 }
 

@@ -10,7 +10,7 @@ struct AlertRoutes: Sendable {
         static let receivers = 16
         static let silences = 100
         static let silenceSeconds: Int64 = 366 * 86_400
-        /// Of the match and of the comment of a silence.
+        /// The maximum length of a silence's match, and of its comment.
         static let textBytes = 300
         static let bodyBytes = 64 << 10
         /// A new leader answers calls a moment before its loops run.

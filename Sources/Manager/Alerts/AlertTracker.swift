@@ -5,7 +5,7 @@ internal import Platform
 struct AlertTracker {
     private struct Sighting {
         let since: Timestamp
-        /// By the monotonic clock.
+        /// The monotonic time of the first survey that found it.
         let firstSeen: Duration
         var isListed: Bool
     }

@@ -7,7 +7,7 @@ public struct AlertJournal: ClusterObject {
         /// As it was when it began, or when it became critical.
         public var alert: Alert
         public var endedAt: Timestamp?
-        /// By the names of the receivers that get this alert: whether they have accepted the message about its present state.
+        /// Whether each receiver of this alert has accepted the message about its present state, by the receiver's name.
         public var isDelivered: [String: Bool] = [:]
 
         public init(_ alert: Alert) { self.alert = alert }
@@ -29,7 +29,7 @@ public struct AlertJournal: ClusterObject {
     public var updatedAt = Timestamp.zero
     /// In the order in which they were added.
     public var entries: [Entry] = []
-    /// By the names of the receivers whose last delivery failed: the first error since their last success.
+    /// The first error of each failing receiver since its last success, by the receiver's name.
     public var failures: [String: String] = [:]
 
     public var name: String? { nil }

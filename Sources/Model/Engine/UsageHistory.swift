@@ -54,7 +54,7 @@ public struct UsageHistory: Codable, Sendable, Equatable {
         public static let idLimit = 100
         public static let stepLimit = 288
 
-        /// Of services, or of the node itself.
+        /// The IDs of services, or the ID of the node itself.
         public var ids: [String]
         /// Counted from 1970.
         public var firstMinute: Int

@@ -20,7 +20,7 @@ package struct ComposeText: Codable, Sendable {
 
     var compose: String
     var variables: [String: String]?
-    /// By their paths relative to the Compose file: for `env_file`, `include`, secrets and configs.
+    /// The files for `env_file`, `include`, secrets and configs, by their paths relative to the Compose file.
     var files: [String: String]?
     var prunes: Bool?
 
