@@ -156,10 +156,10 @@ bench-scale: release
 	deploy/bench/scale
 
 demo:
-	@echo 'make demo: about three minutes the first time, half a minute later'
+	@echo 'make demo: about four minutes the first time, half a minute later'
 	@echo '1/3 installing what is missing (the first time: half a minute)'
 	@$(DEPS) build run demo
-	@echo '2/3 building clusterd and clusterctl (the first time: nearly three minutes)'
+	@echo '2/3 building clusterd and clusterctl (the first time: over three minutes)'
 	@$(PROGRAMS) $(DEMO_FLAGS)
 	@echo '3/3 starting five hosts and a service on them (20 seconds)'
 	@BIN=$(CURDIR)/.build-demo/debug deploy/demo/run
