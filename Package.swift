@@ -15,7 +15,7 @@ let strict: [SwiftSetting] = [
 let waiting: Set = [
     "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
     "Images", "Overlay",
-    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard",
+    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard", "SSH", "Provisioning", "Migration",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
@@ -52,7 +52,8 @@ let package = Package(
         executable(
             "clusterctl",
             on: [
-                "Dashboard", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP", "Channels",
+                "Dashboard", "SSH", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP",
+                "Channels",
                 "Platform",
             ]),
 
@@ -92,6 +93,9 @@ let package = Package(
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
         floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux"]),
         floor("Stacks", on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "Platform"]),
+
+        // Commands on other hosts, through the user's ssh.
+        floor("SSH", on: ["APIClient", "HTTP", "Model", "Platform"]),
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
@@ -168,6 +172,7 @@ let package = Package(
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
+        tests("SSHTests", of: ["SSH", "Model", "Platform"]),
         tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.

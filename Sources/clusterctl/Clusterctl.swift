@@ -5,6 +5,7 @@ import Glibc
 import HTTP
 import Model
 import Platform
+import SSH
 
 /// The command line: finds the command, runs it, turns errors into words and an exit status.
 @main

@@ -7,8 +7,8 @@ enum Floors {
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names", "Routes"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
-        ["Builder", "Registry", "Proxy", "Volumes", "Stacks"],
-        ["Manager", "Agent", "Dashboard"],
+        ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH"],
+        ["Manager", "Agent", "Dashboard", "Provisioning", "Migration"],
         ["Daemon"],
         ["clusterd", "clusterctl"],
     ]

@@ -1,4 +1,5 @@
 import Platform
+import SSH
 
 /// The address of a daemon.
 struct Endpoint: Sendable, CustomStringConvertible {

@@ -1,14 +1,16 @@
+import Platform
 import Testing
 
-@testable import clusterctl
+@testable import SSH
 
 @Suite struct SSHHostTests {
     @Test(arguments: [
         ("prod", "-T -- prod clusterctl"), ("jane@m.example:2222/", "-T -l jane -p 2222 -- m.example clusterctl"),
         ("[2001:db8::1]:22/run/a.sock", "-T -p 22 -- 2001:db8::1 clusterctl --host unix:///run/a.sock"),
     ])
-    func anAddressBecomesArgumentsOfSSH(text: String, arguments: String) {
-        #expect(SSHHost(text[...])?.arguments.joined(separator: " ") == arguments + " system dial-stdio")
+    func anAddressBecomesArgumentsOfSSH(text: String, arguments: String) throws {
+        let host = try #require(SSHHost(text))
+        #expect(host.command(host.dialCommand).arguments.joined(separator: " ") == arguments + " system dial-stdio")
     }
 
     @Test(arguments: [

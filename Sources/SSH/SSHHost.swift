@@ -1,0 +1,75 @@
+import APIClient
+import Glibc
+package import Platform
+
+/// A host that is reached through the user's `ssh`, so that their keys, agent, known hosts and configuration apply.
+package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
+    package static let scheme = "ssh://"
+
+    package let user: String?
+    /// A host name, an address, or an alias from the configuration of `ssh`.
+    package let name: String
+    package let port: UInt16?
+    /// The path of a daemon's socket on the host; nil for the usual one.
+    package let socket: String?
+
+    /// Parses `[ssh://][USER@]HOST[:PORT][/SOCKET]`.
+    ///
+    /// - Returns: nil for text that `ssh` or the remote shell could take for anything but a name.
+    package init?(_ text: some StringProtocol) {
+        let text = String(text)
+        let (authority, path) = (text.after(bytes: Self.scheme) ?? text[...]).cut(byte: "/")
+        let (first, second) = authority.cut(byte: "@")
+        let (user, place) = second.map { (Substring?(first), $0) } ?? (nil, first)
+        let isBracketed = place.hasPrefix(bytes: "[")
+        let (name, rest) = isBracketed ? place.dropFirst().cut(byte: "]") : place.cut(byte: ":")
+        guard !isBracketed || rest == "" || rest?.hasPrefix(bytes: ":") == true else { return nil }
+        let port = isBracketed ? rest.flatMap { $0.isEmpty ? nil : $0.dropFirst() } : rest
+        guard Self.isPlain(name, besides: isBracketed ? ":" : ""), user.map({ Self.isPlain($0) }) ?? true,
+            port.map({ UInt16($0) ?? 0 > 0 && Self.isPlain($0) }) ?? true,
+            path.map({ $0.isEmpty || Self.isPlain($0, besides: "/") }) ?? true
+        else { return nil }
+        self.user = user.map(String.init)
+        self.name = String(name)
+        self.port = port.flatMap { UInt16($0) }
+        socket = path.flatMap { $0.isEmpty ? nil : "/\($0)" }
+    }
+
+    private static func isPlain(_ word: Substring, besides marks: String = "") -> Bool {
+        !word.isEmpty && !word.hasPrefix(bytes: "-")
+            && word.utf8.allSatisfy { $0.isAlphanumeric || ("-._" + marks).utf8.contains($0) }
+    }
+
+    /// `USER@HOST:PORT`, as far as these were given.
+    package var description: String {
+        (user.map { "\($0)@" } ?? "") + (name.contains(byte: ":") ? "[\(name)]" : name) + (port.map { ":\($0)" } ?? "")
+    }
+
+    /// The call of `ssh` that runs a program on the host. Each word arrives as one argument.
+    package func command(_ words: [String], options: [String] = []) -> ChildProcess.Command {
+        let login = (user.map { ["-l", $0] } ?? []) + (port.map { ["-p", String($0)] } ?? [])
+        return ChildProcess.Command("ssh", ["-T"] + options + login + ["--", name] + words.map(\.quotedForShell))
+    }
+
+    /// The command that connects its standard input and output to the host's `clusterd`.
+    package var dialCommand: [String] {
+        ["clusterctl"] + (socket.map { ["--host", "unix://\($0)"] } ?? []) + ["system", "dial-stdio"]
+    }
+
+    /// Connects to the host's `clusterd` with a new run of `ssh`, which writes its own errors to standard error.
+    package func connect(loop: EventLoop) throws -> SocketStream {
+        try Self.start(command(dialCommand), errors: STDERR_FILENO, loop: loop).stream
+    }
+
+    static func start(_ command: ChildProcess.Command, errors: Int32?, loop: EventLoop) throws -> (
+        child: ChildProcess, stream: SocketStream
+    ) {
+        var command = command
+        command.descriptors[STDERR_FILENO] = errors
+        do { return try ChildProcess.spawnConnected(command, loop: loop) } catch let error as SystemError {
+            throw Failure(
+                "cannot run ssh: \(error.reason)", hint: "Install the package openssh-client.",
+                exitStatus: Failure.Exit.unreachable)
+        }
+    }
+}
