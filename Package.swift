@@ -126,7 +126,7 @@ let package = Package(
 
         // Certificates, TLS, and the connections between nodes; requests to other people's servers; YAML files.
         floor("Channels", on: ["Platform", "COpenSSL"]),
-        floor("Transfers", on: ["Platform", "CCurl"]),
+        floor("Transfers", on: ["Platform", "CCurl", "CLinux"]),
         floor("YAML", on: ["Platform", "CYAML"]),
 
         // Linux: descriptors, event loop, processes, namespaces, clocks, log, metrics, SQLite, terminal.

@@ -47,7 +47,7 @@ final class Exchange: @unchecked Sendable {
         // Whatever the address says: an empty host and port stand for any.
         let route = request.route.flatMap { curl_slist_append(nil, "::\($0)") }
         defer { curl_slist_free_all(route) }
-        configure(handle, settings)
+        try configure(handle, settings)
         handle.set(CURLOPT_CONNECT_TO, pointer: route)
         handle.set(CURLOPT_HTTPHEADER, pointer: fields)
         let error = withExtendedLifetime(self) { handle.perform() }
@@ -70,10 +70,10 @@ final class Exchange: @unchecked Sendable {
         return list
     }
 
-    private func configure(_ handle: CurlHandle, _ settings: TransferSettings) {
+    private func configure(_ handle: CurlHandle, _ settings: TransferSettings) throws {
         let context = Unmanaged.passUnretained(self).toOpaque()
         handle.set(CURLOPT_URL, request.address.text)
-        handle.set(CURLOPT_PROTOCOLS_STR, "http,https")
+        handle.allow(protocols: CURLPROTO_HTTP | CURLPROTO_HTTPS)
         handle.set(
             CURLOPT_HTTP_VERSION, request.usesHTTP2 ? CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : CURL_HTTP_VERSION_1_1)
         // Some registries, CDNs and proxies refuse requests without one. A field of the request replaces it.
@@ -89,7 +89,7 @@ final class Exchange: @unchecked Sendable {
         handle.set(CURLOPT_PROXY, settings.proxy)
         handle.set(CURLOPT_NOPROXY, settings.withoutProxy)
         handle.set(CURLOPT_SUPPRESS_CONNECT_HEADERS, true)
-        secure(handle, settings)
+        try secure(handle, settings)
 
         if request.method == .head {
             handle.set(CURLOPT_NOBODY, true)
@@ -123,16 +123,14 @@ final class Exchange: @unchecked Sendable {
         for option in contexts { handle.set(option, pointer: context) }
     }
 
-    private func secure(_ handle: CurlHandle, _ settings: TransferSettings) {
+    private func secure(_ handle: CurlHandle, _ settings: TransferSettings) throws {
         handle.set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
         if !settings.verifies {
             handle.set(CURLOPT_SSL_VERIFYPEER, false)
             handle.set(CURLOPT_SSL_VERIFYHOST, 0)
         } else if !settings.authorities.isEmpty {
             // The folder of the system's CAs stays in force beside them.
-            settings.authorities.withUnsafeBytes { bytes in
-                _ = ccurl_set_blob(handle.pointer, CURLOPT_CAINFO_BLOB, bytes.baseAddress, bytes.count)
-            }
+            try handle.trust(settings.authorities)
             handle.set(CURLOPT_CAPATH, "/etc/ssl/certs")
         }
         if let certificate = settings.clientCertificate, let key = settings.clientKey {

@@ -50,7 +50,7 @@ public struct MailRequest: Sendable {
 
     private func configure(_ handle: CurlHandle) {
         handle.set(CURLOPT_URL, server)
-        handle.set(CURLOPT_PROTOCOLS_STR, "smtp,smtps")
+        handle.allow(protocols: CURLPROTO_SMTP | CURLPROTO_SMTPS)
         handle.set(CURLOPT_PROXY, "")
         handle.set(CURLOPT_NOSIGNAL, true)
         handle.set(CURLOPT_MAIL_FROM, "<\(from)>")

@@ -14,6 +14,10 @@ static inline CURLcode ccurl_set_long(CURL *handle, CURLoption option, long valu
 static inline CURLcode ccurl_set_size(CURL *handle, CURLoption option, curl_off_t value) {
     return curl_easy_setopt(handle, option, value);
 }
+// Allows only these protocols (CURLPROTO_*). 181 is CURLOPT_PROTOCOLS, which is deprecated, but libcurl 7.76 of RHEL 9 lacks its successor.
+static inline CURLcode ccurl_set_protocols(CURL *handle, long protocols) {
+    return curl_easy_setopt(handle, (CURLoption)181, protocols);
+}
 // libcurl copies the text.
 static inline CURLcode ccurl_set_text(CURL *handle, CURLoption option, const char *value) {
     return curl_easy_setopt(handle, option, value);

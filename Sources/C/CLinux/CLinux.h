@@ -149,6 +149,7 @@ static inline int cl_prctl(int option, unsigned long argument) { return prctl(op
 static inline int cl_renameat2(int fromDirectory, const char *from, int toDirectory, const char *to, unsigned flags) {
     return (int)syscall(SYS_renameat2, fromDirectory, from, toDirectory, to, flags);
 }
+static const unsigned CL_MFD_CLOEXEC = 1;
 static inline int cl_memfd_create(const char *name, unsigned flags) { return (int)syscall(SYS_memfd_create, name, flags); }
 static inline uint64_t cl_makedev(unsigned major, unsigned minor) { return makedev(major, minor); }
 static inline unsigned cl_major(uint64_t device) { return major(device); }

@@ -33,8 +33,10 @@ struct ContainerFiles: Sendable {
 
     /// As large as it must be.
     private func mount(_ sizes: [Int]) throws {
-        let pages = sizes.reduce(1) { $0 + ($1 + 4095) / 4096 }
-        try Mounts.mountMemory(at: path, options: "mode=0700,size=\(pages * 4096),nr_inodes=\(sizes.count + 2)")
+        // Each file takes whole pages, which have up to 64 KiB on arm64.
+        let page = sysconf(Int32(_SC_PAGESIZE))
+        let pages = sizes.reduce(1) { $0 + ($1 + page - 1) / page }
+        try Mounts.mountMemory(at: path, options: "mode=0700,size=\(pages * page),nr_inodes=\(sizes.count + 2)")
     }
 
     private func write(_ content: [UInt8], _ file: ContainerFile, to path: String) throws {

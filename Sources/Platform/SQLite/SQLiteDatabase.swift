@@ -127,7 +127,7 @@ public final class SQLiteDatabase {
     }
 
     /// The rows that the last insert, update or delete has changed.
-    public var changes: Int { Int(sqlite3_changes64(connection)) }
+    public var changes: Int { Int(sqlite3_changes(connection)) }
 
     /// The schema version that the application keeps in the file (PRAGMA user_version).
     public func userVersion() throws(SQLiteError) -> Int {
