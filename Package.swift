@@ -52,7 +52,7 @@ let package = Package(
         executable(
             "clusterctl",
             on: [
-                "Dashboard", "SSH", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP",
+                "Dashboard", "Migration", "SSH", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP",
                 "Channels",
                 "Platform",
             ]),
@@ -77,6 +77,9 @@ let package = Package(
             ]),
         floor(
             "Agent", on: ["Proxy", "Volumes", "Engine", "Images", "Names", "Overlay", "Model", "DockerAPI", "Platform"]),
+
+        // Imports from Docker and Consul.
+        floor("Migration", on: ["SSH", "APIClient", "HTTP", "Model", "Transfers", "Platform"]),
 
         // The web page, and the site that serves it to browsers.
         floor("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"]),
@@ -173,6 +176,7 @@ let package = Package(
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
         tests("SSHTests", of: ["SSH", "Model", "Platform"]),
+        tests("MigrationTests", of: ["Migration", "APIClient", "HTTP", "Model", "Platform"]),
         tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.

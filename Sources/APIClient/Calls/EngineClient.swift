@@ -9,6 +9,8 @@ package struct EngineClient: Sendable {
 
     /// The daemon that is called, for messages.
     package let peer: String
+    /// The first segment of paths. If it is empty, an engine answers in its newest version of the API.
+    package var defaultAPI = "v\(EngineAPI.newest)"
     private let commonHeaders: [String: String]
     private let transport: @Sendable (HTTPRequest) async throws -> HTTPResponse
     private let unreachable: @Sendable (any Error, HTTPMethod) -> any Error
@@ -36,9 +38,9 @@ package struct EngineClient: Sendable {
     /// - Throws: `EngineError` for an answer that is an error, `Failure` where the daemon is not reached.
     package func open(
         _ method: HTTPMethod, _ path: [String], query: [(String, String?)] = [], headers: HTTPHeaders = HTTPHeaders(),
-        body: HTTPBody = .empty, api: String = "v\(EngineAPI.newest)", accepting: [Int] = []
+        body: HTTPBody = .empty, api: String? = nil, accepting: [Int] = []
     ) async throws -> HTTPResponse {
-        let request = request(method, path, query, headers, body, api)
+        let request = request(method, path, query, headers, body, api ?? defaultAPI)
         let response: HTTPResponse
         do { response = try await transport(request) } catch { throw unreachable(error, method) }
         guard response.status.code >= 400, !accepting.contains(response.status.code) else { return response }
@@ -54,7 +56,7 @@ package struct EngineClient: Sendable {
     ) async throws -> any ByteStream {
         let body = try json.map { HTTPBody(try HTTPJSON.encode($0)) } ?? .empty
         let request = request(
-            .post, path, query, ["Content-Type": "application/json"], body, "v\(EngineAPI.newest)")
+            .post, path, query, ["Content-Type": "application/json"], body, defaultAPI)
         let upgrade: HTTPUpgrade
         do { upgrade = try await upgrader(request) } catch { throw unreachable(error, .get) }
         guard let stream = upgrade.stream else { throw await Self.failure(upgrade.response) }
@@ -65,7 +67,7 @@ package struct EngineClient: Sendable {
         _ method: HTTPMethod, _ path: [String], _ query: [(String, String?)], _ headers: HTTPHeaders,
         _ body: HTTPBody, _ api: String
     ) -> HTTPRequest {
-        let target = "/\(api)/" + path.map(PercentCoding.encodePath).joined(separator: "/")
+        let target = (api.isEmpty ? "/" : "/\(api)/") + path.map(PercentCoding.encodePath).joined(separator: "/")
         var headers = headers
         for (name, value) in commonHeaders { headers[name] = value }
         return HTTPRequest(method, target, query: query, headers: headers, body: body)

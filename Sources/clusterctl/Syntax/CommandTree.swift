@@ -47,6 +47,7 @@ enum CommandTree {
         ManagerClientCertificate.self, ManagerBackup.self, ManagerRestore.self,
         ManagerAutolock.self, ManagerUnlockKey.self, ManagerDataKey.self,
         TokenCreate.self, TokenList.self, TokenRemove.self,
+        ImportDocker.self, ImportConsul.self,
         ContextCreate.self, ContextUse.self, ContextList.self, ContextRemove.self,
     ]
 

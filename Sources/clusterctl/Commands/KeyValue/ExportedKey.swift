@@ -37,6 +37,8 @@ struct ExportedKey: Sendable, Equatable {
     /// Base64.
     var value = ""
 
+    init(key: String, flags: UInt64, value: String) { (self.key, self.flags, self.value) = (key, flags, value) }
+
     /// - Parameters:
     ///   - json: an entry of an exported file.
     ///   - prefix: is put before its key.

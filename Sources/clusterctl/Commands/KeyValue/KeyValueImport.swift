@@ -29,35 +29,36 @@ enum KeyValueImport: Command {
         var (batch, done) = (Batch(), 0)
         _ = try await source.read(prefix: prefix) { key, line in
             if !batch.holds(key) {
-                done += try await batch.send(source.path, session.engine)
+                done += try await batch.send(session.engine)
                 progress?.show(["imported \(done) of \(total) keys"])
                 batch = Batch()
             }
-            batch.add(key, line)
+            batch.add(key, from: "\(source.path), line \(line)")
         }
-        done += try await batch.send(source.path, session.engine)
+        done += try await batch.send(session.engine)
         progress?.clear()
         session.console.line("\(done) keys imported")
     }
 
     /// Keys that are set in one transaction.
-    private struct Batch {
+    struct Batch {
         private var operations: [String] = []
-        private var lines: [Int] = []
+        /// Where each key comes from, for errors.
+        private var origins: [String] = []
         private var bytes = 0
 
         func holds(_ key: ExportedKey) -> Bool {
             operations.count < Limits.operations && bytes + key.operation.utf8.count < Limits.body
         }
 
-        mutating func add(_ key: ExportedKey, _ line: Int) {
+        mutating func add(_ key: ExportedKey, from origin: String) {
             operations.append(key.operation)
-            lines.append(line)
+            origins.append(origin)
             bytes += key.operation.utf8.count + 1
         }
 
         /// - Returns: how many keys were set.
-        func send(_ path: String, _ engine: EngineClient) async throws -> Int {
+        func send(_ engine: EngineClient) async throws -> Int {
             guard !operations.isEmpty else { return 0 }
             let response = try await engine.open(
                 .put, ["txn"], headers: ["Content-Type": "application/json"],
@@ -65,8 +66,8 @@ enum KeyValueImport: Command {
             let answer = try await response.decode(JSONValue.self)
             guard let error = answer["Errors"]?.array?.first else { return operations.count }
             let index = Int(error["OpIndex"]?.integer ?? 0)
-            let line = lines.indices.contains(index) ? ", line \(lines[index])" : ""
-            throw Failure("\(path)\(line): \(Terminal.harmless(error["What"]?.text ?? "the key was not set"))")
+            let origin = origins.indices.contains(index) ? "\(origins[index]): " : ""
+            throw Failure("\(origin)\(Terminal.harmless(error["What"]?.text ?? "the key was not set"))")
         }
     }
 }

@@ -1,0 +1,71 @@
+import APIClient
+import Model
+import Platform
+
+/// Containers that belong to no service, including those of Compose projects.
+extension Planner {
+    mutating func addContainer(_ container: JSONValue, on host: Inventory.Host) {
+        let (id, name) = (container.string("Id"), container.containerName)
+        // An interrupted run has stopped the container and changed its restart policy.
+        var state =
+            plan.earlier?.containers.first { $0.id == id }
+            ?? Journal.Container(
+                host: host.names.docker, id: id, name: name, isRunning: false,
+                restartPolicy: container.at("HostConfig.RestartPolicy") ?? .object([:]), startedAt: "")
+        state.isRunning = state.isRunning || container.flag("State.Running")
+        state.startedAt = container.string("State.StartedAt")
+        if container.flag("HostConfig.AutoRemove") {
+            plan.refuse("Docker would delete the container \(name) when it stops. Run it without --rm")
+        }
+        if host.martlet.containers.contains(where: { $0.strings("Names").contains("/" + name) }) {
+            plan.refuse("\(host.names.node) already has a container \(name). Remove or rename it")
+        }
+        if !addImage(container.string("Image"), on: host) { plan.refuse("Docker does not list the image of \(name)") }
+        for mount in container.items("Mounts") {
+            if mount.string("Type") == "volume" { addVolume(mount.string("Name"), on: host) }
+            guard mount.string("Type") == "bind" else { continue }
+            addHostPath(mount.string("Source"), on: host)
+            if mount.string("Source").hasSuffix("/docker.sock"), host.names.isSameMachine {
+                plan.note("\(name) mounts Docker's socket, and so does not see the cluster's containers")
+            }
+        }
+        let bindings = container.members("HostConfig.PortBindings").sorted { $0.key < $1.key }
+        for (port, addresses) in bindings where state.isRunning {
+            for number in (addresses.array ?? []).compactMap({ UInt16($0.string("HostPort")) }) where number > 0 {
+                addPort("\(number)/\(port.cut(byte: "/").after ?? "tcp")", of: name, on: host)
+            }
+        }
+        let request = ContainerRequest.make(from: container, on: host)
+            .replacing("HostConfig.RestartPolicy", with: state.restartPolicy)
+            .replacing("NetworkingConfig.EndpointsConfig", with: .object(endpoints(of: container, on: host)))
+        plan.note("files that containers have written outside of volumes and mounted folders are not copied")
+        plan.journal.containers.append(state)
+        plan.containers.append(.init(state: state, request: request, imageID: container.string("Image")))
+    }
+
+    private mutating func endpoints(of container: JSONValue, on host: Inventory.Host) -> [String: JSONValue] {
+        var endpoints: [String: JSONValue] = [:]
+        for (name, old) in container.members("NetworkSettings.Networks").sorted(by: { $0.key < $1.key }) {
+            var subnets: [IPv4Prefix] = []
+            if !Self.predefinedNetworks.contains(name) {
+                let local = host.docker.networks.first { $0.string("Name") == name }
+                guard let network = local ?? inventory.swarm.networks.first(where: { $0.string("Name") == name }) else {
+                    plan.refuse("Docker does not list the network \(name) of \(container.containerName)")
+                    continue
+                }
+                subnets = addNetwork(network, on: local == nil ? nil : host)
+            }
+            let aliases = old.strings("Aliases").filter { $0 != container.string("Id").prefix(12) }
+            var endpoint = JSONValue.object(["Aliases": JSONValue(aliases)])
+            if let address = IPv4Address(old.string("IPAMConfig.IPv4Address")) {
+                if subnets.contains(where: { $0.contains(address) }) {
+                    endpoint = endpoint.replacing("IPAMConfig.IPv4Address", with: .string("\(address)"))
+                } else {
+                    plan.note("\(container.containerName) loses its fixed address \(address) on the network \(name)")
+                }
+            }
+            endpoints[name] = endpoint
+        }
+        return endpoints
+    }
+}

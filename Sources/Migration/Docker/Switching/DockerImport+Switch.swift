@@ -1,0 +1,190 @@
+import APIClient
+import HTTP
+import Model
+import Platform
+
+/// The switch of one application from Docker to the cluster.
+extension DockerImport {
+    /// How long containers without a health check are watched after their start.
+    private static let watchTime = Duration.seconds(2)
+
+    /// Imports an application, or continues where an earlier run ended.
+    ///
+    /// - Parameter undo: the command that goes back, for messages.
+    /// - Throws: `Failure` whose hint says where the application runs now.
+    package func run(_ name: String, undo: String) async throws {
+        let unfinished = "Run the same command again to continue, or go back to Docker with:\n  \(undo)"
+        var (application, isUntouched) = (Application(names: [name]), false)
+        do {
+            let inventory = try await inventory()
+            isUntouched = !inventory.journals.contains { $0.name == name }
+            application = try await self.application(name, in: inventory)
+            if application.needsCopy { application = try await prepared(application, inventory) }
+        } catch {
+            throw Failure(
+                "cannot import \(name): \(error)", hint: isUntouched ? "Docker's side is unchanged." : unfinished)
+        }
+        var journal = application.needsCopy ? application.journal : application.earlier ?? application.journal
+        if journal.members.isEmpty {
+            try await copyLast(journal, .toCluster)
+            for volume in journal.volumes { try await volume.place(.toCluster, on: host(volume.host)) }
+            return
+        }
+        let start = clock.monotonic
+        do {
+            if application.needsCopy { try await journals.advance(&journal, to: .stopping) }
+            do {
+                try await handOver(application, &journal, undo: undo)
+            } catch  where application.needsCopy {
+                say("  the switch has failed: \(error)")
+                try await goBack(&journal, keepingChanges: false)
+                throw Abandoned(cause: error)
+            }
+            if journal.phase == .copied { try await journals.advance(&journal, to: .started) }
+            say("  starting it in the cluster")
+            let running = try await startInCluster(application)
+            try await journals.advance(&journal, to: .done)
+            say(
+                "  \(name) runs in the cluster"
+                    + (application.needsCopy ? ", \(DurationText.seconds(running - start)) after the stop" : ""))
+        } catch let abandoned as Abandoned {
+            throw Failure(
+                "cannot import \(name): \(abandoned.cause)", hint: "It runs in Docker again, with all its data.")
+        } catch {
+            throw Failure("the import of \(name) is not complete: \(error)", hint: unfinished + journal.wayBackByHand)
+        }
+    }
+
+    /// A switch has failed, and Docker runs the application again.
+    private struct Abandoned: Error { let cause: any Error }
+
+    /// Prepares and copies, which can take hours, and returns a new plan for the switch.
+    private func prepared(_ application: Application, _ before: Inventory) async throws -> Application {
+        try await prepare(application, before)
+        if application.earlier == nil { try await copyEarly(application.journal.volumes, .toCluster) }
+        guard !application.journal.members.isEmpty else { return application }
+        let now = try await self.application(application.name, in: try await inventory())
+        guard now.journal.volumes == application.journal.volumes, now.journal.members == application.journal.members,
+            Set(now.images) == Set(application.images), now.files.isEmpty, now.networks.isEmpty
+        else { throw Failure("it has changed in Docker during the copy. Run the command again") }
+        return now
+    }
+
+    /// Stops Docker's side, and creates the cluster's side with the data without starting it.
+    private func handOver(_ application: Application, _ journal: inout Journal, undo: String) async throws {
+        if journal.phase == .stopping {
+            say("  stopping it in Docker. If this is interrupted, run the command again, or go back with: \(undo)")
+            try await stopInDocker(application)
+            for (index, container) in journal.containers.enumerated() {
+                journal.containers[index].startedAt = try await inspect(container)?.string("State.StartedAt") ?? ""
+            }
+            try await copyLast(journal, .toCluster)
+            try await checkDockerStayedStopped(journal)
+            try await journals.advance(&journal, to: .copied)
+        } else {
+            try await checkDockerStayedStopped(journal)
+        }
+        guard journal.phase == .copied else { return }
+        for volume in journal.volumes { try await volume.place(.toCluster, on: host(volume.host)) }
+        for container in application.containers {
+            let (engine, name) = (try host(container.state.host).martlet.engine, container.state.name)
+            guard try await engine.container(named: name) == nil else { continue }
+            try await engine.call(
+                .post, ["containers", "create"], query: [("name", name)], json: try await request(for: container))
+        }
+        let existing = try await cluster.services(of: journal).map(\.spec.name)
+        for var spec in try await specs(of: application) where !existing.contains(spec.name) {
+            spec.labels = (spec.labels ?? [:]).merging([LifetimeLabel.stopped: "true"]) { $1 }
+            try await cluster.call(.post, ["services", "create"], json: spec)
+        }
+        for volume in journal.volumes {
+            let node = try host(volume.host).names.nodeID
+            for slot in volume.slots {
+                try await cluster.call(
+                    .post, ["cluster", "volumes", "bind"], json: VolumeChoice(task: slot, node: node))
+            }
+        }
+    }
+
+    private func stopInDocker(_ application: Application) async throws {
+        for (service, state) in zip(application.services, application.journal.services)
+        where state.isActive && !SwarmStop.isStopped(service.source) {
+            try await update(service.source, to: SwarmStop.stopped(service.source))
+        }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            for container in application.journal.containers {
+                let docker = try host(container.host).docker.engine
+                group.addTask {
+                    // With its restart policy, the container would start again at the next boot.
+                    let never = JSONValue.object(["RestartPolicy": .object(["Name": .string("no")])])
+                    try await docker.call(.post, ["containers", container.id, "update"], json: never)
+                    try await docker.call(.post, ["containers", container.id, "stop"])
+                }
+            }
+            try await group.waitForAll()
+        }
+        try await wait { try await runningInDocker(application.journal) }
+    }
+
+    /// Makes the last copy of each volume, once nothing on the sending side uses it.
+    func copyLast(_ journal: Journal, _ direction: VolumeCopy.Direction) async throws {
+        try await wait { try await runningContainer(of: journal, inDocker: direction == .toCluster) }
+        for volume in journal.volumes { try await volume.copy(direction, on: host(volume.host), isLast: true) }
+    }
+
+    /// - Returns: the time at which everything ran.
+    private func startInCluster(_ application: Application) async throws -> Duration {
+        // The order in which Docker started the containers follows their dependencies.
+        let containers = application.journal.containers.filter(\.isRunning).sorted { $0.startedAt < $1.startedAt }
+        for container in containers {
+            try await host(container.host).martlet.engine.call(.post, ["containers", container.name, "start"])
+        }
+        var ids: [String] = []
+        for planned in application.services where !planned.spec.isStopped {
+            try await Retry.outOfSequence {
+                var service = try await cluster.fetch(Service.self, ["services", planned.spec.name ?? ""])
+                if service.spec.labels?.removeValue(forKey: LifetimeLabel.stopped) != nil {
+                    _ = try await cluster.update(service, to: service.spec, query: [], headers: HTTPHeaders())
+                }
+                ids.append(service.id)
+            }
+        }
+        let begin = clock.monotonic
+        var running = begin
+        let failures = try await ConvergenceWatch(cluster, clock: clock, timeout: options.timeout).run(ids) {
+            _, event in
+            if case .converged(_, let time, _) = event { running = max(running, begin + time) }
+        }
+        if let failure = failures.first { throw failure }
+        if !containers.isEmpty { try await clock.pause(for: Self.watchTime) }
+        for container in containers {
+            let engine = try host(container.host).martlet.engine
+            try await wait {
+                let state = try await engine.container(named: container.name)?["State"] ?? .null
+                if state.string("Health.Status") == "unhealthy"
+                    || !state.flag("Running") && state["ExitCode"] != .integer(0)
+                {
+                    throw Failure("the container \(container.name) has failed. 'clusterctl logs' on its node shows why")
+                }
+                let isReady =
+                    !state.flag("Restarting") && (!state.flag("Running") || state.string("Health.Status") != "starting")
+                return isReady ? nil : "the container \(container.name) is not ready"
+            }
+        }
+        return running
+    }
+}
+
+extension EngineClient {
+    /// The container with exactly this name. The API would also take the name for the beginning of an ID.
+    func container(named name: String) async throws -> JSONValue? {
+        try await find("containers", name, "json").flatMap { $0.containerName == name ? $0 : nil }
+    }
+
+    /// The services that have the names of a journal's services.
+    func services(of journal: Journal) async throws -> [Service] {
+        try await fetch([Service].self, ["services"]).filter { service in
+            journal.services.contains { $0.name == service.spec.name }
+        }
+    }
+}
