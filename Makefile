@@ -4,6 +4,7 @@ SWIFT ?= swift
 DEPS ?= deploy/install-dependencies
 PREFIX ?= /usr/local
 BUILT ?= .build/release
+REPOSITORY ?= .repository
 SOURCES := Package.swift Plugins Sources Tests
 # The compiler spends an eighth of its time in malloc. These settings give it huge pages and larger caches.
 export COMPILER_TUNABLES := glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=4000:glibc.malloc.top_pad=67108864
@@ -19,12 +20,13 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
 	@echo 'make release    the same, optimised, with the Swift runtime inside (.build/release)'
 	@echo 'make package    a Debian package of what `make release` built, in .build/package; make dist: a tar archive of the same'
+	@echo 'make repository   adds that package to a signed apt repository in $(REPOSITORY); KEY= names your gpg key'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
 	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
 	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, both runtimes, fuzzing'
@@ -44,6 +46,7 @@ help:
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
 	@echo 'make bench-images  pulls and builds, beside Docker'
+	@echo 'make run        as root: a cluster of one node on this machine, with its dashboard; make stop takes it away'
 	@echo 'make demo       five hosts on this machine and a story told on them; make demo-down takes it away'
 	@echo 'make clean      removes what was built'
 
@@ -64,6 +67,11 @@ package:
 dist:
 	@$(DEPS) package
 	BUILT=$(BUILT) deploy/package/tar
+
+PACKAGES ?= .build/package/*.deb
+repository:
+	@$(DEPS) package
+	deploy/package/repository '$(REPOSITORY)' $(PACKAGES)
 
 # Its unit would hide the one of the Debian package.
 install:
@@ -166,6 +174,19 @@ demo:
 
 demo-down:
 	deploy/demo/down
+
+# BIN names a folder with programs that are built already.
+run:
+	@$(DEPS) run $(if $(BIN),,build)
+	@deploy/run/start --check
+ifeq ($(BIN),)
+	@echo 'building clusterd and clusterctl (the first time: over three minutes)'
+	@$(PROGRAMS) $(DEMO_FLAGS)
+endif
+	@BIN='$(or $(BIN),.build-demo/debug)' deploy/run/start
+
+stop:
+	@deploy/run/stop
 
 clean:
 	rm -rf .build .build-test .build-demo
