@@ -56,12 +56,12 @@ public struct MailRequest: Sendable {
         handle.set(CURLOPT_MAIL_FROM, "<\(from)>")
         handle.set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
         if let login {
-            handle.set(CURLOPT_USE_SSL, Int(CURLUSESSL_ALL.rawValue))
+            handle.set(CURLOPT_USE_SSL, CCURL_USESSL_ALL)
             handle.set(CURLOPT_USERNAME, login.user)
             handle.set(CURLOPT_PASSWORD, login.password)
         } else if server.hasPrefix(bytes: "smtp:") {
             // Opportunistic TLS (RFC 7435): a local relay often has a self-signed certificate, and plain text would be accepted too.
-            handle.set(CURLOPT_USE_SSL, Int(CURLUSESSL_TRY.rawValue))
+            handle.set(CURLOPT_USE_SSL, CCURL_USESSL_TRY)
             handle.set(CURLOPT_SSL_VERIFYPEER, false)
             handle.set(CURLOPT_SSL_VERIFYHOST, 0)
         }

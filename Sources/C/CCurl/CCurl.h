@@ -8,6 +8,10 @@ typedef int (*ccurl_progress_function)(
     void *context, curl_off_t toDownload, curl_off_t downloaded, curl_off_t toUpload, curl_off_t uploaded);
 typedef int (*ccurl_seek_function)(void *context, curl_off_t offset, int origin);
 
+// These are an enum in older headers and plain numbers in newer ones, which Swift imports differently.
+static const long CCURL_USESSL_TRY = CURLUSESSL_TRY;
+static const long CCURL_USESSL_ALL = CURLUSESSL_ALL;
+
 static inline CURLcode ccurl_set_long(CURL *handle, CURLoption option, long value) {
     return curl_easy_setopt(handle, option, value);
 }
