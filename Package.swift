@@ -15,7 +15,7 @@ let strict: [SwiftSetting] = [
 let waiting: Set = [
     "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
     "Images", "Overlay",
-    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard", "SSH", "Provisioning", "Migration",
+    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
@@ -52,9 +52,9 @@ let package = Package(
         executable(
             "clusterctl",
             on: [
-                "Dashboard", "Migration", "SSH", "Stacks", "APIClient", "Compose", "Routes", "Model", "DockerAPI", "HTTP",
-                "Channels",
-                "Platform",
+                "Dashboard", "Migration", "Provisioning", "Diagnosis", "SSH", "Stacks", "APIClient", "Compose",
+                "Routes", "Model",
+                "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
@@ -62,7 +62,7 @@ let package = Package(
             "Daemon",
             on: [
                 "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Stacks", "Compose", "Raft", "Discovery",
-                "Dashboard", "Engine", "Access",
+                "Dashboard", "Diagnosis", "Engine", "Access",
                 "Images",
                 "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
             ]),
@@ -97,7 +97,9 @@ let package = Package(
         floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux"]),
         floor("Stacks", on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "Platform"]),
 
-        // Commands on other hosts, through the user's ssh.
+        // From empty hosts to a cluster, and its upgrades; the checks of `clusterctl doctor`; commands through the user's ssh.
+        floor("Provisioning", on: ["Diagnosis", "SSH", "APIClient", "HTTP", "Model", "Platform"]),
+        floor("Diagnosis", on: ["APIClient", "HTTP", "Model", "Platform", "CLinux"]),
         floor("SSH", on: ["APIClient", "HTTP", "Model", "Platform"]),
 
         // Each usable and testable alone; none imports another.
@@ -175,8 +177,10 @@ let package = Package(
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
-        tests("SSHTests", of: ["SSH", "Model", "Platform"]),
+        tests("SSHTests", of: ["SSH", "Platform"]),
         tests("MigrationTests", of: ["Migration", "APIClient", "HTTP", "Model", "Platform"]),
+        tests("DiagnosisTests", of: ["Diagnosis", "Platform"]),
+        tests("ProvisioningTests", of: ["Provisioning", "Diagnosis", "APIClient", "Model", "Platform"]),
         tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
         // The DNS server alone, for `make bench-names`.

@@ -26,7 +26,7 @@ import Testing
                 nodeID: "n1")
         }
         for index in tasks.indices { tasks[index].status.state = index == 0 ? .shutdown : .running }
-        let left = DrainWait.remaining(tasks)
+        let left = tasks.unfinished
         let text = DrainWait.text(left, ["n1": "host1"])
         #expect(text.first == "11 tasks left" && text.last == "  and 1 more" && text[1] == "  web.2  running on host1")
     }

@@ -52,7 +52,7 @@ import Testing
     @Test func modulesWithAPassedClockUseNoOther() {
         let modules = [
             "Agent", "APIClient", "Builder", "Daemon", "Dashboard", "Engine", "Images", "Proxy", "Registry", "Stacks",
-            "Volumes",
+            "Volumes", "Diagnosis", "Provisioning",
         ].map {
             "Sources/\($0)/"
         }

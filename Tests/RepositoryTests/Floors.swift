@@ -7,7 +7,7 @@ enum Floors {
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names", "Routes"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
-        ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH"],
+        ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH", "Diagnosis"],
         ["Manager", "Agent", "Dashboard", "Provisioning", "Migration"],
         ["Daemon"],
         ["clusterd", "clusterctl"],

@@ -20,6 +20,7 @@ extension Story {
         Story("demo", seconds: 25, script: "deploy/demo/run", cleanup: "deploy/demo/down"),
         Story("devices", seconds: 5, needs: "docker"),
         Story("docker-cli", seconds: 20, needs: "docker"),
+        Story("doctor", seconds: 40, needs: "cc", "haproxy", "restic", "btrfs", "rsync", "wg"),
         Story("earlier-data", seconds: 30, needs: "cc", fitsProcessor: isX86),
         Story("encryption", seconds: 25, needs: "wg", "wireguard-go", "tcpdump"),
         Story("failures", seconds: 25),

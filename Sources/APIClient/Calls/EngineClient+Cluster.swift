@@ -8,6 +8,21 @@ extension EngineClient {
     /// Their names by ID.
     package func nodeNames() async throws -> [String: String] { try await nodes().namesByID }
 
+    /// Reads a node, lets `edit` change its settings, and writes them back. Repeats that if another change came first.
+    ///
+    /// - Returns: the node before the change.
+    @discardableResult
+    package func changeNode(_ reference: String, _ edit: (inout NodeSpec) -> Void) async throws -> Node {
+        try await Retry.outOfSequence {
+            let node = try await fetch(Node.self, ["nodes", reference])
+            var spec = node.spec
+            edit(&spec)
+            try await call(
+                .post, ["nodes", node.id, "update"], query: [("version", "\(node.version.index)")], json: spec)
+            return node
+        }
+    }
+
     /// The networks of the cluster. Those of one node alone are other objects.
     package func clusterNetworks() async throws -> [Network] {
         try await fetch([Network].self, ["networks"], query: [EngineClient.filters(["scope": ["swarm"]])])

@@ -37,6 +37,7 @@ enum EngineAPIRoutes {
             UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
             networks.register(in: &routes)
+            node.doctor.register(in: &routes)
             node.git.register(in: &routes)
             MissingCalls.register(in: &routes)
         }
@@ -76,9 +77,9 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its logs and its usage.
+    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its logs, its usage and its diagnosis.
     static func containerHandler(
-        for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?,
+        for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?, _ doctor: NodeDoctor,
         _ configuration: DaemonConfiguration, time: any TimeSource
     )
         -> HTTPHandler
@@ -94,6 +95,7 @@ enum EngineAPIRoutes {
         return { request in
             if let volumes, NodeVolumeRoutes.serves(request.path) { return try await volumes.respond(to: request) }
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
+            if request.path.hasPrefix(bytes: NodeDoctor.prefix) { return try await doctor.respond(to: request) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             if request.path == UsageHistory.Query.path {
                 return try .json(await agent.usage.series(for: request.decode(UsageHistory.Query.self)))

@@ -186,6 +186,9 @@ actor AgentRole {
     /// Whether a manager has this node registered.
     var isConnected: Bool { get async { await session.isConnected } }
 
+    /// Compares the node's networks with the desired state now, and repairs them.
+    func repairNetwork() async throws -> NetworkReport { try await network.repair() }
+
     /// Whether the cluster has removed this node.
     var isRemoved: Bool { removal != nil }
 

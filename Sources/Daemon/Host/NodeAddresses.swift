@@ -98,21 +98,22 @@ struct NodeAddresses: Sendable, Equatable {
         return found ? IPv4Address(value: UInt32(bigEndian: name.sin_addr.s_addr)) : nil
     }
 
-    static func interfaceAddresses() -> [(interface: String, address: IPv4Address)] {
+    static func interfaceAddresses() -> [(interface: String, address: IPv4Address, prefixLength: Int)] {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard getifaddrs(&list) == 0 else { return [] }
         defer { freeifaddrs(list) }
-        var found: [(String, IPv4Address)] = []
+        var found: [(String, IPv4Address, Int)] = []
         var entry = list
         while let current = entry {
             entry = current.pointee.ifa_next
             guard let raw = current.pointee.ifa_addr, raw.pointee.sa_family == sa_family_t(AF_INET),
                 current.pointee.ifa_flags & UInt32(IFF_UP) != 0
             else { continue }
-            let name = UnsafeRawPointer(raw).loadUnaligned(as: sockaddr_in.self)
-            found.append(
-                (String(cString: current.pointee.ifa_name), IPv4Address(value: UInt32(bigEndian: name.sin_addr.s_addr)))
-            )
+            let value = { (address: UnsafeRawPointer) in
+                UInt32(bigEndian: address.loadUnaligned(as: sockaddr_in.self).sin_addr.s_addr)
+            }
+            let length = current.pointee.ifa_netmask.map { value($0).nonzeroBitCount } ?? 32
+            found.append((String(cString: current.pointee.ifa_name), IPv4Address(value: value(raw)), length))
         }
         return found
     }

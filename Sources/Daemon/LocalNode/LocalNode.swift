@@ -25,6 +25,7 @@ actor LocalNode {
     nonisolated let builder: ImageBuilder
     nonisolated let images: ClusterImages
     nonisolated let git: GitHost
+    nonisolated let doctor: NodeDoctor
     private let volumes: NodeVolumeWork?
     private var volumeUpkeep: Task<Void, Never>?
     private let loops: Loops
@@ -75,10 +76,11 @@ actor LocalNode {
         builder = ImageBuilder(engine: agent.engine)
         git = GitHost(
             directory: configuration.dataDirectory + "/git", runDirectory: configuration.runDirectory, loop: loops.api)
+        doctor = NodeDoctor(loop: loops.api)
         containers = HTTPServer(
             loop: loops.cluster,
             handler: EngineAPIRoutes.containerHandler(
-                for: agent, builder, volumes, configuration, time: loops.time))
+                for: agent, builder, volumes, doctor, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
         discovery = DiscoveryNode(
@@ -92,6 +94,7 @@ actor LocalNode {
     /// proxies pass on.
     func start(api: HTTPServer, dashboard: HTTPServer) async throws {
         (self.api, self.dashboard) = (api, dashboard)
+        doctor.attend(to: self)
         // Ended by `stop`.
         volumeUpkeep = Task { [volumes] in await volumes?.run() }
         defer {

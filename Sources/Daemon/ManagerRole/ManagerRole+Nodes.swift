@@ -61,7 +61,7 @@ extension ManagerRole {
         // A manager that is cut off from the others may not know the newest tokens, and the node would ask no other one.
         _ = try await raft.readIndex()
         let snapshot = store.snapshot
-        let role = try CertificatePolicy.role(of: request.token, in: snapshot)
+        let role = try CertificatePolicy.role(of: request.token, in: snapshot, now: time.wall)
         guard case .ipv4(let address, let port)? = SocketAddress.parse(request.advertiseAddress), address != .any,
             port != 0, let dataPath = IPv4Address(request.dataPathAddress), dataPath != .any
         else {

@@ -34,7 +34,7 @@ struct ContainerFiles: Sendable {
     /// As large as it must be.
     private func mount(_ sizes: [Int]) throws {
         // Each file takes whole pages, which have up to 64 KiB on arm64.
-        let page = sysconf(Int32(_SC_PAGESIZE))
+        let page = Int(getpagesize())
         let pages = sizes.reduce(1) { $0 + ($1 + page - 1) / page }
         try Mounts.mountMemory(at: path, options: "mode=0700,size=\(pages * page),nr_inodes=\(sizes.count + 2)")
     }

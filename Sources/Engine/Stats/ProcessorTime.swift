@@ -27,5 +27,5 @@ struct ProcessorTime: Sendable, Equatable {
         }
     }
 
-    static let memoryOfHost = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)))) * UInt64(sysconf(Int32(_SC_PAGESIZE)))
+    static let memoryOfHost = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)))) * UInt64(getpagesize())
 }

@@ -40,6 +40,7 @@ public struct ClusterAPI: Sendable {
         ClusterUsageRoutes.register(in: &leader)
         UsageHistoryRoute.register(in: &leader)
         AuditRoute.register(in: &leader)
+        DiagnosisRoute.register(in: &leader)
         SessionRoutes.register(in: &leader)
         NodeRoutes.register(in: &leader)
         NetworkRoutes.register(in: &leader)

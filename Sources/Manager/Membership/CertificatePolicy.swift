@@ -9,21 +9,25 @@ public enum CertificatePolicy {
     /// How the refusal of a join token begins. The protocol has no other word by which a joining node could tell it from other refusals.
     public static let invalidToken = "the join token is invalid"
 
-    /// The role that a join token gives; compared in a time that says nothing of how much is right.
+    /// The role that a join token gives. The time of the comparison does not depend on how much of it is right.
     ///
     /// - Throws: `HTTPError` 403 for a token that is not one of this cluster at this time.
-    public static func role(of token: String, in snapshot: Snapshot) throws(HTTPError) -> NodeRole {
+    public static func role(of token: String, in snapshot: Snapshot, now: Timestamp) throws(HTTPError) -> NodeRole {
         guard let tokens = snapshot.all(ClusterSecrets.self).first?.joinTokens else { throw notYet }
-        let given = [UInt8](token.utf8)
-        let isWorker = Digest.constantTimeEqual(given, [UInt8](tokens.worker.utf8))
-        let isManager = Digest.constantTimeEqual(given, [UInt8](tokens.manager.utf8))
-        guard isWorker || isManager else {
-            throw HTTPError(
-                .forbidden,
-                "\(invalidToken). It was rotated or not copied completely. Run "
-                    + "'clusterctl manager token worker' on a manager to print the current one")
+        for (role, permanent) in [(NodeRole.worker, tokens.worker), (.manager, tokens.manager)] {
+            if Digest.constantTimeEqual([UInt8](token.utf8), [UInt8](permanent.utf8)) { return role }
+            guard let end = JoinToken(permanent).flatMap({ JoinToken(token)?.end(derivedFrom: $0) }) else { continue }
+            guard now < end else {
+                throw HTTPError(
+                    .forbidden,
+                    "\(invalidToken). It expired at \(end). Run 'clusterctl node cloud-init' again for a new one")
+            }
+            return role
         }
-        return isManager ? .manager : .worker
+        throw HTTPError(
+            .forbidden,
+            "\(invalidToken). It was rotated or not copied completely. Run "
+                + "'clusterctl manager token worker' on a manager to print the current one")
     }
 
     /// The cluster's authority.

@@ -67,6 +67,8 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let imageMounts = DispatchFeatures(rawValue: 1 << 30)
     /// An agent answers `UsageHistory.Query` and `AuditListing.nodePath` where it takes `callContainers`.
     public static let history = DispatchFeatures(rawValue: 1 << 31)
+    /// An agent answers the steps of `clusterctl doctor`. They came in the same release as `history`, and share its bit.
+    public static let diagnosis = history
 
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [

@@ -1,4 +1,4 @@
-import Platform
+public import Platform
 
 /// The password for joining: `SWMTKN-1-<cluster digest>-<secret>`, as Docker spells its tokens.
 ///
@@ -24,6 +24,26 @@ public struct JoinToken: Sendable, Hashable, CustomStringConvertible {
     }
 
     public var description: String { "SWMTKN-1-\(clusterDigest)-\(secret)" }
+
+    /// A token for the same role that ends at `end`, or when this one is rotated. The cluster stores nothing for it.
+    ///
+    /// Its secret is the time in seconds, then an HMAC of that time under this token.
+    public func expiring(at end: Timestamp) -> JoinToken {
+        let digits = String(max(0, end.seconds), radix: 36)
+        let time = String(repeating: "0", count: max(0, Self.timeDigits - digits.utf8.count)) + digits
+        let code = Digest.base36(Digest.hmacSHA256(key: Array(description.utf8), message: Array(time.utf8)))
+        return JoinToken(clusterDigest: clusterDigest, secret: time + code)
+    }
+
+    /// The end of this token, if `expiring(at:)` has made it from `permanent`.
+    public func end(derivedFrom permanent: JoinToken) -> Timestamp? {
+        guard let seconds = Int64(secret.prefix(Self.timeDigits), radix: 36) else { return nil }
+        let expected = permanent.expiring(at: Timestamp(seconds: seconds)).description
+        return Digest.constantTimeEqual(Array(description.utf8), Array(expected.utf8))
+            ? Timestamp(seconds: seconds) : nil
+    }
+
+    private static let timeDigits = 7
 
     private static func isBase36(_ byte: UInt8) -> Bool { byte.isDigit || byte.isLowercaseLetter }
 }

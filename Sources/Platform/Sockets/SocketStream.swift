@@ -170,13 +170,15 @@ public final class SocketStream: ByteStream {
 }
 
 /// Options of sockets as numbers.
-enum SocketOption {
-    static func set(_ descriptor: Int32, _ level: Int32, _ name: Int32, _ value: Int32) throws(SystemError) {
+package enum SocketOption {
+    /// Sets an option whose value is an integer.
+    package static func set(_ descriptor: Int32, _ level: Int32, _ name: Int32, _ value: Int32) throws(SystemError) {
         var value = value
         try checked(setsockopt(descriptor, level, name, &value, 4), "setsockopt", "\(level)/\(name)")
     }
 
-    static func get(_ descriptor: Int32, _ level: Int32, _ name: Int32) throws(SystemError) -> Int32 {
+    /// Reads an option whose value is an integer.
+    package static func get(_ descriptor: Int32, _ level: Int32, _ name: Int32) throws(SystemError) -> Int32 {
         var value: Int32 = 0
         var length: socklen_t = 4
         try checked(getsockopt(descriptor, level, name, &value, &length), "getsockopt", "\(level)/\(name)")

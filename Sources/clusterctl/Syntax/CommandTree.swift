@@ -4,11 +4,13 @@ import Platform
 /// Every command, in the order the help shows them.
 enum CommandTree {
     static let commands: [any Command.Type] = [
-        Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, Version.self, Completion.self,
+        Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, Doctor.self, Version.self,
+        Completion.self,
         Login.self, Logout.self, DashboardCommand.self,
         ContainerRun.self, ContainerExec.self, ContainerAttach.self, ContainerCopy.self, Logs.self, Top.self,
         Build.self, ContainerCommit.self,
         ContainerStats.self, Events.self, Info.self,
+        ClusterCreate.self, ClusterUpgrade.self,
         ServiceDeploy.self, ServiceList.self, ServiceTasks.self, ServiceInspect.self, ServiceScale.self,
         ServiceUpdate.self, ServicePromote.self, ServiceRollback.self, ServiceVersions.self, ServiceDiff.self,
         ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,
@@ -22,7 +24,7 @@ enum CommandTree {
         TaskList.self, TaskInspect.self, TaskLogs.self,
         JobStart.self, JobList.self, JobHistory.self, JobStop.self,
         NodeList.self, NodeInspect.self, NodeUpdate.self, NodeDrain.self, NodeActivate.self, NodePause.self,
-        NodePromote.self, NodeDemote.self, NodeRemove.self,
+        NodePromote.self, NodeDemote.self, NodeRemove.self, NodeAdd.self, NodeCloudInit.self, NodeReboot.self,
         NetworkCreate.self, NetworkList.self, NetworkInspect.self, NetworkRemove.self,
         SecretCreate.self, SecretList.self, SecretInspect.self, SecretUpdate.self, SecretRemove.self,
         ConfigCreate.self, ConfigList.self, ConfigInspect.self, ConfigUpdate.self, ConfigRemove.self,

@@ -27,17 +27,40 @@ import Testing
         return try #require(store.snapshot.get(ClusterSecrets.self, "c1")).joinTokens
     }
 
+    @Test func anExpiringTokenGivesItsRoleUntilItsEndAndCannotBeExtended() async throws {
+        let store = Store()
+        let tokens = try await Self.found(store)
+        let end = Timestamp(seconds: 1_800_000_000)
+        let role = { (token: JoinToken, seconds: Int) in
+            try CertificatePolicy.role(of: token.description, in: store.snapshot, now: end + .seconds(seconds))
+        }
+        let worker = try #require(JoinToken(tokens.worker)).expiring(at: end)
+        #expect(try role(worker, -1) == .worker)
+        #expect(try role(#require(JoinToken(tokens.manager)).expiring(at: end), -1) == .manager)
+        let refusal = #expect(throws: HTTPError.self) { try role(worker, 0) }
+        #expect(refusal?.message.contains("expired") == true)
+        var extended = worker
+        extended.secret = "1" + worker.secret.dropFirst()
+        for forged in [
+            extended, worker.expiring(at: end + .seconds(60)), JoinToken(clusterDigest: "d", secret: "zzzzzzz"),
+        ] {
+            #expect(throws: HTTPError.self) { try role(forged, -1) }
+        }
+    }
+
     @Test func aTokenGivesItsRoleAndNothingElseDoes() async throws {
         let store = Store()
-        #expect(throws: HTTPError.self) { try CertificatePolicy.role(of: "", in: store.snapshot) }
+        #expect(throws: HTTPError.self) { try CertificatePolicy.role(of: "", in: store.snapshot, now: .zero) }
         let tokens = try await Self.found(store)
-        #expect(try CertificatePolicy.role(of: tokens.worker, in: store.snapshot) == .worker)
-        #expect(try CertificatePolicy.role(of: tokens.manager, in: store.snapshot) == .manager)
+        #expect(try CertificatePolicy.role(of: tokens.worker, in: store.snapshot, now: .zero) == .worker)
+        #expect(try CertificatePolicy.role(of: tokens.manager, in: store.snapshot, now: .zero) == .manager)
         let secret = tokens.worker.split(separator: "-")[3]
         for wrong in [
             "", String(secret), tokens.worker + "a", String(tokens.worker.dropLast()), "SWMTKN-1-d-\(secret)",
         ] {
-            let error = #expect(throws: HTTPError.self) { try CertificatePolicy.role(of: wrong, in: store.snapshot) }
+            let error = #expect(throws: HTTPError.self) {
+                try CertificatePolicy.role(of: wrong, in: store.snapshot, now: .zero)
+            }
             #expect(error?.status == .forbidden && error?.message.contains(secret) == false)
             #expect(error?.message.hasPrefix(CertificatePolicy.invalidToken) == true)
         }

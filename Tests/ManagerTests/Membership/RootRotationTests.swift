@@ -89,8 +89,10 @@ import Testing
         // Who joins from now on trusts the next root first.
         let next = try group.secrets.joinTokens
         #expect(JoinToken(next.worker)?.clusterDigest == Self.digest(Self.new))
-        #expect(throws: HTTPError.self) { try CertificatePolicy.role(of: tokens.worker, in: group.store.snapshot) }
-        #expect(try CertificatePolicy.role(of: next.manager, in: group.store.snapshot) == .manager)
+        #expect(throws: HTTPError.self) {
+            try CertificatePolicy.role(of: tokens.worker, in: group.store.snapshot, now: .zero)
+        }
+        #expect(try CertificatePolicy.role(of: next.manager, in: group.store.snapshot, now: .zero) == .manager)
 
         try await group.note(Self.record(Self.new, [Self.old, Self.new]), of: "m1", "w1")
         #expect(try await group.advance())
@@ -99,7 +101,9 @@ import Testing
         #expect(group.store.snapshot.get(Cluster.self, "c1")?.rootRotationInProgress == false)
         #expect(JoinToken(secrets.joinTokens.worker)?.clusterDigest == Self.digest(Self.new))
         #expect(JoinToken(secrets.joinTokens.manager)?.secret != JoinToken(tokens.manager)?.secret)
-        #expect(throws: HTTPError.self) { try CertificatePolicy.role(of: tokens.worker, in: group.store.snapshot) }
+        #expect(throws: HTTPError.self) {
+            try CertificatePolicy.role(of: tokens.worker, in: group.store.snapshot, now: .zero)
+        }
         // They trust the former one until they have said that they do not.
         #expect(try group.waiting == ["m1", "w1"] && group.issuer == Self.new.root)
         try await group.note(Self.record(Self.new, [Self.new]), of: "m1", "w1")

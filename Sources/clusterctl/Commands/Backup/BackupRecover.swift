@@ -42,7 +42,7 @@ enum BackupRecover: Command {
         let answer = try await session.showing("fetching the state and the images") { [request] in
             try await session.engine.fetch(RestoreAnswer.self, ["swarm", "recover"], method: .post, json: request)
         }
-        let join = try await JoinCommand.load(session.engine)
+        let join = try await session.engine.joinInvitation()
         session.console.line(
             """
             Cluster \(answer.clusterID) restored to its state of \(Timestamp(seconds: answer.takenAt.seconds)). This node is its only manager.

@@ -53,7 +53,7 @@ enum Init: Command {
         let id = try await session.engine.fetch(String.self, ["swarm", "init"], method: .post, json: request)
         guard !arguments.flag("quiet") else { return session.console.line(id) }
         session.console.line("Cluster created. This node (\(id)) is its first manager.")
-        let tokens = try await JoinCommand.load(session.engine)
+        let tokens = try await session.engine.joinInvitation()
         session.console.line("\nTo add a worker, run this command on it:\n\n    \(tokens.command(.worker))\n")
         session.console.line("To add a manager, run this command on it:\n\n    \(tokens.command(.manager))")
         if arguments.flag("autolock") {

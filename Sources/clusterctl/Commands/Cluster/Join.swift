@@ -9,7 +9,8 @@ enum Join: Command {
         path: ["join"], summary: "Join a cluster. The token decides whether this node becomes a worker or a manager",
         positionals: [.init("HOST:PORT", "Address of a manager (default port 2377)", .many)],
         options: [
-            .required("token", "TOKEN", "Join token, as printed by 'clusterctl manager token' on a manager"),
+            .value("token", "TOKEN", "Join token, as printed by 'clusterctl manager token' on a manager"),
+            .value("token-file", "FILE", "Read the token from a file, so that process lists do not show it"),
             .value(
                 "advertise-addr", "IP[:PORT]",
                 "Address at which other nodes reach this one (default: the address of the route to the manager)"),
@@ -20,9 +21,10 @@ enum Join: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        guard let token = arguments.value("token"), JoinToken(token) != nil else {
+        let token = try token(arguments)
+        guard JoinToken(token) != nil else {
             throw arguments.usage(
-                "--token must be a join token, which begins with SWMTKN-1-. "
+                "\(arguments.flag("token") ? "--token must be" : "--token-file must contain") a join token, which begins with SWMTKN-1-. "
                     + "Run 'clusterctl manager token worker' on a manager to print it")
         }
         let request = SwarmJoinRequest(
@@ -37,5 +39,17 @@ enum Join: Command {
         let info = try? await session.engine.fetch(SystemInfo.self, ["info"])
         let role = info?.swarm.controlAvailable == true ? "manager" : "worker"
         session.console.line("This node joined the cluster as a \(role).")
+    }
+
+    private static func token(_ arguments: Arguments) throws -> String {
+        switch (arguments.value("token"), arguments.value("token-file")) {
+        case (let token?, nil): return token
+        case (nil, nil): throw arguments.usage("missing required option --token")
+        case (_?, _?): throw arguments.usage("--token and --token-file cannot be used together")
+        case (nil, let path?):
+            do { return try SavedText(Files.read(path, limit: 1 << 10)).text.trimmed } catch {
+                throw Failure("cannot read \(path): \((error as? SystemError)?.reason ?? "\(error)")")
+            }
+        }
     }
 }

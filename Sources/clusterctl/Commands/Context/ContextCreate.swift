@@ -25,11 +25,7 @@ enum ContextCreate: Command {
         guard let host = arguments.value("host") else {
             throw arguments.usage("missing required option --host, such as tcp://IP:PORT or ssh://USER@HOST")
         }
-        let isPlain = name.utf8.allSatisfy { $0.isAlphanumeric || [45, 46, 95].contains($0) }
-        guard !name.isEmpty, isPlain, name != Contexts.local else {
-            throw arguments.usage(
-                "NAME must consist of letters, digits, '-', '_' and '.', and cannot be 'default'; it is '\(name)'")
-        }
+        try check(name, arguments)
         var contexts = try Contexts.load(session.environment)
         let endpoint = try Endpoint(host)
         let files = try Destination.tls(arguments).map(absolute)
@@ -38,6 +34,15 @@ enum ContextCreate: Command {
         if arguments.flag("use") { contexts.current = name }
         try contexts.save(session.environment)
         session.console.line(name)
+    }
+
+    /// Refuses a name that a context cannot have.
+    static func check(_ name: String, _ arguments: Arguments) throws(UsageError) {
+        let isPlain = name.utf8.allSatisfy { $0.isAlphanumeric || [45, 46, 95].contains($0) }
+        guard !name.isEmpty, isPlain, name != Contexts.local else {
+            throw arguments.usage(
+                "NAME must consist of letters, digits, '-', '_' and '.', and cannot be 'default'; it is '\(name)'")
+        }
     }
 
     /// Contexts are used from other directories than the one they are created in.

@@ -32,7 +32,7 @@ enum ManagerRestore: Command {
             body: body)
         let answer = try HTTPJSON.decode(
             RestoreAnswer.self, from: await response.body.collect(upTo: EngineClient.answerLimit))
-        let join = try await JoinCommand.load(session.engine)
+        let join = try await session.engine.joinInvitation()
         let others =
             answer.hasNewRoot == true
             ? "The root certificate of the backup has expired or has lost its key, so the cluster has a new one. On all other nodes, run:"

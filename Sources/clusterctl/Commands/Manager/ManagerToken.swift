@@ -26,7 +26,7 @@ enum ManagerToken: Command {
                     ("rotateManagerToken", role == .manager ? "true" : "false"),
                 ], json: swarm.spec)
         }
-        let join = try await JoinCommand.load(session.engine)
+        let join = try await session.engine.joinInvitation()
         switch session.format {
         case .json, .template:
             try session.show([

@@ -17,9 +17,9 @@ enum DrainWait {
         while true {
             var lines = ["no manager responds"]
             do {
-                let tasks = remaining(try await tasks(on: nodes, in: session))
-                let bound = arguments.flag("stop-all") ? [] : bound(among: tasks)
-                let left = tasks.filter { task in !bound.contains { $0.id == task.id || $0.id == task.mainTask?.id } }
+                let tasks = try await tasks(on: nodes, in: session).unfinished
+                let bound = arguments.flag("stop-all") ? [] : tasks.boundToVolumes
+                let left = bound.isEmpty ? tasks : tasks.leavingOnDrain
                 guard !left.isEmpty else {
                     progress?.clear()
                     guard bound.isEmpty else { throw Failure(boundText(bound, names), hint: boundHint) }
@@ -42,7 +42,7 @@ enum DrainWait {
 
     /// Names the tasks that a drain leaves running. The drain has begun, so it is no error if they cannot be listed.
     static func warnOfBoundTasks(on nodes: [Node], in session: Session) async {
-        let bound = bound(among: remaining((try? await tasks(on: nodes, in: session)) ?? []))
+        let bound = (try? await tasks(on: nodes, in: session).unfinished.boundToVolumes) ?? []
         if !bound.isEmpty { session.console.warn(boundText(bound, names(of: nodes)) + "\n" + boundHint) }
     }
 
@@ -53,11 +53,6 @@ enum DrainWait {
 
     private static func names(of nodes: [Node]) -> [String: String] {
         Dictionary(nodes.map { ($0.id, $0.displayName) }) { first, _ in first }
-    }
-
-    /// Tasks that stay because their volumes are on the node.
-    static func bound(among tasks: [ClusterTask]) -> [ClusterTask] {
-        tasks.filter { $0.boundVolumes != nil && $0.desiredState <= .running }
     }
 
     static func boundText(_ tasks: [ClusterTask], _ nodes: [String: String]) -> String {
@@ -74,11 +69,6 @@ enum DrainWait {
 
     private static let boundHint =
         "Use --move-volumes to move them with their data, or --stop-all to stop them until 'clusterctl node activate'."
-
-    /// Tasks that have not ended on their node.
-    static func remaining(_ tasks: [ClusterTask]) -> [ClusterTask] {
-        tasks.filter { !$0.status.state.isTerminal && $0.status.state >= .assigned }
-    }
 
     /// `2 tasks left`, and a line for each.
     static func text(_ tasks: [ClusterTask], _ nodes: [String: String]) -> [String] {

@@ -22,9 +22,12 @@ enum NodeInspect: Command {
 
     /// Reads a node; `self` is the one that answers.
     static func load(_ name: String, _ session: Session) async throws -> Fetched<Node> {
-        var name = name
-        if name == "self" { name = try await session.engine.fetch(SystemInfo.self, ["info"]).swarm.nodeID }
-        return try await session.engine.fetch(Fetched<Node>.self, ["nodes", name])
+        try await session.engine.fetch(Fetched<Node>.self, ["nodes", reference(name, session)])
+    }
+
+    /// The name, or the ID of the connected node for `self`.
+    static func reference(_ name: String, _ session: Session) async throws -> String {
+        name == "self" ? try await session.engine.fetch(SystemInfo.self, ["info"]).swarm.nodeID : name
     }
 
     static func pretty(_ node: Node) -> String {

@@ -37,19 +37,11 @@ enum NodeUpdate: Command {
         session.console.line(node.displayName)
     }
 
-    /// Reads a node, lets `edit` change its specification and writes it back; begins anew where somebody else was
-    /// faster.
+    /// Changes the settings of a node, which may be `self`.
     @discardableResult
     static func change(
         _ name: String, _ session: Session, _ edit: (inout NodeSpec) -> Void
     ) async throws -> Node {
-        try await Retry.outOfSequence {
-            let node = try await NodeInspect.load(name, session).value
-            var spec = node.spec
-            edit(&spec)
-            try await session.engine.call(
-                .post, ["nodes", node.id, "update"], query: [("version", "\(node.version.index)")], json: spec)
-            return node
-        }
+        try await session.engine.changeNode(NodeInspect.reference(name, session), edit)
     }
 }

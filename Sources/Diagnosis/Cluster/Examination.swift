@@ -1,0 +1,123 @@
+package import APIClient
+import HTTP
+package import Model
+package import Platform
+
+/// One run of `clusterctl doctor`: the reports of nodes, and the findings about them and the paths between them.
+package struct Examination: Sendable {
+    /// The nodes that have answered.
+    package private(set) var examined: [(examiner: NodeExaminer, report: NodeReport)] = []
+    package private(set) var findings: [Finding] = []
+
+    /// Examines nodes of a cluster through its leader.
+    ///
+    /// - Parameter others: the rest of the cluster. Only its paths to `nodes` are checked.
+    package init(of nodes: [Node], beside others: [Node], engine: EngineClient, time: any TimeSource) async throws {
+        let checked = await examine(nodes, engine: engine, time: time)
+        findings += Self.comparing(nodes, among: nodes + others)
+        if nodes.count + others.count > Probe.peerLimit, let first = nodes.first {
+            findings.append(
+                Finding(
+                    .warning, .ports, on: first.displayName,
+                    "only the paths between \(Probe.peerLimit) nodes were checked",
+                    advice: "Name the other nodes in further runs."))
+        }
+        findings += await PathCheck(
+            of: checked, beside: Self.members(others, engine: engine, time: time),
+            needsEncryption: try await engine.clusterNetworks().contains(where: \.isEncrypted)
+        ).run()
+    }
+
+    /// Examines the daemon of `engine` alone, and its connections to the managers that it knows.
+    package init(ofOwnNode swarm: SystemInfo.Swarm, engine: EngineClient, time: any TimeSource) async throws {
+        let examiner = NodeExaminer(engine, time: time)
+        let report = try await examiner.report()
+        (examined, findings) = ([(examiner, report)], report.findings)
+        let managers =
+            (swarm.remoteManagers ?? []).filter { $0.nodeID != swarm.nodeID }.compactMap { manager in
+                guard case .ipv4(let address, let port)? = SocketAddress.parse(manager.address) else { return nil }
+                var peer = Probe.Peer(clusterAddress: address, dataPathAddress: address, ports: report.ports)
+                peer.ports.cluster = port
+                return PathCheck.Member(name: "manager \(address)", peer: peer, examiner: nil)
+            } as [PathCheck.Member]
+        guard !managers.isEmpty else { return }
+        let peer = Probe.Peer(clusterAddress: .loopback, dataPathAddress: .loopback, ports: report.ports)
+        let own = PathCheck.Member(name: report.name, peer: peer, examiner: examiner)
+        findings += await PathCheck(of: [own], beside: managers, needsEncryption: false).run()
+    }
+
+    /// The nodes of a cluster that can take part in a check of paths.
+    package static func members(_ nodes: [Node], engine: EngineClient, time: any TimeSource) async -> [PathCheck.Member]
+    {
+        var examination = Examination()
+        let ready = nodes.filter { $0.status.state == .ready }.prefix(Probe.peerLimit)
+        return await examination.examine(Array(ready), engine: engine, time: time).filter { $0.examiner != nil }
+    }
+
+    private init() {}
+
+    private mutating func examine(_ nodes: [Node], engine: EngineClient, time: any TimeSource) async -> [PathCheck
+        .Member]
+    {
+        let results = await nodes.mapSideBySide { node in
+            let examiner = NodeExaminer(engine, nodeID: node.id, time: time)
+            return (examiner: examiner, report: try await examiner.report())
+        }
+        var members: [PathCheck.Member?] = []
+        for (node, result) in zip(nodes, results) {
+            switch result {
+            case .success(let answer):
+                examined.append(answer)
+                findings += answer.report.findings.map { finding in
+                    var finding = finding
+                    finding.node = node.displayName
+                    return finding
+                }
+            case .failure(let error): findings.append(Self.finding(about: node, whichFailedWith: error))
+            }
+            members.append(PathCheck.Member(node, examined: try? result.get()))
+        }
+        return members.compactMap(\.self)
+    }
+
+    private static func finding(about node: Node, whichFailedWith error: any Error) -> Finding {
+        let name = node.displayName
+        guard node.status.state == .ready else {
+            return Finding(
+                .error, .nodes, on: name, "the node is \(node.status.state.rawValue)",
+                advice:
+                    "Run 'clusterctl doctor' on its host. If the host is gone for good, run 'clusterctl node rm \(node.id)'."
+            )
+        }
+        guard node.features?.contains(.diagnosis) == true else {
+            return Finding(
+                .warning, .nodes, on: name, "version \(node.description.engine.engineVersion) cannot be examined",
+                advice: "Run 'clusterctl cluster upgrade'.")
+        }
+        return Finding(
+            .error, .nodes, on: name, "the node does not answer: \(error.firstLine)",
+            advice: "Run 'systemctl status clusterd' and 'clusterctl doctor' on its host.")
+    }
+
+    /// The findings that follow from the list of nodes: names that are used twice, and managers that the leader does not reach.
+    static func comparing(_ nodes: [Node], among all: [Node]) -> [Finding] {
+        let byName = Dictionary(grouping: all.filter { $0.status.state == .ready }, by: \.displayName)
+        return nodes.filter { $0.status.state == .ready }.flatMap { node in
+            var findings: [Finding] = []
+            if let first = byName[node.displayName]?.first, first.id != node.id {
+                findings.append(
+                    Finding(
+                        .warning, .names, on: node.displayName, "the nodes \(first.id) and \(node.id) have this name",
+                        advice: "Set another 'name' in /etc/martlet/clusterd.conf on one of them, and restart clusterd."
+                    ))
+            }
+            if let status = node.managerStatus, status.reachability != .reachable {
+                findings.append(
+                    Finding(
+                        .error, .nodes, on: node.displayName, "the leader does not reach this manager",
+                        advice: "Check that the leader's host can connect to \(status.address)."))
+            }
+            return findings
+        }
+    }
+}

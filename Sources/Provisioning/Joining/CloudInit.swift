@@ -1,0 +1,42 @@
+import FoundationEssentials
+import Platform
+import SSH
+
+/// User data with which a new machine joins a cluster at its first boot.
+package enum CloudInit {
+    private static let folder = "/run/martlet-join"
+    /// The managers, or the machine's private network, may not be reachable at once.
+    private static let attempts = 30
+
+    /// The `#cloud-config` document.
+    ///
+    /// - Parameter repository: nil for a machine that has Martlet installed.
+    package static func userData(token: String, managers: [String], repository: AptRepository?) -> String {
+        var script = ["#!/bin/sh", "set -e", "trap 'rm -rf \(folder)' EXIT"]
+        var files = [("token", token)]
+        if let repository {
+            files += [
+                ("install", "set -e\n" + InstallScripts.fromRepository),
+                ("key", Data(repository.key).base64EncodedString()),
+            ]
+            let arguments = repository.scriptArguments.map(\.quotedForShell).joined(separator: " ")
+            script.append("base64 -d \(folder)/key | sh \(folder)/install \(arguments)")
+        }
+        script += [
+            "systemctl start clusterd",
+            "for attempt in $(seq \(attempts)); do",
+            "    if clusterctl join --token-file \(folder)/token \(managers.map(\.quotedForShell).joined(separator: " ")); then exit 0; fi",
+            "    if [ -e /var/lib/clusterd/identity.json ]; then exit 0; fi",
+            "    sleep 10",
+            "done",
+            "exit 1",
+        ]
+        files.append(("join", script.joined(separator: "\n")))
+        let entries = files.flatMap { name, content in
+            ["  - path: \(folder)/\(name)", "    permissions: '0600'", "    content: |"]
+                + content.lines.map { $0.isEmpty ? "" : "      \($0)" }
+        }
+        return (["#cloud-config", "write_files:"] + entries + ["runcmd:", "  - [sh, \(folder)/join]", ""]).joined(
+            separator: "\n")
+    }
+}

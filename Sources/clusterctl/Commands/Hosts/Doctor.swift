@@ -1,0 +1,78 @@
+import APIClient
+import Diagnosis
+import Glibc
+import HTTP
+import Model
+import Platform
+
+/// Checks nodes and the paths between them.
+enum Doctor: Command {
+    static let syntax = Syntax(
+        path: ["doctor"], summary: "Check nodes and the network between them, and say what to do about each problem",
+        positionals: [
+            .init("NODE", "Node name, ID or ID prefix; self is the node you are connected to (default: all)", .any)
+        ],
+        options: [.value("report", "FILE", "Also write a .tar.gz archive for a bug report, without secrets")],
+        notes: [
+            "It checks ports and MTU between all nodes, firewalls, each node's network, names, clocks, disks and helper programs. "
+                + "The exit status is 1 if it finds an error, and 0 if it finds only warnings.",
+            "On a worker, outside of a cluster, and while there is no leader, it checks the node you are connected to.",
+        ])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        let progress = session.console.progress()
+        progress?.show(["checking nodes and the paths between them"])
+        let examination = try await examine(arguments, in: session)
+        progress?.clear()
+        let findings = Finding.Check.allCases.flatMap { check in examination.findings.filter { $0.check == check } }
+        if case .table = session.format {
+            session.console.write(text(findings, nodes: examination.examined.count))
+        } else {
+            try session.show(findings.map(JSONValue.init(encoding:)))
+        }
+        if let path = arguments.value("report") {
+            try await write(BugReport.files(of: examination, engine: session.engine), to: path)
+            session.console.warn(
+                "Wrote \(path). It has the names and addresses of nodes and services, and the daemons' logs.")
+        }
+        if findings.contains(where: { $0.severity == .error }) { throw ProgramExit(status: Failure.Exit.failed) }
+    }
+
+    private static func examine(_ arguments: Arguments, in session: Session) async throws -> Examination {
+        let swarm = try await session.engine.fetch(SystemInfo.self, ["info"]).swarm
+        let isAboutOthers = arguments.positionals.contains { $0 != "self" }
+        if swarm.controlAvailable || isAboutOthers {
+            do {
+                let nodes = try await HostArguments.nodes(arguments, in: session)
+                let ids = Set(nodes.map(\.id))
+                let others = try await session.engine.nodes().filter { !ids.contains($0.id) }
+                return try await Examination(of: nodes, beside: others, engine: session.engine, time: SystemTime())
+            } catch let error as EngineError where error.isWithoutLeader && !isAboutOthers {
+                session.console.warn("Warning: the cluster has no leader, so only this node is checked")
+            }
+        }
+        return try await Examination(ofOwnNode: swarm, engine: session.engine, time: SystemTime())
+    }
+
+    private static func text(_ findings: [Finding], nodes: Int) -> String {
+        let blocks = findings.map {
+            "\($0.severity.rawValue.firstUppercased) on \(Terminal.harmlessLines($0.text))\n\n"
+        }
+        let count = { (number: Int, noun: String) in "\(number) \(noun)\(number == 1 ? "" : "s")" }
+        let errors = findings.count { $0.severity == .error }
+        let result =
+            findings.isEmpty ? "no problems" : "\(count(errors, "error")), \(count(findings.count - errors, "warning"))"
+        return blocks.joined() + "Checked \(count(nodes, "node")): \(result).\n"
+    }
+
+    private static func write(_ files: [String: String], to path: String) async throws {
+        let folder = "/tmp/clusterctl-\(Identifier.random())"
+        defer { try? removeTree(folder) }
+        do {
+            try Files.createDirectories(folder + "/martlet-report", mode: 0o700)
+            for (name, text) in files { try Files.write("\(folder)/martlet-report/\(name)", Array(text.utf8)) }
+            let archive = try await TarProcess.pack(["-z", "-C", folder, "martlet-report"]).collect(upTo: 1 << 30)
+            try Files.replace(path, with: archive, mode: 0o600)
+        } catch let error as SystemError { throw Failure("cannot write \(path): \(error.reason)") }
+    }
+}

@@ -1,0 +1,26 @@
+import Testing
+
+@testable import Diagnosis
+
+@Suite struct HelperProgramTests {
+    @Test(arguments: [
+        ("HAProxy version 2.6.12-1+deb12u2 2025/04/29", [2, 6, 12]),
+        ("rsync  version 3.2.7  protocol version 32", [3, 2, 7]),
+        ("btrfs-progs v6.2\n", [6, 2]), ("no version 7", []), ("99999999999999999999.1", []),
+    ])
+    func theVersionIsFoundInTheOutput(output: String, version: [Int]) {
+        #expect(HelperProgram.version(in: output) == version)
+    }
+
+    @Test(
+        arguments: [
+            ("conmon", [2, 0, 25], [Finding.Severity.error]), ("conmon", [2, 1], []), ("haproxy", [2, 4], [.warning]),
+            ("haproxy", [2, 10], []), ("restic", nil, [.warning]),
+        ] as [(String, [Int]?, [Finding.Severity])])
+    func missingAndOldProgramsAreFindings(name: String, version: [Int]?, severities: [Finding.Severity]) throws {
+        var report = NodeReport(
+            name: "a", version: "", system: "", ports: .init(cluster: 1, dataPath: 2, wireGuard: 3), addresses: [])
+        try #require(HelperProgram.all.first { $0.name == name }).record(version, in: &report)
+        #expect(report.findings.map(\.severity) == severities)
+    }
+}

@@ -1,0 +1,15 @@
+import Testing
+
+@testable import Diagnosis
+
+@Suite struct RedactionTests {
+    @Test(arguments: [
+        ("join with SWMTKN-1-abc-def now", "join with REDACTED now"), ("key=SWMKEY-1-a+b/c", "key=REDACTED"),
+        ("https://jane:word@git.example/x", "https://REDACTED@git.example/x"),
+        (#""https://a.example/hook?key=1" failed"#, #""https://a.example/hook?REDACTED" failed"#),
+        ("wrong password open-sesame, debug true", "wrong password REDACTED, debug true"),
+    ])
+    func secretsAreRemovedFromText(text: String, expected: String) {
+        #expect(Redaction(variables: ["PASSWORD=open-sesame", "DEBUG=true", "EMPTY"]).apply(to: text) == expected)
+    }
+}
