@@ -20,7 +20,7 @@ enum Doctor: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let progress = session.console.progress()
+        let progress = session.console.isInteractive ? session.console.progress() : nil
         progress?.show(["checking nodes and the paths between them"])
         let examination = try await examine(arguments, in: session)
         progress?.clear()
