@@ -20,13 +20,14 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist repository run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
 	@echo 'make release    the same, optimised, with the Swift runtime inside (.build/release)'
 	@echo 'make package    a Debian package of what `make release` built, in .build/package; make dist: a tar archive of the same'
 	@echo 'make repository   adds that package to a signed apt repository in $(REPOSITORY); KEY= names your gpg key'
+	@echo 'make image      as root: a disk image that boots into a node, and its update files, in .build/image; KEY= names the gpg key that signs them'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
 	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
 	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, both runtimes, fuzzing'
@@ -72,6 +73,10 @@ PACKAGES ?= .build/package/*.deb
 repository:
 	@$(DEPS) package
 	deploy/package/repository '$(REPOSITORY)' $(PACKAGES)
+
+image:
+	@$(DEPS) package image
+	BUILT=$(BUILT) deploy/image/build
 
 # Its unit would hide the one of the Debian package.
 install:
