@@ -13,8 +13,8 @@ struct LocalVolumeOptions: Sendable, Equatable {
     /// Options for the file system itself.
     var data: [String]
 
-    /// Names of mount(8), what they do to the flags, and whether they set or clear.
-    private static let flagNames: [String: (flag: Int, isSet: Bool)] = [
+    /// Names of mount(8), what they do to the flags, and whether they set or clear. The flags' type differs between versions of glibc.
+    private static let flagNames: [String: (flag: any BinaryInteger & Sendable, isSet: Bool)] = [
         "ro": (MS_RDONLY, true), "rw": (MS_RDONLY, false), "nosuid": (MS_NOSUID, true), "suid": (MS_NOSUID, false),
         "nodev": (MS_NODEV, true), "dev": (MS_NODEV, false), "noexec": (MS_NOEXEC, true), "exec": (MS_NOEXEC, false),
         "sync": (MS_SYNCHRONOUS, true), "async": (MS_SYNCHRONOUS, false), "dirsync": (MS_DIRSYNC, true),

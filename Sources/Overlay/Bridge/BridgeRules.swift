@@ -58,29 +58,22 @@ struct BridgeRules: Sendable, Equatable {
         table.chains.append(.init("published", [.init(.transportAndPort(in: "published"))]))
         table.translateDestinations(at: .prerouting, [toPublished])
         table.translateDestinations(at: .output, [toPublished])
+        let known = FilterTable.Rule(.isNoNewConnection + [.verdict(.accept)])
+        // As in `HostRules`.
+        let missed = FilterTable.Rule(
+            .input(not: "lo") + .isNewConnection + .destinationIsLocal + .transportAndPort(in: "missed"),
+            comment: "came while the rules were replaced, and is sent again")
+        let martian = FilterTable.Rule(
+            .input(not: "lo") + .destination(in: Self.loopback) + [.verdict(.drop)],
+            comment: "ports published on 127.0.0.1 are this host's alone")
+        let forwarding = [known] + networks.flatMap(Self.protection)
         table.chains += [
             .init(
                 "postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation,
                 networks.flatMap(Self.translations)),
-            .init(
-                "forward", .filter, .forward, priority: FilterTable.Priority.filter,
-                [.init(.isNoNewConnection + [.verdict(.accept)])] + networks.flatMap(Self.protection)),
-            // As in `HostRules`.
-            .init(
-                "input", .filter, .input, priority: FilterTable.Priority.filter,
-                [
-                    .init(
-                        .input(not: "lo") + .isNewConnection + .destinationIsLocal
-                            + .transportAndPort(in: "missed"),
-                        comment: "came while the rules were replaced, and is sent again")
-                ]),
-            .init(
-                "raw-prerouting", .filter, .prerouting, priority: FilterTable.Priority.raw,
-                [
-                    .init(
-                        .input(not: "lo") + .destination(in: Self.loopback) + [.verdict(.drop)],
-                        comment: "ports published on 127.0.0.1 are this host's alone")
-                ]),
+            .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, forwarding),
+            .init("input", .filter, .input, priority: FilterTable.Priority.filter, [missed]),
+            .init("raw-prerouting", .filter, .prerouting, priority: FilterTable.Priority.raw, [martian]),
         ]
         return table
     }

@@ -93,22 +93,15 @@ struct HostRules: Sendable, Equatable {
     }
 
     private var translations: [FilterTable.Rule] {
-        [
-            .init(
-                .source(in: gateway.network) + .output(not: gatewayBridge) + [.masquerade],
-                comment: "egress of sandboxes"),
-            .init(
-                .output(gatewayBridge) + .source(in: gateway.network) + [.masquerade],
-                comment: "a sandbox to a port published here"),
-            .init(
-                .output(gatewayBridge) + .source(in: Self.loopback) + [.masquerade],
-                comment: "127.0.0.1 to a port published here"),
-        ]
-            + overlays.map { subnet in
-                .init(
-                    .output(gatewayBridge) + .source(in: subnet) + [.masquerade],
-                    comment: "a client with an address of an overlay network")
-            }
+        func toBridge(from subnet: IPv4Prefix, _ comment: String) -> FilterTable.Rule {
+            .init(.output(gatewayBridge) + .source(in: subnet) + [.masquerade], comment: comment)
+        }
+        let egress = FilterTable.Rule(
+            .source(in: gateway.network) + .output(not: gatewayBridge) + [.masquerade], comment: "egress of sandboxes")
+        return [
+            egress, toBridge(from: gateway.network, "a sandbox to a port published here"),
+            toBridge(from: Self.loopback, "127.0.0.1 to a port published here"),
+        ] + overlays.map { toBridge(from: $0, "a client with an address of an overlay network") }
     }
 
     /// Only what was published is reached from outside, whatever routes others set.

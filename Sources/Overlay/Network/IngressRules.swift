@@ -30,29 +30,20 @@ struct IngressRules: Sendable, Equatable {
         }
         table.translateDestinations(
             at: .prerouting, [.init(.input(Sandbox.gatewayInterface) + .transportAndPort(in: "published"))])
+        let source = FilterTable.Rule(
+            .output(not: Sandbox.gatewayInterface) + .translateSource(to: address),
+            comment: "answers find the way back over the ingress network")
+        let unpublished = FilterTable.Rule(
+            .isNewConnection + .isNotDestinationTranslated + [.verdict(.drop)],
+            comment: "only published ports are forwarded")
+        // A packet that meets the former rules and these half and half is led nowhere. Refused, its connection would be lost.
+        let missed = FilterTable.Rule(
+            .input(Sandbox.gatewayInterface) + .isNewConnection + [.verdict(.drop)],
+            comment: "came while the rules were replaced, and is sent again")
         table.chains += [
-            .init(
-                "postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation,
-                [
-                    .init(
-                        .output(not: Sandbox.gatewayInterface) + .translateSource(to: address),
-                        comment: "answers find the way back over the ingress network")
-                ]),
-            .init(
-                "forward", .filter, .forward, priority: FilterTable.Priority.filter,
-                [
-                    .init(
-                        .isNewConnection + .isNotDestinationTranslated + [.verdict(.drop)],
-                        comment: "only published ports are forwarded")
-                ]),
-            // A packet that meets the former rules and these half and half is led nowhere. Refused, its connection would be lost.
-            .init(
-                "input", .filter, .input, priority: FilterTable.Priority.filter,
-                [
-                    .init(
-                        .input(Sandbox.gatewayInterface) + .isNewConnection + [.verdict(.drop)],
-                        comment: "came while the rules were replaced, and is sent again")
-                ]),
+            .init("postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation, [source]),
+            .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, [unpublished]),
+            .init("input", .filter, .input, priority: FilterTable.Priority.filter, [missed]),
         ]
         return table
     }
