@@ -5,6 +5,9 @@ package import Platform
 
 /// One run of `clusterctl doctor`: the reports of nodes, and the findings about them and the paths between them.
 package struct Examination: Sendable {
+    /// The command level of the first release that answers the steps of a diagnosis.
+    private static let firstLevel = 13
+
     /// The nodes that have answered.
     package private(set) var examined: [(examiner: NodeExaminer, report: NodeReport)] = []
     package private(set) var findings: [Finding] = []
@@ -81,7 +84,7 @@ package struct Examination: Sendable {
     }
 
     private static func finding(about node: Node, whichFailedWith error: any Error) -> Finding {
-        let name = node.displayName
+        let (name, upgrade) = (node.displayName, "Run 'clusterctl cluster upgrade'.")
         guard node.status.state == .ready else {
             return Finding(
                 .error, .nodes, on: name, "the node is \(node.status.state.rawValue)",
@@ -89,10 +92,13 @@ package struct Examination: Sendable {
                     "Run 'clusterctl doctor' on its host. If the host is gone for good, run 'clusterctl node rm \(node.id)'."
             )
         }
-        guard node.features?.contains(.diagnosis) == true else {
+        guard node.description.commandLevel ?? 0 >= Self.firstLevel else {
             return Finding(
                 .warning, .nodes, on: name, "version \(node.description.engine.engineVersion) cannot be examined",
-                advice: "Run 'clusterctl cluster upgrade'.")
+                advice: upgrade)
+        }
+        if (error as? EngineError)?.isNotFound == true {
+            return Finding(.warning, .nodes, on: name, "the leader's version cannot examine nodes", advice: upgrade)
         }
         return Finding(
             .error, .nodes, on: name, "the node does not answer: \(error.firstLine)",

@@ -194,7 +194,7 @@ package struct Maintenance: Sendable {
     /// Waits until the node's own daemon has a session with the leader. The managers list it as ready throughout a short restart.
     private func waitForReturn(of node: Node, on host: RemoteHost, unlockKey: String) async throws {
         progress.show(node.displayName, "waiting for clusterd")
-        if try await host.waitForDaemon().swarm.localNodeState == .locked {
+        if try await host.waitForDaemon().swarm.localNodeState == .locked, node.managerStatus != nil {
             try await host.engine.call(.post, ["swarm", "unlock"], json: SwarmUnlockKey(unlockKey: unlockKey))
         }
         try await wait(node, "waiting for its connection to the leader") {
