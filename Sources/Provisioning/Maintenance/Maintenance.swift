@@ -115,7 +115,7 @@ package struct Maintenance: Sendable {
             throw Failure("node \(node.displayName) has no valid address for ssh", hint: node.sshAdvice)
         }
         do { return try await RemoteHost(address, ssh: ssh, time: time) } catch var failure as Failure {
-            failure.hint = [failure.hint, "--user names another user.", node.sshAdvice].compactMap(\.self).joined(
+            failure.hint = [failure.hint, "--ssh-user names another user.", node.sshAdvice].compactMap(\.self).joined(
                 separator: " ")
             throw failure
         }

@@ -30,7 +30,7 @@ enum HostArguments {
         ]
 
     static let maintenance: [Syntax.Option] = [
-        .value("user", short: "u", "USER", "User for ssh (default: the one that added the node, or that of your ssh)"),
+        .value("ssh-user", "USER", "User for ssh (default: the one that added the node, or that of your ssh)"),
         .value("timeout", "DURATION", "How long to wait for each step on a node (default 10m)"),
     ]
 
@@ -82,7 +82,7 @@ enum HostArguments {
     static func maintenance(_ arguments: Arguments, in session: Session) throws -> Maintenance {
         var maintenance = Maintenance(
             cluster: session.engine, ssh: try .standard(), progress: progress(session), time: SystemTime())
-        maintenance.user = arguments.value("user")
+        maintenance.user = arguments.value("ssh-user")
         if let timeout = try arguments.nanoseconds("timeout") { maintenance.timeout = .nanoseconds(timeout) }
         return maintenance
     }
