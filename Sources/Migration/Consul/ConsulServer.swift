@@ -8,6 +8,8 @@ package struct ConsulServer: Sendable {
     /// Bytes of one answer, which may contain all keys.
     package static let answerLimit = 1 << 30
 
+    private static let managementPolicy = "00000000-0000-0000-0000-000000000001"
+
     private let base: String
     private let token: String?
     private var settings = TransferSettings()
@@ -26,16 +28,17 @@ package struct ConsulServer: Sendable {
         (settings.clientCertificate, settings.clientKey) = (variable("CLIENT_CERT"), variable("CLIENT_KEY"))
     }
 
+    /// Whether access control is off, or the token may read everything. Consul before 1.11 does not say when it filters an answer.
+    package func readsEverything() async throws -> Bool {
+        let response = try await get("/v1/acl/token/self", query: [])
+        let policies = (try? HTTPJSON.decode(JSONValue.self, from: response.body))?.items("Policies") ?? []
+        return response.status == 401 || policies.contains { $0.string("ID") == Self.managementPolicy }
+    }
+
     /// A `ConsulContent.Reader`. It refuses an answer from which Consul has removed what the token may not read.
     package func read(_ path: [String], query: [String]) async throws -> [UInt8]? {
         let target = "/v1/" + path.map(PercentCoding.encodePath).joined(separator: "/")
-        guard let address = WebAddress(base + target + "?" + query.joined(separator: "&")) else {
-            throw Failure("the address of Consul must be http://HOST:PORT or https://HOST:PORT")
-        }
-        var request = TransferRequest(address: address)
-        request.limit = Self.answerLimit
-        if let token { request.headers = [("X-Consul-Token", token)] }
-        let response = try await pool.send(request, settings)
+        let response = try await get(target, query: query)
         let hint = "Set CONSUL_HTTP_TOKEN to a token that can read all keys, services and nodes."
         // Without a token, Consul filters its answers and does not say so.
         guard response["x-consul-results-filtered-by-acls"] != "true",
@@ -48,5 +51,15 @@ package struct ConsulServer: Sendable {
                 "Consul answers \(response.status) for \(target): \(text)", hint: response.status == 403 ? hint : nil)
         }
         return response.body
+    }
+
+    private func get(_ target: String, query: [String]) async throws -> TransferResponse {
+        guard let address = WebAddress(base + target + "?" + query.joined(separator: "&")) else {
+            throw Failure("the address of Consul must be http://HOST:PORT or https://HOST:PORT")
+        }
+        var request = TransferRequest(address: address)
+        request.limit = Self.answerLimit
+        if let token { request.headers = [("X-Consul-Token", token)] }
+        return try await pool.send(request, settings)
     }
 }

@@ -55,6 +55,8 @@ struct Application: Sendable {
     var networks: [(host: String?, request: NetworkRequest)] = []
     /// The bodies of `POST /volumes/create`.
     var volumes: [(host: String, request: JSONValue)] = []
+    /// The IDs of the services and containers that mount volumes.
+    var volumeUsers: Set<String> = []
     /// Mounted files and folders of hosts whose node is another machine. They are not copied.
     var hostPaths: [(host: String, path: String)] = []
     /// Differences that the user should know.

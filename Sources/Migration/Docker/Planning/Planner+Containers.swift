@@ -21,6 +21,7 @@ extension Planner {
             plan.refuse("\(host.names.node) already has a container \(name). Remove or rename it")
         }
         if !addImage(container.string("Image"), on: host) { plan.refuse("Docker does not list the image of \(name)") }
+        if !container.volumeMounts.isEmpty { plan.volumeUsers.insert(id) }
         for mount in container.items("Mounts") {
             if mount.string("Type") == "volume" { addVolume(mount.string("Name"), on: host) }
             guard mount.string("Type") == "bind" else { continue }

@@ -32,6 +32,7 @@ extension Planner {
             plan.note("\(name) has ended, and is imported as a stopped service so that it does not run again")
         }
         let slots = inventory.slots(of: service)
+        if slots.contains(where: { !$0.container.volumeMounts.isEmpty }) { plan.volumeUsers.insert(id) }
         convertReferences(of: &spec)
         convertPorts(of: &spec, assigned: service.items("Endpoint.Ports"))
         convertPlacement(of: &spec, slots)

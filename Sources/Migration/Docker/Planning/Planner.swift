@@ -99,6 +99,9 @@ struct Planner {
         if !plan.needsCopy { (plan.notes, plan.obstacles) = ([], []) }
         let undo = "Run 'clusterctl import docker --undo \(plan.name)'"
         if let earlier = plan.earlier {
+            if earlier.phase != .done {
+                plan.note("it may be stopped on both sides. With --undo, Docker runs it again")
+            }
             if earlier.phase.isOnTheWayBack { plan.refuse("it is on its way back to Docker. \(undo) again") }
             if !ids.isSubset(of: earlier.members) || earlier.phase != .done && ids != earlier.members {
                 plan.refuse("its services or containers in Docker have changed since the import. \(undo) first")

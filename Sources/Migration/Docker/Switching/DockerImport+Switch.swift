@@ -106,13 +106,30 @@ extension DockerImport {
         }
     }
 
+    /// Stops what has no volumes first. Without its database, a server cannot finish its requests, and is killed only after a wait.
     private func stopInDocker(_ application: Application) async throws {
-        for (service, state) in zip(application.services, application.journal.services)
-        where state.isActive && !SwarmStop.isStopped(service.source) {
-            try await update(service.source, to: SwarmStop.stopped(service.source))
+        var first = application.journal
+        first.volumes = []
+        first.services.removeAll { application.volumeUsers.contains($0.id) }
+        first.containers.removeAll { application.volumeUsers.contains($0.id) }
+        var stopped: Set<String> = []
+        for part in [first, application.journal] where part.members != stopped {
+            for service in application.services.map(\.source) where !SwarmStop.isStopped(service) {
+                let id = service.string("ID")
+                guard !stopped.contains(id), part.services.contains(where: { $0.id == id && $0.isActive }) else {
+                    continue
+                }
+                try await update(service, to: SwarmStop.stopped(service))
+            }
+            try await stop(part.containers.filter { !stopped.contains($0.id) })
+            try await wait { try await runningInDocker(part) }
+            stopped = part.members
         }
+    }
+
+    private func stop(_ containers: [Journal.Container]) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for container in application.journal.containers {
+            for container in containers {
                 let docker = try host(container.host).docker.engine
                 group.addTask {
                     // With its restart policy, the container would start again at the next boot.
@@ -123,7 +140,6 @@ extension DockerImport {
             }
             try await group.waitForAll()
         }
-        try await wait { try await runningInDocker(application.journal) }
     }
 
     /// Makes the last copy of each volume, once nothing on the sending side uses it.

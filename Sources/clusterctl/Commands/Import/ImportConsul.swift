@@ -13,6 +13,8 @@ enum ImportConsul: Command {
             .value("prefix", "PREFIX", "Copy only keys that begin with it"),
             .flag("keys-only", "Do not copy services"),
             .flag("overwrite", "Replace keys and services that differ in the cluster"),
+            .flag(
+                "limited-token", "Accept a token without the policy global-management, from which Consul may hide data"),
             .flag("dry-run", "Show the plan and change nothing"),
             .flag("yes", short: "y", "Do not ask"),
         ],
@@ -25,6 +27,11 @@ enum ImportConsul: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let (console, engine) = (session.console, session.engine)
         let server = try ConsulServer(arguments.positionals[0], environment: session.environment)
+        guard try await server.readsEverything() || arguments.flag("limited-token") else {
+            throw Failure(
+                "Consul may hide keys and services from this token",
+                hint: "Set CONSUL_HTTP_TOKEN to a token with the policy global-management, or use --limited-token.")
+        }
         let (prefix, withServices) = (arguments.value("prefix") ?? "", !arguments.flag("keys-only"))
         let consul = try await ConsulContent(prefix: prefix, withServices: withServices, read: server.read)
         let cluster = try await ConsulContent(prefix: prefix, withServices: withServices) { path, query in
