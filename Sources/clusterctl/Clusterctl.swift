@@ -3,6 +3,7 @@ import Channels
 import Dashboard
 import Glibc
 import HTTP
+import Migration
 import Model
 import Platform
 import SSH
@@ -16,7 +17,7 @@ enum Clusterctl {
             "CLUSTER_HOST", "CLUSTER_CONTEXT", "CLUSTER_CERT_PATH", "CLUSTER_TOKEN", "HOME", "XDG_CONFIG_HOME",
             "DOCKER_CONFIG", BackupPassphrase.variable, "BROWSER", "DISPLAY", "WAYLAND_DISPLAY",
             PageFiles.folderVariable,
-        ] {
+        ] + ConsulServer.variables {
             environment[name] = getenv(name).map { String(cString: $0) }
         }
         let words: [String]

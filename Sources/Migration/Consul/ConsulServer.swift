@@ -8,6 +8,10 @@ package struct ConsulServer: Sendable {
     /// Bytes of one answer, which may contain all keys.
     package static let answerLimit = 1 << 30
 
+    /// The environment variables that `init` reads.
+    package static let variables = ["HTTP_SSL", "HTTP_TOKEN", "HTTP_TOKEN_FILE", "CACERT", "CLIENT_CERT", "CLIENT_KEY"]
+        .map { "CONSUL_" + $0 }
+
     private static let managementPolicy = "00000000-0000-0000-0000-000000000001"
 
     private let base: String
