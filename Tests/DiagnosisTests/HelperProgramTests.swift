@@ -1,3 +1,4 @@
+import Platform
 import Testing
 
 @testable import Diagnosis
@@ -10,6 +11,15 @@ import Testing
     ])
     func theVersionIsFoundInTheOutput(output: String, version: [Int]) {
         #expect(HelperProgram.version(in: output) == version)
+    }
+
+    @Test func aSlowProgramIsNotMissing() async throws {
+        let loop = try EventLoop(name: "test")
+        defer { loop.stop() }
+        var program = HelperProgram(name: "sleep", package: "coreutils", versionFlag: "infinity", neededFor: "tests")
+        #expect(await program.installedVersion(timeout: .milliseconds(1), loop: loop) == [])
+        program.name = "no-such-program"
+        #expect(await program.installedVersion(loop: loop) == nil)
     }
 
     @Test(

@@ -16,7 +16,9 @@ import Testing
     }
 
     private static func health(running: UInt64 = 2, of desired: UInt64 = 2) -> ClusterHealth {
-        var service = Service(id: "s", createdAt: .zero, spec: ServiceSpec(name: "web", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "web"))))
+        var service = Service(
+            id: "s", createdAt: .zero,
+            spec: ServiceSpec(name: "web", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "web"))))
         service.serviceStatus = ServiceStatus(runningTasks: running, desiredTasks: desired, completedTasks: 0)
         let nodes = [node("a", .worker), node("b", .manager, leads: true), node("c", .manager), node("d", .manager)]
         return ClusterHealth(nodes: nodes, services: [service])

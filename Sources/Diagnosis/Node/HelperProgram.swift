@@ -1,3 +1,4 @@
+import Glibc
 import Platform
 
 /// A program that `clusterd` runs, and what is lost without it.
@@ -20,8 +21,6 @@ struct HelperProgram: Sendable {
         HelperProgram(name: "wg", package: "wireguard-tools", neededFor: "encrypted networks"),
     ]
 
-    private static let timeout: Duration = .seconds(10)
-
     /// The numbers of the first word such as `v2.6.12-1` in a program's output; empty if there is none.
     static func version(in output: String) -> [Int] {
         for word in output.prefix(1000).lines.flatMap(\.words) {
@@ -32,10 +31,12 @@ struct HelperProgram: Sendable {
         return []
     }
 
-    /// The installed version; nil if the program is missing or does not run.
-    func installedVersion(loop: EventLoop) async -> [Int]? {
-        let output = try? await ChildProcess.run(.init(name, [versionFlag]), timeout: Self.timeout, loop: loop)
-        return output.flatMap { $0.status.isSuccess ? Self.version(in: $0.stdoutText) : nil }
+    /// The installed version; nil if the program is missing or fails, and empty if a busy host does not run it in time.
+    func installedVersion(timeout: Duration = .seconds(10), loop: EventLoop) async -> [Int]? {
+        do {
+            let output = try await ChildProcess.run(.init(name, [versionFlag]), timeout: timeout, loop: loop)
+            return output.status.isSuccess ? Self.version(in: output.stdoutText) : nil
+        } catch { return (error as? SystemError)?.errno == ETIMEDOUT ? [] : nil }
     }
 
     /// Adds the version to a report, and a finding if the program is missing or too old.

@@ -8,7 +8,7 @@ import Testing
 @Suite struct CompletionTests {
     private static let lines = [
         "clusterctl serv": "service", "clusterctl service dep": "deploy",
-        "clusterctl service deploy --repl": "--replicas", "clusterctl join 10.0.0.1 --tok": "--token",
+        "clusterctl service deploy --repl": "--replicas", "clusterctl join 10.0.0.1 --token-": "--token-file",
         "clusterctl --host unix:///x node dr": "drain", "clusterctl init --adv": "--advertise-addr",
         // A service has that name, and a file begins so, too.
         "clusterctl service rm w": "web", "clusterctl image load -i w": "weather",
