@@ -112,7 +112,8 @@ extension ManagerRole {
         let authority: CertificateAuthority
         do {
             authority = try CertificatePolicy.authority(in: snapshot, now: now)
-        } catch  where CertificatePolicy.isSpreadingTrust(snapshot) {
+        } catch {
+            guard CertificatePolicy.isSpreadingTrust(snapshot) else { throw error }
             return (nil, roots)
         }
         return (try CertificatePolicy.issue(request, to: node, by: authority, in: snapshot, now: now), roots)

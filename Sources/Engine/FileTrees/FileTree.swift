@@ -15,8 +15,9 @@ package struct FileTree: ~Copyable {
     private let root: Descriptor
 
     package init(_ path: String) throws(SystemError) {
-        self.path = path
+        // If the initializer of a noncopyable type throws, Swift 6.2 releases the members that are already set twice.
         root = try Files.open(path, CL_O_PATH | O_DIRECTORY)
+        self.path = path
     }
 
     /// Splits a path into its components.

@@ -12,7 +12,7 @@ import Testing
     /// Feeds packets to a receiver, and answers what it says.
     private func receive(_ packets: [FilePacket], into path: String, limit: Int64 = 1000) throws -> [FilePacket] {
         var (rest, answers) = (packets[...], [FilePacket]())
-        var receiver = try FileReceiver(path, limit: limit, count: { _ in }, answer: { answers.append($0) })
+        var receiver = FileReceiver(try FileTree(path), limit: limit, count: { _ in }, answer: { answers.append($0) })
         _ = try receiver.run { rest.popFirst().map { $0.encoded.isEmpty ? [8, 0] : $0.encoded } ?? [] }
         return answers
     }

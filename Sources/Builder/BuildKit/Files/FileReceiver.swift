@@ -49,9 +49,10 @@ struct FileReceiver: ~Copyable {
 
     /// - Parameter answer: sends a packet to the client, without waiting.
     init(
-        _ path: String, limit: Int64, count: @escaping (Int64) -> Void, answer: @escaping (FilePacket) -> Void
-    ) throws(SystemError) {
-        tree = try FileTree(path)
+        _ tree: consuming FileTree, limit: Int64, count: @escaping (Int64) -> Void,
+        answer: @escaping (FilePacket) -> Void
+    ) {
+        self.tree = tree
         self.limit = limit
         self.count = count
         self.answer = answer

@@ -53,7 +53,7 @@ struct FileSync: Sendable {
                 let messages = CallMessages(call: call) { $0.isEmpty ? [8, 0] : $0 }
                 return try await ThreadFeed.run(named: "build-files", over: messages) { next in
                     do {
-                        var receiver = try FileReceiver(path, limit: limit, count: count) { answer.yield($0) }
+                        var receiver = FileReceiver(try FileTree(path), limit: limit, count: count) { answer.yield($0) }
                         let bytes = try receiver.run(next)
                         answer.finish()
                         return bytes

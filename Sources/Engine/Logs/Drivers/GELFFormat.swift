@@ -31,8 +31,8 @@ enum GELFFormat {
         // Receivers drop what has more chunks.
         guard count <= chunksAtMost else { return [] }
         return (0..<count).map { place in
-            [0x1e, 0x0f] + id.prefix(8) + [UInt8(place), UInt8(count)]
-                + message[(place * size)..<min(message.count, (place + 1) * size)]
+            let header: [UInt8] = [0x1e, 0x0f] + id.prefix(8) + [UInt8(place), UInt8(count)]
+            return header + message.dropFirst(place * size).prefix(size)
         }
     }
 

@@ -60,9 +60,11 @@ extension Privileges {
 extension ContainerSpec {
     /// Texts that programs read. `==` takes composed and decomposed letters for equal, and programs do not.
     fileprivate var words: [String] {
-        (command ?? []) + (args ?? []) + (env ?? []) + [dir ?? "", user ?? "", hostname ?? ""]
-            + (mounts ?? []).flatMap { [$0.source ?? "", $0.target] }
-            + ((postStart ?? []) + (preStop ?? [])).flatMap { $0.command + ($0.environment ?? []) }
+        var words: [String] = [command, args, env].flatMap { $0 ?? [] }
+        words += [dir, user, hostname].map { $0 ?? "" }
+        for mount in mounts ?? [] { words += [mount.source ?? "", mount.target] }
+        for hook in (postStart ?? []) + (preStop ?? []) { words += hook.command + (hook.environment ?? []) }
+        return words
             + (labels ?? [:]).sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
     }
 

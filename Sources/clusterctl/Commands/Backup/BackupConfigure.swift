@@ -44,7 +44,7 @@ enum BackupConfigure: Command {
         let kept = BackupSettings.Period.allCases.filter { settings.count(of: $0) > 0 }.map {
             "\($0)=\(settings.count(of: $0))"
         }
-        let rows = [
+        let rows: [[String]] = [
             ["target", settings.target?.url ?? ""],
             ["schedule", "\(settings.schedule ?? "") (\(settings.timeZone ?? ""))"],
             ["keep", kept.joined(separator: ", ")], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
