@@ -25,7 +25,7 @@ struct PlannerTests {
         #expect(spec.endpointSpec?.ports?.first?.publishedPort == 30001)
         #expect(shop.networks.first?.request.options == [:])
         #expect(shop.networks.first?.request.ipam?.config?.first?.subnet == "10.0.1.0/24")
-        #expect(shop.files.first?.source?.path == "containers/c1/mounts/secrets/x1")
+        #expect(shop.files.first?.source?.path == "/var/lib/docker/containers/c1/mounts/secrets/x1")
     }
 
     @Test func onlyTheVolumeOfTheCurrentTaskIsCopied() throws {
@@ -49,6 +49,13 @@ struct PlannerTests {
         inventory.hosts[1].occupiedVolumes = ["data", "archive"]
         #expect(try isRefused("shop", inventory, "volume data on host2 contains data"))
         #expect(!Planner.applications(in: inventory).contains { $0.name == "unused" })
+    }
+
+    @Test func externalVolumeIsCheckedAsTheStacksOwnButStaysExternal() throws {
+        let shop = try plan("shop", .sample())
+        let labels = { (spec: ServiceSpec?) in spec?.taskTemplate.containerSpec?.mounts?.first?.volumeOptions?.labels }
+        #expect(labels(shop.deployment.services?.first) == [StackLabel.name: "shop"])
+        #expect(labels(shop.services.first?.spec) == nil)
     }
 
     @Test func applicationsThatShareAVolumeSwitchTogether() throws {
@@ -86,11 +93,48 @@ struct PlannerTests {
         #expect(try isRefused("shop", .sample(["\"Isolation\": \"default\"": "\"Future\": 1"]), "Future"))
     }
 
-    @Test func containerKeepsItsAnonymousVolumeAndLosesDockersID() throws {
+    @Test func containerKeepsItsAnonymousVolumeAndItsHostName() throws {
         let request = try #require(try plan("notes", .sample()).containers.first).request
         #expect(request.strings("HostConfig.Binds") == [Inventory.anonymous + ":/notes"])
-        #expect(request["Hostname"] == nil)
-        #expect(request.strings("NetworkingConfig.EndpointsConfig.back.Aliases") == ["memo"])
+        #expect(request.string("Hostname") == "0123456789ab")
+        #expect(request.strings("NetworkingConfig.EndpointsConfig.back.Aliases") == ["0123456789ab", "memo"])
+    }
+
+    @Test func linksOnANetworkAreKeptButNotTried() throws {
+        let inventory = try Inventory.sample([
+            "\"IPAMConfig\": {": #""Links": ["cache:kv"], "IPAMConfig": {"IPv6Address": "fd00::9", "#
+        ])
+        let notes = try plan("notes", inventory)
+        let (request, links) = (
+            try #require(notes.containers.first).request, "NetworkingConfig.EndpointsConfig.back.Links"
+        )
+        #expect(request.strings(links) == ["cache:kv"])
+        #expect(ContainerRequest.trial(of: request).at(links) == nil)
+        #expect(notes.notes.contains { $0.contains("loses its fixed address fd00::9") })
+    }
+
+    @Test(arguments: [
+        ("/var/lib/docker/volumes/up/_data", true, false), ("/var/lib/docker//containers", false, true),
+        ("/var/lib/docker-compose", false, false),
+    ])
+    func mountsOfDockersOwnFoldersAreRefusedOrNamed(path: String, refuses: Bool, notes: Bool) throws {
+        let inventory = try Inventory.sample([
+            "\"Mounts\": [{\"Type\": \"volume\", \"Source":
+                #""Mounts": [{"Type": "bind", "Source": "\#(path)", "Target": "/d"}, {"Type": "volume", "Source"#,
+            "\"RW\": true}": #""RW": true}, {"Type": "bind", "Source": "\#(path)", "Destination": "/d"}"#,
+        ])
+        for name in ["shop", "notes"] {
+            #expect(try isRefused(name, inventory, "Mount the volume up by its name") == refuses)
+            #expect(try plan(name, inventory).notes.contains { $0.contains("belongs to Docker") } == notes)
+        }
+    }
+
+    @Test(arguments: ["shop", "notes"], [true, false])
+    func importedApplicationThatRunsInDockerAgainIsNamed(name: String, runs: Bool) throws {
+        var inventory = try Inventory.sample(["\"Running\": true": "\"Running\": \(runs)"])
+        inventory.journals = [try plan(name, inventory).journal]
+        inventory.journals[0].phase = .done
+        #expect(try plan(name, inventory).notes.contains { $0.contains("runs twice") } == runs)
     }
 
     @Test func interruptedRunRemembersHowAContainerRan() throws {

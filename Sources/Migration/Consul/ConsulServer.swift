@@ -35,8 +35,17 @@ package struct ConsulServer: Sendable {
     /// Whether access control is off, or the token may read everything. Consul before 1.11 does not say when it filters an answer.
     package func readsEverything() async throws -> Bool {
         let response = try await get("/v1/acl/token/self", query: [])
-        let policies = (try? HTTPJSON.decode(JSONValue.self, from: response.body))?.items("Policies") ?? []
-        return response.status == 401 || policies.contains { $0.string("ID") == Self.managementPolicy }
+        guard response.status != 401 else { return true }
+        let hint = "Set CONSUL_HTTP_TOKEN to a token with the policy global-management."
+        guard response.status != 403 || token == nil else {
+            throw Failure("Consul does not know this token", hint: hint)
+        }
+        guard response.status != 403 else { return false }
+        guard response.isSuccess, let own = try? HTTPJSON.decode(JSONValue.self, from: response.body) else {
+            throw Failure(
+                "\(base) is not Consul's HTTP API", hint: "Its address is usually http://HOST:8500, without a path.")
+        }
+        return own.items("Policies").contains { $0.string("ID") == Self.managementPolicy }
     }
 
     /// A `ConsulContent.Reader`. It refuses an answer from which Consul has removed what the token may not read.
@@ -64,6 +73,11 @@ package struct ConsulServer: Sendable {
         var request = TransferRequest(address: address)
         request.limit = Self.answerLimit
         if let token { request.headers = [("X-Consul-Token", token)] }
-        return try await pool.send(request, settings)
+        do { return try await pool.send(request, settings) } catch {
+            throw Failure(
+                "cannot read Consul at \(address.authority): \(error)",
+                hint: "Check the address, and whether Consul serves http:// or https:// there.",
+                exitStatus: Failure.Exit.unreachable)
+        }
     }
 }

@@ -13,6 +13,8 @@ package struct DockerImport: Sendable {
         package var hasHostPaths = false
         /// The limit of each wait for tasks and containers to stop or run.
         package var timeout = ConvergenceWatch.defaultTimeout
+        /// The command line without its names and `--undo`, for advice.
+        package var command = "clusterctl import docker"
 
         package init() {}
     }
@@ -60,7 +62,7 @@ package struct DockerImport: Sendable {
             throw Failure(
                 "Docker has no application \(unknown)", hint: "It has: \(all.flatMap(\.names).joined(separator: ", "))")
         }
-        var plan = Plan()
+        var (plan, notes) = (Plan(), Set<String>())
         for application in all where options.names.isEmpty || application.names.contains(where: options.names.contains)
         {
             let application = try await checked(application)
@@ -69,12 +71,14 @@ package struct DockerImport: Sendable {
                 sizes[volume] = size(try await volume.size(.toCluster, on: host(volume.host)))
             }
             plan.lines += application.lines(sizes: sizes)
+            notes.formUnion(application.generalNotes)
             if !application.obstacles.isEmpty {
                 plan.refused.append(application.name)
             } else if application.earlier?.phase != .done, !application.isEmpty {
                 plan.ready.append(application.name)
             }
         }
+        plan.lines += notes.sorted().map { "Note: \($0)" }
         return plan
     }
 

@@ -31,6 +31,8 @@ struct Inventory: Sendable {
         var names: HostNames
         var docker = Engine()
         var martlet = Engine()
+        /// Docker's data directory.
+        var dockerRoot = "/var/lib/docker"
         /// The node's volumes that cannot take a copy: they contain files, or are not plain folders.
         var occupiedVolumes: Set<String> = []
     }
@@ -88,6 +90,7 @@ extension Inventory.Host {
         names = pair.names
         martlet = try await .init(reading: pair.martlet.engine)
         docker = try await .init(reading: pair.docker.engine)
+        dockerRoot = try await pair.docker.engine.fetch(JSONValue.self, ["info"]).string("DockerRootDir")
         var inspected: [JSONValue] = []
         for entry in docker.containers {
             if let container = try await pair.docker.engine.find("containers", entry.string("Id"), "json") {

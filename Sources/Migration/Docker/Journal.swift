@@ -25,7 +25,10 @@ struct Journal: Codable, Sendable, Equatable {
         /// Docker's side is being started.
         case returning
 
-        var isOnTheWayBack: Bool { [.leaving, .discarding, .copiedBack, .returning].contains(self) }
+        /// Whether only `--undo` can continue.
+        var isOnTheWayBack: Bool { [.discarding, .copiedBack, .returning].contains(self) }
+        /// Whether the cluster may have data that Docker lacks.
+        var clusterMayHaveWritten: Bool { [.started, .done, .leaving].contains(self) }
     }
 
     /// A service of the swarm before the switch.
@@ -49,6 +52,8 @@ struct Journal: Codable, Sendable, Equatable {
 
     var format = 1
     var name: String
+    /// The names of all stacks, projects, services and containers that switch together.
+    var names: [String]?
     var phase = Phase.stopping
     var services: [Service] = []
     var containers: [Container] = []
@@ -59,16 +64,33 @@ struct Journal: Codable, Sendable, Equatable {
     /// The IDs of Docker's services and containers.
     var members: Set<String> { Set(services.map(\.id) + containers.map(\.id)) }
 
+    /// Says where the application is after a failure, and how to go on.
+    ///
+    /// - Parameter command: the command line without names and `--undo`.
+    func advice(_ command: String) -> String {
+        let forward = "\nTo run it in the cluster: \(command) \(name.quotedForShell)"
+        let back = "\nTo run it in Docker: \(command) --undo \(name.quotedForShell)"
+        return switch phase {
+        case .stopping, .copied: "It may be stopped on both sides. Docker has the newest data." + forward + back
+        case .started, .leaving: "It may be stopped on both sides. The cluster has the newest data." + forward + back
+        case .done: "It stays in the cluster, which has the newest data."
+        case .discarding, .copiedBack, .returning: "It is on its way back to Docker, and may not run there yet." + back
+        }
+    }
+
     /// Advice for the case that the cluster does not answer. It is empty once the cluster may have newer data than Docker.
     var wayBackByHand: String {
         guard [.stopping, .copied].contains(phase) else { return "" }
         let commands =
-            services.filter(\.isActive).map { "docker service rollback \($0.name)  # if it has no running tasks" }
+            services.filter(\.isActive).map {
+                "docker service update --detach --constraint-rm \(SwarmStop.constraint) \($0.name)"
+            }
             + containers.filter(\.isRunning).map {
                 "docker update --restart \($0.restartPolicy.string("Name").quotedForShell) \($0.name) && docker start \($0.name)  # on \($0.host)"
             }
-        return (["\nDocker still has the newest data. Without the cluster, start it with:"] + commands).joined(
-            separator: "\n  ")
+        let title =
+            "\nIf the cluster stays unreachable, and no other run has continued this import, start Docker's side with:"
+        return ([title] + commands).joined(separator: "\n  ")
     }
 }
 
@@ -112,7 +134,7 @@ struct JournalStore: Sendable {
         let response = try await cluster.open(
             .put, ["txn"], body: HTTPBody(JSONValue.array([.object(["KV": operation])]).compact), api: "v1",
             accepting: [409])
-        guard response.status.code != 409 else { throw Failure("another import of \(journal.name) is running") }
+        guard response.status.code != 409 else { throw Failure("another run of this command has taken over") }
         return try await response.decode(JSONValue.self)
     }
 }

@@ -95,7 +95,9 @@ package struct DockerSource: Sendable {
                 guard node.string("Status.State") == "ready" else {
                     throw Failure(
                         "the swarm's node \(name) is not ready, so its tasks and volumes cannot be read",
-                        hint: "Start it, or remove it with 'docker node rm'.")
+                        hint:
+                            "Wait until 'docker node ls' shows it as Ready. If it is lost with its data, use 'docker node rm'."
+                    )
                 }
                 return (name, node.string("ID"), node.string("Status.Addr"))
             }.sorted { $0.name < $1.name }

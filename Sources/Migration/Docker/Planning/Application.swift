@@ -59,6 +59,7 @@ struct Application: Sendable {
     var volumeUsers: Set<String> = []
     /// Mounted files and folders of hosts whose node is another machine. They are not copied.
     var hostPaths: [(host: String, path: String)] = []
+    var publishesPorts = false
     /// Differences that the user should know.
     var notes: [String] = []
     /// Reasons why the application cannot be imported, each with a remedy.
@@ -66,7 +67,7 @@ struct Application: Sendable {
 
     init(names: [String]) {
         self.names = names
-        journal = Journal(name: names.first ?? Self.unused)
+        journal = Journal(name: names.first ?? Self.unused, names: names)
     }
 
     var name: String { journal.name }
@@ -78,12 +79,20 @@ struct Application: Sendable {
         journal.members.isEmpty && volumes.isEmpty && images.isEmpty && files.isEmpty && networks.isEmpty
     }
 
+    /// Differences that are the same for many applications. A plan shows each of them once.
+    var generalNotes: [String] {
+        guard needsCopy, !journal.members.isEmpty else { return [] }
+        return ["files that containers have written outside of volumes and mounted folders are not copied"]
+            + (publishesPorts
+                ? ["published ports will answer on IPv4 only, unless a container's network has IPv6"] : [])
+    }
+
     /// The changes that the managers can try in advance.
     var deployment: Deployment {
         let specs = { (kind: FileKind) in files.filter { $0.kind == kind }.map { FileSpec(name: $0.spec.name) } }
         return Deployment(
             removals: [], networks: networks.filter { $0.host == nil }.map(\.request), secrets: specs(.secret),
-            configs: specs(.config), services: services.map(\.spec))
+            configs: specs(.config), services: services.map(\.spec.owningVolumes))
     }
 
     mutating func note(_ text: String) { if !notes.contains(text) { notes.append(text) } }
@@ -111,5 +120,20 @@ struct Application: Sendable {
             "  + \($0.kind) \($0.spec.name)" + ($0.source == nil ? "" : " (read from a running task)")
         }
         return lines + remarks
+    }
+}
+
+extension ServiceSpec {
+    /// The spec for the managers' checks, in which external volumes belong to the stack. The managers would refuse those as missing,
+    /// although the import creates them.
+    var owningVolumes: ServiceSpec {
+        guard let stack, let mounts = taskTemplate.containerSpec?.mounts else { return self }
+        var spec = self
+        for (index, mount) in mounts.enumerated() where mount.volumeName != nil {
+            var options = mount.volumeOptions ?? .init()
+            options.labels = [StackLabel.name: stack].merging(options.labels ?? [:]) { $1 }
+            spec.taskTemplate.containerSpec?.mounts?[index].volumeOptions = options
+        }
+        return spec
     }
 }

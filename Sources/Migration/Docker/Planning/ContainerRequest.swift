@@ -9,11 +9,12 @@ enum ContainerRequest {
     /// The request without the values that Docker has filled in, and with names in place of Docker's IDs.
     static func make(from container: JSONValue, on host: Inventory.Host) -> JSONValue {
         var request = (container["Config"] ?? .null).replacing("HostConfig", with: container["HostConfig"]).removing(
-            "MacAddress", "HostConfig.MaskedPaths", "HostConfig.ReadonlyPaths", "HostConfig.ContainerIDFile",
+            "HostConfig.MaskedPaths", "HostConfig.ReadonlyPaths", "HostConfig.ContainerIDFile",
             "HostConfig.ConsoleSize", "HostConfig.VolumesFrom")
         let network = container.string("HostConfig.NetworkMode")
-        if container.string("Id").hasPrefix(bytes: request.string("Hostname")) || network.hasPrefix(bytes: "container:")
-            || network == "host" || container.string("HostConfig.UTSMode") == "host"
+        // A host name that Docker has chosen stays too: programs such as RabbitMQ name their data after it.
+        if network.hasPrefix(bytes: "container:") || network == "host"
+            || container.string("HostConfig.UTSMode") == "host"
         {
             request = request.removing("Hostname")
         }
@@ -35,7 +36,10 @@ enum ContainerRequest {
 
     /// The names of the containers whose namespaces or names a container uses.
     static func references(of container: JSONValue, on host: Inventory.Host) -> [String] {
-        let links = container.strings("HostConfig.Links").map { $0.cut(byte: ":").before.drop { $0 == "/" } }
+        let onNetworks = container.members("NetworkSettings.Networks").values.flatMap { $0.strings("Links") }
+        let links = (container.strings("HostConfig.Links") + onNetworks).map {
+            $0.cut(byte: ":").before.drop { $0 == "/" }
+        }
         return (modes.compactMap { container.string($0).after(bytes: "container:") } + links).map {
             name(of: $0, on: host)
         }
@@ -43,7 +47,9 @@ enum ContainerRequest {
 
     /// A request that tries the settings of a container without touching its volumes or needing other containers.
     static func trial(of request: JSONValue) -> JSONValue {
-        modes.filter { request.string($0).hasPrefix(bytes: "container:") }.reduce(request) { $0.removing($1) }
+        let endpoints = request.members("NetworkingConfig.EndpointsConfig").mapValues { $0.removing("Links") }
+        return modes.filter { request.string($0).hasPrefix(bytes: "container:") }.reduce(request) { $0.removing($1) }
+            .replacing("NetworkingConfig.EndpointsConfig", with: .object(endpoints))
             .removing("Labels", "HostConfig.Binds", "HostConfig.Mounts", "HostConfig.Links", "HostConfig.RestartPolicy")
     }
 

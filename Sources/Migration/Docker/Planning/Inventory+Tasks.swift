@@ -30,7 +30,10 @@ extension Inventory {
             $0.items("Spec.ContainerSpec.Secrets").contains { $0.string("SecretID") == id }
         }
         guard let slot = tasks.compactMap(slot).first(where: { $0.container.flag("State.Running") }) else { return nil }
-        return (slot.host.names.docker, "containers/\(slot.container.string("Id"))/mounts/secrets/\(id)")
+        return (
+            slot.host.names.docker,
+            "\(slot.host.dockerRoot)/containers/\(slot.container.string("Id"))/mounts/secrets/\(id)"
+        )
     }
 
     private func slot(of task: JSONValue) -> Slot? {

@@ -24,22 +24,21 @@ extension Planner {
         if !container.volumeMounts.isEmpty { plan.volumeUsers.insert(id) }
         for mount in container.items("Mounts") {
             if mount.string("Type") == "volume" { addVolume(mount.string("Name"), on: host) }
-            guard mount.string("Type") == "bind" else { continue }
-            addHostPath(mount.string("Source"), on: host)
-            if mount.string("Source").hasSuffix("/docker.sock"), host.names.isSameMachine {
-                plan.note("\(name) mounts Docker's socket, and so does not see the cluster's containers")
-            }
+            if mount.string("Type") == "bind" { addHostPath(mount.string("Source"), of: name, on: host) }
         }
         let bindings = container.members("HostConfig.PortBindings").sorted { $0.key < $1.key }
         for (port, addresses) in bindings where state.isRunning {
-            for number in (addresses.array ?? []).compactMap({ UInt16($0.string("HostPort")) }) where number > 0 {
+            for address in addresses.array ?? [] {
+                guard let number = UInt16(address.string("HostPort")), number > 0 else {
+                    plan.note("port \(port) of \(name) is published on a free port, which may be another one than now")
+                    continue
+                }
                 addPort("\(number)/\(port.cut(byte: "/").after ?? "tcp")", of: name, on: host)
             }
         }
         let request = ContainerRequest.make(from: container, on: host)
             .replacing("HostConfig.RestartPolicy", with: state.restartPolicy)
             .replacing("NetworkingConfig.EndpointsConfig", with: .object(endpoints(of: container, on: host)))
-        plan.note("files that containers have written outside of volumes and mounted folders are not copied")
         plan.journal.containers.append(state)
         plan.containers.append(.init(state: state, request: request, imageID: container.string("Image")))
     }
@@ -56,14 +55,17 @@ extension Planner {
                 }
                 subnets = addNetwork(network, on: local == nil ? nil : host)
             }
-            let aliases = old.strings("Aliases").filter { $0 != container.string("Id").prefix(12) }
-            var endpoint = JSONValue.object(["Aliases": JSONValue(aliases)])
+            var endpoint = JSONValue.object(old.members("").filter { ["Aliases", "Links"].contains($0.key) })
+            var lost = old.strings("IPAMConfig.LinkLocalIPs") + [old.string("IPAMConfig.IPv6Address")]
             if let address = IPv4Address(old.string("IPAMConfig.IPv4Address")) {
                 if subnets.contains(where: { $0.contains(address) }) {
                     endpoint = endpoint.replacing("IPAMConfig.IPv4Address", with: .string("\(address)"))
                 } else {
-                    plan.note("\(container.containerName) loses its fixed address \(address) on the network \(name)")
+                    lost.append("\(address)")
                 }
+            }
+            for address in lost where !address.isEmpty {
+                plan.note("\(container.containerName) loses its fixed address \(address) on the network \(name)")
             }
             endpoints[name] = endpoint
         }

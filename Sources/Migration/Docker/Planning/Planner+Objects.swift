@@ -49,7 +49,7 @@ extension Planner {
         }
         guard let index = plan.journal.volumes.firstIndex(where: { $0.host == place && $0.newName == newName }) else {
             if volume.string("Options.device").hasPrefix(bytes: "/") {
-                addHostPath(volume.string("Options.device"), on: host)
+                addHostPath(volume.string("Options.device"), of: "the volume \(name)", on: host)
             }
             return
         }
@@ -62,10 +62,20 @@ extension Planner {
         }
     }
 
-    /// Records a mounted file or folder of a host if the node is another machine.
-    mutating func addHostPath(_ path: String, on host: Inventory.Host) {
-        if !host.names.isSameMachine, !plan.hostPaths.contains(where: { $0 == (host.names.docker, path) }) {
+    /// Checks a mounted file or folder of a host. The user has to copy it if the node is another machine.
+    mutating func addHostPath(_ path: String, of owner: String, on host: Inventory.Host) {
+        let (parts, root) = (path.split(byte: "/"), host.dockerRoot.split(byte: "/"))
+        if !host.names.isSameMachine {
+            guard !plan.hostPaths.contains(where: { $0 == (host.names.docker, path) }) else { return }
             plan.hostPaths.append((host.names.docker, path))
+        } else if parts.starts(with: root + ["volumes"]), parts.count > root.count + 1 {
+            plan.refuse(
+                "\(owner) mounts \(path), which would not be copied, and is deleted with Docker's data. "
+                    + "Mount the volume \(parts[root.count + 1]) by its name instead")
+        } else if parts.starts(with: root) {
+            plan.note("\(owner) mounts \(path), which belongs to Docker and is deleted with Docker's data")
+        } else if parts.last == "docker.sock" {
+            plan.note("\(owner) mounts Docker's socket, and so does not see the cluster's containers")
         }
     }
 
@@ -145,6 +155,7 @@ extension Planner {
     ///   - port: such as `8080/tcp`.
     ///   - host: nil for a port of all nodes.
     mutating func addPort(_ port: String, of owner: String, on host: Inventory.Host?) {
+        plan.publishesPorts = true
         let has = { (ports: [JSONValue], number: String, transport: String) in
             ports.contains { "\($0[number]?.integer ?? 0)/\($0.string(transport))" == port }
         }

@@ -95,7 +95,7 @@ extension Planner {
             return constraint
         }
         let binds = (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.type == .bind }
-        for bind in binds { for slot in slots { addHostPath(bind.source ?? "", on: slot.host) } }
+        for bind in binds { for slot in slots { addHostPath(bind.source ?? "", of: name, on: slot.host) } }
         // On another node, the task would find other files at the same path.
         if let bind = binds.first(where: { $0.readOnly != true }), spec.hasOneSlot, let host = slots.first?.host,
             case let constraint = "node.hostname==\(host.names.node)", !constraints.contains(constraint)

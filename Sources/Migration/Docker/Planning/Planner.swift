@@ -97,18 +97,26 @@ struct Planner {
             }
         }
         if !plan.needsCopy { (plan.notes, plan.obstacles) = ([], []) }
-        let undo = "Run 'clusterctl import docker --undo \(plan.name)'"
+        let undo = "Run this command with '--undo \(plan.name)'"
         if let earlier = plan.earlier {
             if earlier.phase != .done {
                 plan.note("it may be stopped on both sides. With --undo, Docker runs it again")
             }
-            if earlier.phase.isOnTheWayBack { plan.refuse("it is on its way back to Docker. \(undo) again") }
+            if earlier.phase.isOnTheWayBack { plan.refuse("it is on its way back to Docker. \(undo) first") }
+            if earlier.phase.clusterMayHaveWritten, members.contains(where: runsInDocker) {
+                plan.note("it was started in Docker again, and so runs twice, on different data. Stop one of the two")
+            }
             if !ids.isSubset(of: earlier.members) || earlier.phase != .done && ids != earlier.members {
                 plan.refuse("its services or containers in Docker have changed since the import. \(undo) first")
             }
         } else if inventory.journals.contains(where: { $0.name == plan.name }) {
             plan.refuse("another application of this name was imported before. \(undo) first")
         }
+    }
+
+    private func runsInDocker(_ member: Member) -> Bool {
+        let containers = member.host == nil ? inventory.slots(of: member.object).map(\.container) : [member.object]
+        return containers.contains { $0.flag("State.Running") }
     }
 
     private mutating func addUnused(besides plans: [Application], ties: Set<String>) {

@@ -4,7 +4,7 @@ import HTTP
 /// Stops a service of a swarm with a constraint that no node fulfils. Scaling to 0 would delete its containers and their anonymous
 /// volumes, and does not work for global services. Each function takes a service and returns a spec.
 enum SwarmStop {
-    private static let constraint = "node.labels.moved-to-martlet==true"
+    static let constraint = "node.labels.moved-to-martlet==true"
     private static let constraints = "TaskTemplate.Placement.Constraints"
     /// The label that keeps the service's own `UpdateConfig` meanwhile.
     private static let label = "moved-to-martlet"

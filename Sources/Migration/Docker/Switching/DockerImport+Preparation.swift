@@ -19,10 +19,8 @@ extension DockerImport {
         }
         for var file in application.files {
             if let (name, path) = file.source {
-                let docker = try host(name).docker
-                let root = try await docker.engine.fetch(JSONValue.self, ["info"]).string("DockerRootDir")
                 let purpose = "read the secret \(file.spec.name); create it with 'clusterctl secret create'"
-                file.spec.data = Base64Bytes(try await docker.shell.run(purpose, #"cat "$1""#, [root + "/" + path]))
+                file.spec.data = Base64Bytes(try await host(name).docker.shell.run(purpose, #"cat "$1""#, [path]))
             }
             try await cluster.call(.post, [file.kind.plural, "create"], json: file.spec)
         }
@@ -37,7 +35,8 @@ extension DockerImport {
         for container in application.containers { try await rehearse(container) }
         guard !application.services.isEmpty else { return }
         let deployment = Deployment(
-            removals: [], networks: [], secrets: [], configs: [], services: try await specs(of: application))
+            removals: [], networks: [], secrets: [], configs: [],
+            services: try await specs(of: application).map(\.owningVolumes))
         let plans = try await cluster.fetch(
             [String: ServicePlan].self, ["cluster", "services", "plans"], method: .post, json: deployment)
         if let step = plans.sorted(by: { $0.key < $1.key }).flatMap(\.value.steps).first(where: { $0.action == .wait })
@@ -109,14 +108,8 @@ extension DockerImport {
     private func copyNodeLabels(_ inventory: Inventory) async throws {
         for names in hosts.map(\.names) {
             let labels = inventory.swarm.nodes.first { $0.string("ID") == names.dockerID }?.labels("Spec.Labels") ?? [:]
-            try await Retry.outOfSequence {
-                let node = try await cluster.fetch(Node.self, ["nodes", names.nodeID])
-                var spec = node.spec
-                spec.labels = labels.merging(spec.labels ?? [:]) { $1 }
-                guard spec.labels != node.spec.labels ?? [:] else { return }
-                try await cluster.call(
-                    .post, ["nodes", node.id, "update"], query: [("version", "\(node.version.index)")], json: spec)
-            }
+            guard !labels.isEmpty else { continue }
+            try await cluster.changeNode(names.nodeID) { $0.labels = labels.merging($0.labels ?? [:]) { $1 } }
         }
     }
 
@@ -139,7 +132,8 @@ extension DockerImport {
             let answer: [UInt8]
             if pair.names.isSameMachine, image.source == image.host, !pair.docker.shell.isLocal {
                 answer = try await pair.docker.shell.run(
-                    "copy an image", #"docker --host "unix://$1" save "$2" | clusterctl image load -q -i -"#,
+                    "copy an image on \(image.host)",
+                    #"docker --host "unix://$1" save "$2" | clusterctl image load -q -i -"#,
                     [socket, image.id])
             } else {
                 let archive = try await source.docker.engine.open(.get, ["images", image.id, "get"])

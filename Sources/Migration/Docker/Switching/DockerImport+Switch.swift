@@ -2,6 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
+import SSH
 
 /// The switch of one application from Docker to the cluster.
 extension DockerImport {
@@ -10,20 +11,14 @@ extension DockerImport {
 
     /// Imports an application, or continues where an earlier run ended.
     ///
-    /// - Parameter undo: the command that goes back, for messages.
     /// - Throws: `Failure` whose hint says where the application runs now.
-    package func run(_ name: String, undo: String) async throws {
-        let unfinished = "Run the same command again to continue, or go back to Docker with:\n  \(undo)"
-        var (application, isUntouched) = (Application(names: [name]), false)
+    package func run(_ name: String) async throws {
+        var application: Application
         do {
             let inventory = try await inventory()
-            isUntouched = !inventory.journals.contains { $0.name == name }
             application = try await self.application(name, in: inventory)
             if application.needsCopy { application = try await prepared(application, inventory) }
-        } catch {
-            throw Failure(
-                "cannot import \(name): \(error)", hint: isUntouched ? "Docker's side is unchanged." : unfinished)
-        }
+        } catch { throw Failure("cannot import \(name): \(error)", hint: await advice(on: name)) }
         var journal = application.needsCopy ? application.journal : application.earlier ?? application.journal
         if journal.members.isEmpty {
             try await copyLast(journal, .toCluster)
@@ -34,25 +29,39 @@ extension DockerImport {
         do {
             if application.needsCopy { try await journals.advance(&journal, to: .stopping) }
             do {
-                try await handOver(application, &journal, undo: undo)
+                try await handOver(application, &journal)
             } catch  where application.needsCopy {
                 say("  the switch has failed: \(error)")
                 try await goBack(&journal, keepingChanges: false)
                 throw Abandoned(cause: error)
             }
-            if journal.phase == .copied { try await journals.advance(&journal, to: .started) }
+            if journal.phase != .done { try await journals.advance(&journal, to: .started) }
             say("  starting it in the cluster")
             let running = try await startInCluster(application)
             try await journals.advance(&journal, to: .done)
+            let pause = application.needsCopy ? ", \(DurationText.seconds(running - start)) after the stop" : ""
+            let isActive =
+                journal.services.contains(where: \.isActive) || journal.containers.contains(where: \.isRunning)
             say(
-                "  \(name) runs in the cluster"
-                    + (application.needsCopy ? ", \(DurationText.seconds(running - start)) after the stop" : ""))
+                isActive
+                    ? "  \(name) runs in the cluster\(pause)"
+                    : "  \(name) is in the cluster, and stopped as it was in Docker")
         } catch let abandoned as Abandoned {
             throw Failure(
                 "cannot import \(name): \(abandoned.cause)", hint: "It runs in Docker again, with all its data.")
         } catch {
-            throw Failure("the import of \(name) is not complete: \(error)", hint: unfinished + journal.wayBackByHand)
+            throw Failure(
+                "the import of \(name) has stopped: \(error)", hint: await advice(on: name, lastKnown: journal))
         }
+    }
+
+    /// The hint after a failure. The journal is read again, because another run may have changed it.
+    func advice(on name: String, lastKnown: Journal? = nil) async -> String {
+        guard let all = try? await journals.all() else {
+            return "Run the same command again when the cluster answers." + (lastKnown?.wayBackByHand ?? "")
+        }
+        return all.first { $0.name == name }?.advice(options.command)
+            ?? "It is not in the cluster, and nothing was deleted in Docker. You can import it again."
     }
 
     /// A switch has failed, and Docker runs the application again.
@@ -71,8 +80,9 @@ extension DockerImport {
     }
 
     /// Stops Docker's side, and creates the cluster's side with the data without starting it.
-    private func handOver(_ application: Application, _ journal: inout Journal, undo: String) async throws {
+    private func handOver(_ application: Application, _ journal: inout Journal) async throws {
         if journal.phase == .stopping {
+            let undo = "\(options.command) --undo \(journal.name.quotedForShell)"
             say("  stopping it in Docker. If this is interrupted, run the command again, or go back with: \(undo)")
             try await stopInDocker(application)
             for (index, container) in journal.containers.enumerated() {
@@ -84,25 +94,32 @@ extension DockerImport {
         } else {
             try await checkDockerStayedStopped(journal)
         }
+        // An interrupted way back may have removed some services and containers.
+        if journal.phase == .leaving { try await createInCluster(application) }
         guard journal.phase == .copied else { return }
         for volume in journal.volumes { try await volume.place(.toCluster, on: host(volume.host)) }
-        for container in application.containers {
-            let (engine, name) = (try host(container.state.host).martlet.engine, container.state.name)
-            guard try await engine.container(named: name) == nil else { continue }
-            try await engine.call(
-                .post, ["containers", "create"], query: [("name", name)], json: try await request(for: container))
-        }
-        let existing = try await cluster.services(of: journal).map(\.spec.name)
-        for var spec in try await specs(of: application) where !existing.contains(spec.name) {
-            spec.labels = (spec.labels ?? [:]).merging([LifetimeLabel.stopped: "true"]) { $1 }
-            try await cluster.call(.post, ["services", "create"], json: spec)
-        }
+        try await createInCluster(application)
         for volume in journal.volumes {
             let node = try host(volume.host).names.nodeID
             for slot in volume.slots {
                 try await cluster.call(
                     .post, ["cluster", "volumes", "bind"], json: VolumeChoice(task: slot, node: node))
             }
+        }
+    }
+
+    /// Creates the missing services and containers without starting them.
+    private func createInCluster(_ application: Application) async throws {
+        for container in application.containers {
+            let (engine, name) = (try host(container.state.host).martlet.engine, container.state.name)
+            guard try await engine.container(named: name) == nil else { continue }
+            try await engine.call(
+                .post, ["containers", "create"], query: [("name", name)], json: try await request(for: container))
+        }
+        let existing = try await cluster.services(of: application.journal).map(\.spec.name)
+        for var spec in try await specs(of: application) where !existing.contains(spec.name) {
+            spec.labels = (spec.labels ?? [:]).merging([LifetimeLabel.stopped: "true"]) { $1 }
+            try await cluster.call(.post, ["services", "create"], json: spec)
         }
     }
 
@@ -119,7 +136,12 @@ extension DockerImport {
                 guard !stopped.contains(id), part.services.contains(where: { $0.id == id && $0.isActive }) else {
                     continue
                 }
-                try await update(service, to: SwarmStop.stopped(service))
+                try await update(id) { current in
+                    guard current["Spec"] == service["Spec"] else {
+                        throw Failure("the service \(service.string("Spec.Name")) has changed in Docker since the plan")
+                    }
+                    return SwarmStop.stopped(current)
+                }
             }
             try await stop(part.containers.filter { !stopped.contains($0.id) })
             try await wait { try await runningInDocker(part) }
@@ -157,13 +179,7 @@ extension DockerImport {
         }
         var ids: [String] = []
         for planned in application.services where !planned.spec.isStopped {
-            try await Retry.outOfSequence {
-                var service = try await cluster.fetch(Service.self, ["services", planned.spec.name ?? ""])
-                if service.spec.labels?.removeValue(forKey: LifetimeLabel.stopped) != nil {
-                    _ = try await cluster.update(service, to: service.spec, query: [], headers: HTTPHeaders())
-                }
-                ids.append(service.id)
-            }
+            ids.append(try await cluster.setService(planned.spec.name ?? "", stopped: false))
         }
         let begin = clock.monotonic
         var running = begin
@@ -195,6 +211,22 @@ extension EngineClient {
     /// The container with exactly this name. The API would also take the name for the beginning of an ID.
     func container(named name: String) async throws -> JSONValue? {
         try await find("containers", name, "json").flatMap { $0.containerName == name ? $0 : nil }
+    }
+
+    /// Stops or starts the tasks of a service, as `stack stop` and `stack start` do.
+    ///
+    /// - Returns: the ID of the service.
+    @discardableResult
+    func setService(_ name: String, stopped: Bool) async throws -> String {
+        try await Retry.outOfSequence {
+            let service = try await fetch(Service.self, ["services", name])
+            guard service.spec.isStopped != stopped else { return service.id }
+            var spec = service.spec
+            spec.labels = spec.labels ?? [:]
+            spec.labels?[LifetimeLabel.stopped] = stopped ? "true" : nil
+            _ = try await update(service, to: spec, query: [], headers: HTTPHeaders())
+            return service.id
+        }
     }
 
     /// The services that have the names of a journal's services.

@@ -5,20 +5,33 @@ import Platform
 
 /// The way back to Docker, and the checks of what runs on either side.
 extension DockerImport {
+    /// The imported applications that the user has named, each with the names of all its parts.
+    package func imported() async throws -> [(name: String, parts: [String])] {
+        let all = try await journals.all().map { (name: $0.name, parts: $0.names ?? [$0.name]) }
+        let known = all.flatMap(\.parts)
+        if let unknown = options.names.first(where: { !known.contains($0) }) {
+            throw Failure(
+                "\(unknown) has not been imported",
+                hint: all.isEmpty ? nil : "These have: \(known.joined(separator: ", "))")
+        }
+        return all.filter { $0.parts.contains(where: options.names.contains) }
+    }
+
     /// Removes an application's services and containers from the cluster, and starts Docker's again. The cluster's volumes stay.
+    /// If the data cannot be copied back, the application is started in the cluster again.
     ///
     /// - Parameter keepingChanges: whether Docker gets the data that the application has written in the cluster.
     package func undo(_ name: String, keepingChanges: Bool) async throws {
-        let all = try await journals.all()
-        guard var journal = all.first(where: { $0.name == name }) else {
-            throw Failure(
-                "\(name) has not been imported",
-                hint: all.isEmpty ? nil : "These have: \(all.map(\.name).joined(separator: ", "))")
+        guard var journal = try await journals.all().first(where: { $0.name == name }) else {
+            throw Failure("\(name) has not been imported")
         }
         do { try await goBack(&journal, keepingChanges: keepingChanges) } catch {
-            throw Failure(
-                "\(name) is not back in Docker: \(error)",
-                hint: "Run the command again. With --discard-changes, Docker goes on with its own data.")
+            // The write fails if another run has taken over.
+            if journal.phase == .leaving, keepingChanges, (try? await journals.advance(&journal, to: .leaving)) != nil {
+                say("  the way back has failed: \(error)")
+                do { try await run(name) } catch let failure as Failure { say("  \(failure.message)") }
+            }
+            throw Failure("the return of \(name) has stopped: \(error)", hint: await advice(on: name))
         }
         say("  \(name) runs in Docker again")
     }
@@ -30,19 +43,24 @@ extension DockerImport {
         for container in journal.containers where try await inspect(container) == nil {
             throw Failure("Docker no longer has the container \(container.name)")
         }
-        if keepingChanges, [.started, .done, .leaving].contains(journal.phase) {
+        if keepingChanges, journal.phase.clusterMayHaveWritten {
             try await checkDockerStayedStopped(journal)
             for volume in journal.volumes { try await checkIsCurrent(volume) }
             try await copyEarly(journal.volumes, .toDocker)
             try await journals.advance(&journal, to: .leaving)
-            try await removeFromCluster(journal)
+            try await stopInCluster(journal)
             try await copyLast(journal, .toDocker)
-            try await journals.advance(&journal, to: .copiedBack)
-        } else if [.copied, .started, .done, .leaving].contains(journal.phase) {
-            // The write fails if another run has gone on meanwhile.
-            try await journals.advance(&journal, to: journal.phase == .copied ? .discarding : .leaving)
+            if let running = try await runningContainer(of: journal, inDocker: false) {
+                throw Failure("\(running) again")
+            }
+            // The write fails if another run has taken over during the copy.
+            try await journals.advance(&journal, to: .leaving)
             try await removeFromCluster(journal)
-        } else if journal.phase == .discarding {
+            try await journals.advance(&journal, to: .copiedBack)
+        } else if journal.phase.clusterMayHaveWritten || [.copied, .discarding].contains(journal.phase) {
+            // The write fails if another run has gone on meanwhile.
+            try await journals.advance(&journal, to: journal.phase.clusterMayHaveWritten ? .leaving : .discarding)
+            try await stopInCluster(journal)
             try await removeFromCluster(journal)
         }
         if journal.phase == .copiedBack {
@@ -64,15 +82,25 @@ extension DockerImport {
         if let other { throw Failure("the volume \(volume.newName) is now on \(other.node). Move it to \(node.node)") }
     }
 
-    private func removeFromCluster(_ journal: Journal) async throws {
+    private func stopInCluster(_ journal: Journal) async throws {
         say("  stopping it in the cluster")
+        for service in try await cluster.services(of: journal) {
+            try await cluster.setService(service.id, stopped: true)
+        }
+        for container in journal.containers.reversed() {
+            let engine = try host(container.host).martlet.engine
+            guard let id = try await engine.container(named: container.name)?.string("Id") else { continue }
+            try await engine.call(.post, ["containers", id, "stop"])
+        }
+    }
+
+    private func removeFromCluster(_ journal: Journal) async throws {
         for service in try await cluster.services(of: journal) {
             try await cluster.call(.delete, ["services", service.id])
         }
         for container in journal.containers.reversed() {
             let engine = try host(container.host).martlet.engine
             guard let id = try await engine.container(named: container.name)?.string("Id") else { continue }
-            try await engine.call(.post, ["containers", id, "stop"])
             try await engine.call(.delete, ["containers", id])
         }
         try await wait { try await runningContainer(of: journal, inDocker: false) }
@@ -114,7 +142,8 @@ extension DockerImport {
         }
         if let reason {
             throw Failure(
-                "\(reason) after the copy, so the two sides have different data. Only --undo --discard-changes can go on"
+                "\(reason) after the copy, so the two sides have different data. "
+                    + "Only --undo --discard-changes can go on, without what was written in the cluster"
             )
         }
     }
@@ -125,7 +154,10 @@ extension DockerImport {
             let isOnNode = !["new", "pending"].contains(task.string("Status.State"))
             return !task.hasEnded && (isOnNode || task.isWanted && !task.string("NodeID").isEmpty)
         }
-        if let task { return "the task \(task.string("ID")) is \(task.string("Status.State")) in Docker" }
+        if let task {
+            let place = hosts.first { $0.names.dockerID == task.string("NodeID") }?.names.docker ?? "an unknown host"
+            return "Docker on \(place) has not stopped the task \(task.string("ID"))"
+        }
         return try await runningContainer(of: journal, inDocker: true)
     }
 
@@ -158,17 +190,13 @@ extension DockerImport {
         return try await swarm.list("tasks").filter { task in services.contains { $0.id == task.string("ServiceID") } }
     }
 
-    /// Writes the spec of a swarm's service, unless the service has changed since it was read.
-    func update(_ service: JSONValue, to spec: JSONValue) async throws {
-        let version = service.at("Version.Index")?.plain ?? ""
-        try await swarm.call(
-            .post, ["services", service.string("ID"), "update"], query: [("version", version)], json: spec)
-    }
-
-    private func update(_ id: String, _ change: (JSONValue) -> JSONValue) async throws {
+    /// Changes the spec of a swarm's service. The swarm also writes to a service while it updates it, so a conflict is tried again.
+    func update(_ id: String, _ change: (JSONValue) throws -> JSONValue) async throws {
         try await Retry.outOfSequence {
             let service = try await swarm.fetch(JSONValue.self, ["services", id])
-            if change(service) != service["Spec"] { try await update(service, to: change(service)) }
+            let (spec, version) = (try change(service), service.at("Version.Index")?.plain ?? "")
+            guard spec != service["Spec"] else { return }
+            try await swarm.call(.post, ["services", id, "update"], query: [("version", version)], json: spec)
         }
     }
 }

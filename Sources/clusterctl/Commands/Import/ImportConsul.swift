@@ -27,12 +27,14 @@ enum ImportConsul: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let (console, engine) = (session.console, session.engine)
         let server = try ConsulServer(arguments.positionals[0], environment: session.environment)
-        guard try await server.readsEverything() || arguments.flag("limited-token") else {
+        if !arguments.flag("limited-token"), try await !server.readsEverything() {
             throw Failure(
                 "Consul may hide keys and services from this token",
                 hint: "Set CONSUL_HTTP_TOKEN to a token with the policy global-management, or use --limited-token.")
         }
-        let (prefix, withServices) = (arguments.value("prefix") ?? "", !arguments.flag("keys-only"))
+        let (prefix, withServices) = (
+            String(arguments.value("prefix")?.drop { $0 == "/" } ?? ""), !arguments.flag("keys-only")
+        )
         let consul = try await ConsulContent(prefix: prefix, withServices: withServices, read: server.read)
         let cluster = try await ConsulContent(prefix: prefix, withServices: withServices) { path, query in
             let response = try await engine.open(
@@ -48,8 +50,8 @@ enum ImportConsul: Command {
         for line in titles.map({ "+ \($0)" }) + plan.notes.map({ "Note: \($0)" }) {
             console.line(Terminal.harmless(line))
         }
-        console.line(
-            "To import: \(plan.keys.count) keys, \(titles.count) services. Already in the cluster: \(plan.unchanged)")
+        let (keys, services) = (plan.keys.count.of("key"), titles.count.of("service"))
+        console.line("To import: \(keys), \(services). Already in the cluster: \(plan.unchanged)")
         console.line("Tokens, policies, sessions, prepared queries and the service mesh are not imported")
         guard !arguments.flag("dry-run"), !plan.keys.isEmpty || !titles.isEmpty else { return }
         try await ImportDocker.confirm("Import them?", arguments, session)
@@ -69,6 +71,6 @@ enum ImportConsul: Command {
                     "the cluster refuses the \(title): \(error.plainMessage)", hint: "All keys were imported.")
             }
         }
-        console.line("\(plan.keys.count) keys and \(titles.count) services imported")
+        console.line("\(keys) and \(services) imported")
     }
 }

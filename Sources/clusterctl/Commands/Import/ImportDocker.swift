@@ -42,13 +42,18 @@ enum ImportDocker: Command {
         var options = DockerImport.Options()
         (options.names, options.hasHostPaths) = (arguments.positionals, arguments.flag("host-paths-copied"))
         options.timeout = try ConvergenceWait.timeout(arguments) ?? options.timeout
+        options.command = commandLine(arguments)
         let migration = try await DockerImport(
             from: try source(arguments), to: session.engine, isLocal: !session.endpoint.isRemote, options: options
         ) { console.line(Terminal.harmlessLines($0)) }
         if isUndo {
-            try await confirm("Move \(options.names.joined(separator: ", ")) back to Docker?", arguments, session)
-            for name in options.names {
-                console.line("Returning \(name)")
+            let applications = try await migration.imported()
+            let loss = arguments.flag("discard-changes") ? ", without the data written since the switch" : ""
+            try await confirm(
+                "Move \(applications.flatMap(\.parts).joined(separator: ", ")) back to Docker\(loss)?", arguments,
+                session)
+            for (name, parts) in applications {
+                console.line(Terminal.harmless("Returning \(parts.joined(separator: ", "))"))
                 try await migration.undo(name, keepingChanges: !arguments.flag("discard-changes"))
             }
             return
@@ -66,10 +71,10 @@ enum ImportDocker: Command {
             "Import \(plan.ready.joined(separator: ", "))? Each is stopped for a short time.", arguments, session)
         for name in plan.ready {
             console.line("Importing \(Terminal.harmless(name))")
-            try await migration.run(name, undo: undoCommand(name, arguments))
+            try await migration.run(name)
         }
         console.line(
-            "Docker keeps its stopped services, containers and volumes. To go back: \(undoCommand("NAME", arguments))")
+            "Docker keeps its stopped services, containers and volumes. To go back: \(options.command) --undo NAME")
     }
 
     private static func source(_ arguments: Arguments) throws -> DockerSource {
@@ -86,11 +91,11 @@ enum ImportDocker: Command {
         return source
     }
 
-    private static func undoCommand(_ name: String, _ arguments: Arguments) -> String {
+    private static func commandLine(_ arguments: Arguments) -> String {
         let options = ["host", "context", "tls", "from", "node", "ssh-user"].flatMap { option in
             arguments.values(option).map { "--\(option) \($0.quotedForShell)" }
         }
-        return (["clusterctl import docker"] + options + ["--undo", name.quotedForShell]).joined(separator: " ")
+        return (["clusterctl import docker"] + options).joined(separator: " ")
     }
 
     /// Asks the user, unless they have given `--yes`.
