@@ -187,7 +187,7 @@ demo-down:
 
 # BIN names a folder with programs that are built already.
 run:
-	@$(DEPS) run $(if $(BIN),,build)
+	@$(DEPS) run $(if $(BIN),libraries,build)
 	@deploy/run/start --check
 ifeq ($(BIN),)
 	@echo 'building clusterd and clusterctl (the first time: over three minutes)'
