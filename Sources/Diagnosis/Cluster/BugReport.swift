@@ -27,12 +27,11 @@ package enum BugReport {
     /// The text of each file, by name. Lists that the daemon cannot give are left out.
     package static func files(of examination: Examination, engine: EngineClient) async throws -> [String: String] {
         var files = ["findings.json": try JSONValue(encoding: examination.findings).pretty]
-        var variables: [String] = []
+        var containers: [JSONValue] = []
         for (list, members) in keptMembers {
             guard let objects = try? await engine.fetch([JSONValue].self, [list]) else { continue }
             files["\(list).json"] = JSONValue.array(objects.map { keeping(members, of: $0) }).pretty
-            variables += objects.flatMap { $0["Spec"]?["TaskTemplate"]?["ContainerSpec"]?["Env"]?.array ?? [] }
-                .compactMap(\.text)
+            containers += objects.compactMap { ($0["Spec"]?["TaskTemplate"] ?? $0["Spec"])?["ContainerSpec"] }
         }
         let logs = await examination.examined.mapSideBySide { try await $0.examiner.log() }
         for (number, (node, log)) in zip(examination.examined, logs).enumerated() {
@@ -40,7 +39,7 @@ package enum BugReport {
             files["\(name).json"] = try JSONValue(encoding: node.report).pretty
             files["\(name).log"] = (try? log.get()) ?? "The node did not send its log."
         }
-        let redaction = Redaction(variables: variables)
+        let redaction = Redaction(variables: containers.flatMap { $0["Env"]?.array ?? [] }.compactMap(\.text))
         return files.mapValues { redaction.apply(to: $0) + "\n" }
     }
 
@@ -65,11 +64,12 @@ struct Redaction {
         self.values = values.filter { $0.count >= Self.shortestValue }.sorted { $0.count > $1.count }
     }
 
-    /// Also removes join tokens, unlock keys, and the logins and queries of URLs.
+    /// Also removes join tokens, unlock keys, the logins and queries of URLs, and the commands that runtimes quote in their errors.
     func apply(to text: String) -> String {
         var bytes = Array(text.utf8)
         for value in values { bytes.replace(value, with: Self.replacement.utf8) }
         return String(decoding: bytes, as: UTF8.self)
+            .replacing(#/(exec: |executable file `)[^\n]+/#) { "\($0.output.1)\(Self.replacement)" }
             .replacing(#/SWM(?:TKN|KEY)-1-[A-Za-z0-9+/=_-]+/#, with: Self.replacement)
             .replacing(#/://[^/\s@"]{1,500}@/#, with: "://\(Self.replacement)@")
             .replacing(#/(://[^\s?"]{1,500}\?)[^\s"]+/#) { "\($0.output.1)\(Self.replacement)" }
