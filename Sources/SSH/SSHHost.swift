@@ -5,6 +5,8 @@ package import Platform
 /// A host that is reached through the user's `ssh`, so that their keys, agent, known hosts and configuration apply.
 package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
     package static let scheme = "ssh://"
+    /// Without these, `ssh` would wait for hours for a host that has lost its power or its network.
+    static let timeLimits = ["-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"]
 
     package let user: String?
     /// A host name, an address, or an alias from the configuration of `ssh`.
@@ -58,7 +60,7 @@ package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
 
     /// Connects to the host's `clusterd` with a new run of `ssh`, which writes its own errors to standard error.
     package func connect(loop: EventLoop) throws -> SocketStream {
-        try Self.start(command(dialCommand), errors: STDERR_FILENO, loop: loop).stream
+        try Self.start(command(dialCommand, options: Self.timeLimits), errors: STDERR_FILENO, loop: loop).stream
     }
 
     static func start(_ command: ChildProcess.Command, errors: Int32?, loop: EventLoop) throws -> (

@@ -7,7 +7,6 @@ import Platform
 /// Its remote command reads standard input, so it also ends when this process is killed.
 final class SharedConnection: Sendable {
     private enum Limits {
-        static let connectSeconds = 15
         /// Bytes that a login script may print before the greeting.
         static let noise = 64 << 10
     }
@@ -25,10 +24,8 @@ final class SharedConnection: Sendable {
 
     private static let greeting = "martlet-ready"
     /// A configuration may ask for forwarded ports or a command in every session.
-    private static let commonOptions = [
-        "ConnectTimeout=\(Limits.connectSeconds)", "ServerAliveInterval=10", "ClearAllForwardings=yes",
-        "RemoteCommand=none",
-    ].flatMap { ["-o", $0] }
+    private static let commonOptions =
+        SSHHost.timeLimits + ["-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"]
 
     private let folder: String
     private let stream: SocketStream

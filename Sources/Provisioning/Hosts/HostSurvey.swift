@@ -15,6 +15,8 @@ struct HostSurvey: Sendable, Equatable {
         . /etc/os-release
         echo "system $PRETTY_NAME"
         [ "${IMAGE_ID:-}" != martlet ] || echo "image $IMAGE_VERSION"
+        echo "name $(uname -n)"
+        ! version=$(dpkg-query -W -f '${Version}' martlet 2>/dev/null) || echo "package $version"
         echo "machine $(uname -m)"
         echo "kernel $(uname -r)"
         echo "boot $(cat /proc/sys/kernel/random/boot_id)"
@@ -52,6 +54,8 @@ struct HostSurvey: Sendable, Equatable {
     var system: String { values["system"]?.last ?? "unknown system" }
     /// The version of Martlet's OS image, if the host runs it.
     var imageVersion: String? { values["image"]?.last }
+    /// The version of the OS image or of the Debian package; nil for other installations.
+    var version: String? { imageVersion ?? values["package"]?.last }
     /// The architecture, as `uname -m` prints it.
     var machine: String { values["machine"]?.last ?? "" }
     /// Changes at each boot.
@@ -65,6 +69,9 @@ struct HostSurvey: Sendable, Equatable {
     var udpPorts: Set<UInt16> { ports("udp") }
     /// Whether Docker's port for gossip is open, as on every node of a swarm.
     var isInSwarm: Bool { tcpPorts.contains(7946) }
+
+    /// Whether both surveys come from one host. The names tell apart system containers that share a kernel.
+    func isSameHost(as other: HostSurvey) -> Bool { bootID == other.bootID && values["name"] == other.values["name"] }
 
     private func ports(_ transport: String) -> Set<UInt16> {
         Set((values[transport] ?? []).compactMap { UInt16($0, radix: 16) })

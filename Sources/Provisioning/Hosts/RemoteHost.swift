@@ -41,9 +41,9 @@ struct RemoteHost: Sendable {
 
     /// Makes sure that this is the host of `node`, whose label or address may be outdated.
     func confirm(isHostOf node: Node) async throws {
-        // The folder also identifies a host whose daemon is of an earlier release, or has stopped.
+        // The files also identify a host whose daemon is of an earlier release, or has stopped.
         let script = #"""
-            [ -d "/run/clusterd/netns/$1" ] ||
+            [ -d "/run/clusterd/netns/$1" ] || grep -qs "\"nodeID\" *: *\"$1\"" /var/lib/clusterd/identity.json ||
                 clusterctl --host unix:///run/clusterd/clusterd.sock info --format '{{.Swarm.NodeID}}' | grep -qxF -- "$1"
             """#
         guard try await !login.run(script, [node.id]).status.isSuccess else { return }

@@ -22,6 +22,13 @@ package enum CloudInit {
             let arguments = repository.scriptArguments.map(\.quotedForShell).joined(separator: " ")
             script.append("base64 -d \(folder)/key | sh \(folder)/install \(arguments)")
         }
+        // All nodes use one port, as with `node add`, so that one rule of a firewall serves them.
+        if let setting = managers.first.flatMap({ SocketAddress.parse($0)?.port }).flatMap(PortPlan.setting) {
+            script += [
+                "conf=/etc/martlet/clusterd.conf",
+                "grep -q '^ *listen-addr' $conf || { printf '\\n\(setting)\\n' >>$conf; systemctl try-restart clusterd; }",
+            ]
+        }
         script += [
             "systemctl start clusterd",
             "for attempt in $(seq \(attempts)); do",

@@ -41,9 +41,14 @@ package struct PortPlan: Sendable, Equatable {
             hint: "Run 'ss -lnp' there to find the program. Nothing was changed.")
     }
 
+    /// The line of `clusterd.conf` for a cluster port; nil for the usual port.
+    static func setting(clusterPort: UInt16) -> String? {
+        clusterPort == usualCluster ? nil : "listen-addr = 0.0.0.0:\(clusterPort)"
+    }
+
     /// The lines that a host's `clusterd.conf` needs.
     static func settings(for host: HostSurvey, clusterPort: UInt16) -> [String] {
-        var lines = clusterPort == usualCluster ? [] : ["listen-addr = 0.0.0.0:\(clusterPort)"]
+        var lines = setting(clusterPort: clusterPort).map { [$0] } ?? []
         // A running daemon has port 8500 itself.
         guard !host.isRunning else { return lines }
         if host.tcpPorts.contains(8500) { lines.append("discovery-addr = 127.0.0.1:18500") }

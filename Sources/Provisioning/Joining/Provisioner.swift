@@ -109,7 +109,9 @@ package struct Provisioner: Sendable {
         let obstacles = hosts.flatMap { host in
             let software =
                 installs(on: host.survey) || !host.survey.isInstalled ? software.obstacle(on: host.survey) : nil
-            return (host.survey.obstacles + [software].compactMap(\.self)).map { "\(host.name): \($0)." }
+            let twin = hosts.prefix { $0.name != host.name }.first { $0.survey.isSameHost(as: host.survey) }
+                .map { "it is the same host as \($0.name). Name it once" }
+            return (host.survey.obstacles + [software, twin].compactMap(\.self)).map { "\(host.name): \($0)." }
         }
         guard obstacles.isEmpty else { throw Failure(obstacles.joined(separator: "\n"), hint: "Nothing was changed.") }
         return hosts
@@ -242,6 +244,10 @@ package struct Provisioner: Sendable {
             }
             progress.show(host.name, "ready as the \(node.spec.role.rawValue) \(node.displayName)")
         }.allValues(hint: Self.resumeHint)
-        return try await cluster.nodes()
+        let nodes = try await cluster.nodes()
+        if nodes.count(where: { $0.managerStatus != nil }) == 2 {
+            progress.warning("the cluster has two managers, and loses its leader if either fails. Add a third one")
+        }
+        return nodes
     }
 }

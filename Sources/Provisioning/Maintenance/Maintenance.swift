@@ -32,13 +32,21 @@ package struct Maintenance: Sendable {
     }
 
     /// Installs a new version on the nodes. Their containers keep running, except on hosts that reboot into a new image.
-    package func upgrade(_ nodes: [Node], to software: Software) async throws {
+    ///
+    /// - Returns: false if all nodes had that version already.
+    package func upgrade(_ nodes: [Node], to software: Software) async throws -> Bool {
         let obstacle = { @Sendable (host: HostSurvey) -> String? in
             if case .onHost = software, host.imageVersion != nil {
                 return "it runs Martlet's OS image. Use --image URL"
             }
             if case .image = software, let reason = Self.ownHostObstacle(host) { return reason }
             return software.obstacle(on: host)
+        }
+        var hasChanged = false
+        let result = { (version: String, host: RemoteHost) -> String in
+            guard version != host.survey.version else { return "already runs \(version)" }
+            hasChanged = true
+            return "runs \(version)"
         }
         try await visit(nodes, unless: obstacle) { node, host, unlockKey in
             guard case .image = software else {
@@ -47,21 +55,22 @@ package struct Maintenance: Sendable {
                 let version = try await software.install(on: host)
                 if !host.survey.isRunning { _ = try await host.login.run("systemctl start clusterd") }
                 try await waitForReturn(of: node, on: host, unlockKey: unlockKey)
-                return "runs \(version)"
+                return result(version, host)
             }
             progress.show(node.displayName, "downloading the image")
             let version = try await software.install(on: host)
             guard version != host.survey.imageVersion else {
                 try await activate(node)
-                return "runs \(version)"
+                return result(version, host)
             }
             let running = try await reboot(node, on: host, unlockKey: unlockKey).imageVersion
             guard running == version else {
                 throw Failure(
                     "version \(version) did not come up, and the host has returned to \(running ?? "its former image")")
             }
-            return "runs \(version)"
+            return result(version, host)
         }
+        return hasChanged
     }
 
     /// Drains each node, reboots its host and activates it again. Volumes stay where they are.

@@ -20,6 +20,8 @@ enum InstallScripts {
 
             receive "$1" martlet.deb
             [ "$(dpkg-deb -f "$work/martlet.deb" Package)" = martlet ] || fail "the file is not the package martlet"
+            new=$(dpkg-deb -f "$work/martlet.deb" Version) old=$(dpkg-query -W -f '${Version}' martlet 2>/dev/null || true)
+            dpkg --compare-versions "$new" ge "$old" || refuse_downgrade
             install_with_apt "$work/martlet.deb"
             """#
 
@@ -29,6 +31,8 @@ enum InstallScripts {
 
             receive "$1" martlet.tar.gz
             tar -xzf "$work/martlet.tar.gz" -C "$work" --strip-components=1
+            new=$("$work/files/usr/local/sbin/clusterd" --version 2>/dev/null || true) old=$(clusterd --version 2>/dev/null || true)
+            printf '%s\n' "$old" "${new:-$old}" | sort -CV || refuse_downgrade
             logged sh "$work/install.sh"
             if grep 'clusterd needs' "$work/log" >&2; then exit 1; fi
             version=$(clusterd --version)
@@ -36,12 +40,15 @@ enum InstallScripts {
             """#
 
     private static let common = #"""
-        work=$(mktemp -d /var/tmp/martlet.XXXXXX)
+        # A power cut leaves the folder of its installation behind.
+        find /var/tmp -maxdepth 1 -name 'martlet-install.*' -user root -mmin +60 -exec rm -rf {} +
+        work=$(mktemp -d /var/tmp/martlet-install.XXXXXX)
         trap 'rm -rf "$work"' EXIT
         fail() { echo "$1" >&2; exit 1; }
+        refuse_downgrade() { fail "$new is older than the installed $old, and there is no downgrade"; }
         receive() {
             chmod 755 "$work"
-            cat >"$work/$2"
+            cat >"$work/$2" || fail "cannot store the file in /var/tmp"
             echo "$1  $work/$2" | sha256sum -c --status || fail "the file did not arrive whole"
         }
         # Output goes to a file, so that a lost connection does not end dpkg halfway.
@@ -56,6 +63,8 @@ enum InstallScripts {
             if [ "$1" = martlet ] && [ -e $own ]; then
                 logged apt-get update -q --error-on=any --no-list-cleanup -o Dir::Etc::SourceList=$own -o Dir::Etc::SourceParts=-
             fi
+            [ "$1" != martlet ] || [ -n "$(apt-cache madison martlet)" ] ||
+                fail "no apt source of this host has martlet. Use --package FILE or --repository URL"
             logged apt-get install -y -q --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold "$1"
             # The package does not restart the daemon if it was installed before, or if the host forbids that.
             daemon=$(systemctl show -p MainPID --value clusterd)

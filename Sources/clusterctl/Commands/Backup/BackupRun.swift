@@ -44,7 +44,7 @@ enum BackupRun: Command {
         guard backup.phase == .done else { throw Failure("the backup \(backup.id) has failed:\(failures)") }
         guard failures.isEmpty else { throw Failure("the backup \(backup.id) has saved all but these:\(failures)") }
         session.console.line(
-            "backup \(backup.id) made: \(backup.volumes) volume\(backup.volumes == 1 ? "" : "s"), \(ByteSize.decimal(backup.size))"
+            "backup \(backup.id) made: \(backup.volumes.of("volume")), \(ByteSize.decimal(backup.size))"
         )
     }
 }

@@ -22,7 +22,9 @@ enum ClusterUpgrade: Command {
             try HostArguments.software(arguments), try HostArguments.maintenance(arguments, in: session)
         )
         let nodes = try await HostArguments.nodes(arguments, in: session)
-        try await maintenance.upgrade(nodes, to: software)
+        guard try await maintenance.upgrade(nodes, to: software) else {
+            return session.console.line("Nothing was upgraded: the nodes already run the version that is offered.")
+        }
         session.console.line("The upgrade is complete: \(HostArguments.summary(of: nodes)).")
     }
 }

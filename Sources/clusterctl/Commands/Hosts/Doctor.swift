@@ -58,11 +58,10 @@ enum Doctor: Command {
         let blocks = findings.map {
             "\($0.severity.rawValue.firstUppercased) on \(Terminal.harmlessLines($0.text))\n\n"
         }
-        let count = { (number: Int, noun: String) in "\(number) \(noun)\(number == 1 ? "" : "s")" }
         let errors = findings.count { $0.severity == .error }
         let result =
-            findings.isEmpty ? "no problems" : "\(count(errors, "error")), \(count(findings.count - errors, "warning"))"
-        return blocks.joined() + "Checked \(count(nodes, "node")): \(result).\n"
+            findings.isEmpty ? "no problems" : "\(errors.of("error")), \((findings.count - errors).of("warning"))"
+        return blocks.joined() + "Checked \(nodes.of("node")): \(result).\n"
     }
 
     private static func write(_ files: [String: String], to path: String) async throws {

@@ -37,6 +37,9 @@ enum HostArguments {
     static func addresses(_ arguments: Arguments) throws(UsageError) -> [SSHHost] {
         var hosts: [SSHHost] = []
         for text in arguments.positionals {
+            guard !text.hasSuffix(".deb"), !text.hasSuffix(".tar.gz") else {
+                throw arguments.usage("\(text) is a package, not a host. Each package needs its own --package")
+            }
             guard let host = SSHHost(text), host.socket == nil else {
                 throw arguments.usage("HOST must be [USER@]HOST[:PORT], not '\(text)'")
             }
@@ -100,8 +103,7 @@ enum HostArguments {
 
     /// `3 nodes, 1 manager`
     static func summary(of nodes: [Node]) -> String {
-        let managers = nodes.count { $0.managerStatus != nil }
-        return "\(nodes.count) node\(nodes.count == 1 ? "" : "s"), \(managers) manager\(managers == 1 ? "" : "s")"
+        nodes.count.of("node") + ", " + nodes.count { $0.managerStatus != nil }.of("manager")
     }
 
     private static func progress(_ session: Session) -> HostProgress {

@@ -1,5 +1,3 @@
-import APIClient
-import Model
 import Provisioning
 
 /// Reboots the hosts of nodes.
@@ -15,6 +13,6 @@ enum NodeReboot: Command {
         let maintenance = try HostArguments.maintenance(arguments, in: session)
         let nodes = try await HostArguments.nodes(arguments, in: session)
         try await maintenance.reboot(nodes)
-        for node in nodes { session.console.line(node.displayName) }
+        session.console.line("Rebooted \(nodes.count.of("node")).")
     }
 }

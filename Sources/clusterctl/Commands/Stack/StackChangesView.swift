@@ -43,7 +43,7 @@ enum StackChangesView {
         if let member = spec.group {
             words.append("\(member.role == .beside ? "beside" : "before") \(member.service)")
         } else if let replicas = spec.mode?.replicated?.replicas {
-            words.append("\(replicas) replica\(replicas == 1 ? "" : "s")")
+            words.append(replicas.of("replica"))
         } else {
             words.append(Service(id: "", createdAt: .zero, spec: spec).modeText)
         }

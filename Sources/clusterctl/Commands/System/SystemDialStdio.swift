@@ -1,3 +1,4 @@
+import APIClient
 import DockerAPI
 import HTTP
 import Platform
@@ -19,7 +20,13 @@ enum SystemDialStdio: Command {
         do {
             stream = try await HTTPClient.connect(
                 to: address, loop: try EventLoop(name: "dial"), limits: HTTPClientLimits())
-        } catch { throw endpoint.unreachable(error, .get, isSecured: false) }
+        } catch {
+            // The user reads this on another machine.
+            var failure = endpoint.unreachable(error, .get, isSecured: false)
+            let host = (try? Files.readText("/proc/sys/kernel/hostname"))?.trimmed ?? "the remote host"
+            failure.message = "on \(host): \(failure.message)"
+            throw failure
+        }
         _ = try await ContainerStream(stream: stream, isFramed: false).run(
             session.input, keys: .none, to: session.console)
     }
