@@ -15,6 +15,7 @@ import { LogFeed, MOST_LINES } from './feed.js';
 
 /** As in `.log-line`. */
 const LINE_HEIGHT = 20;
+const UPWARD_KEYS = ['Home', 'PageUp', 'ArrowUp'];
 const SOURCE_COLOURS = ['blue', 'magenta', 'cyan', 'green', 'yellow'];
 /** @type {[string, string][]} */
 const RANGES = [
@@ -64,6 +65,7 @@ class LogPane {
       h('div.log.card', {
         key: 'log', tabindex: 0, role: 'region', 'aria-label': 'Log',
         onscroll: (/** @type {{target: Element}} */ { target }) => this.scrolled(target),
+        onkeydown: (/** @type {KeyboardEvent} */ event) => this.keyPressed(event),
       },
       h('div.log-lines', { style: size }, lines.slice(start, end).map((line) => lineView(line, wanted))),
       !lines.length && h('p.empty.loading', emptyText(Boolean(text)))),
@@ -96,6 +98,15 @@ class LogPane {
     if (log.scrollTop > this.scrollTop && isAtEnd) this.setPaused(false);
     if (log.scrollTop !== this.scrollTop) redraw();
     this.scrollTop = log.scrollTop;
+  }
+
+  /**
+   * Pauses before a key scrolls up. The browser animates that scroll, and following would make it stop short.
+   * @param {KeyboardEvent} event
+   */
+  keyPressed({ key, shiftKey }) {
+    const scrollsUp = UPWARD_KEYS.includes(key) || (key === ' ' && shiftKey);
+    if (scrollsUp && this.scrollTop > 0) this.setPaused(true);
   }
 
   /** @param {boolean} isPaused */
