@@ -51,3 +51,16 @@ class LogTests(PageTest):
         self.inspect("terminal")
         self.page.keyboard.press("Control+d")
         expect(self.main.get_by_role("status")).to_have_text("The shell has ended")
+
+    def test_keys_typed_into_a_disconnected_terminal_are_not_shortcuts(self):
+        self.open("services/shop_redis")
+        self.main.get_by_role("link", name="Terminal").click()
+        expect(self.main.get_by_role("status")).to_have_text("Connected")
+        self.dashboard.process.kill()
+        expect(self.main.get_by_role("status")).to_have_text("The connection was lost")
+        self.page.keyboard.type("echo 1\n")
+        expect(self.page).to_have_url(re.compile("/terminal$"))
+        field = self.main.locator("textarea")
+        expect(field).to_be_focused()
+        self.page.keyboard.press("Tab")
+        expect(field).not_to_be_focused()

@@ -18,6 +18,7 @@ declare class Terminal {
   write(text: string): void;
   resize(columns: number, rows: number): void;
   focus(): void;
+  attachCustomKeyEventHandler(handler: (event: KeyboardEvent) => boolean): void;
   dispose(): void;
   on(event: 'data', listener: (text: string) => void): void;
   onData?(listener: (text: string) => void): void;

@@ -10,6 +10,8 @@ import { errorText } from '../ui/format.js';
 import { button, status } from '../ui/parts.js';
 
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash || exec sh'];
+/** The code of a WebSocket that ended without a close frame (RFC 6455, section 7.4.1). */
+const ABNORMAL_CLOSURE = 1006;
 
 /** @type {Promise<unknown> | undefined} */
 let library;
@@ -74,8 +76,15 @@ class Shell {
       resizes.observe(this.element);
     }, { once: true });
     socket.onmessage = ({ data }) => terminal.write(decoder.decode(data, { stream: true }));
-    socket.onclose = () => {
+    socket.onclose = ({ code }) => {
       resizes.disconnect();
+      // The browser handles all keys from now on, so that Tab leaves the terminal.
+      terminal.attachCustomKeyEventHandler(() => false);
+      if (code === ABNORMAL_CLOSURE) {
+        // The user may still be typing. The focus stays here, or those keys would act as the page's shortcuts.
+        this.report('bad', 'the connection was lost');
+        return;
+      }
       this.report('idle', 'the shell has ended');
       if (this.element.contains(document.activeElement)) document.querySelector('main')?.focus();
     };
