@@ -20,7 +20,7 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -44,6 +44,7 @@ help:
 	@echo 'make bench-deploy   git push and rollback of the example shop, beside docker-compose; large stacks'
 	@echo 'make bench-dashboard   the page in Chromium: first picture, delay of changes, idle pages'
 	@echo 'make bench-provision   three empty hosts to a cluster, through ssh'
+	@echo 'make bench-isolation   the cost of network policies and of user namespaces'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
@@ -162,6 +163,10 @@ bench-dashboard: release
 bench-provision: release
 	@$(DEPS) package long
 	deploy/bench/provision
+
+bench-isolation: release
+	@$(DEPS) bench
+	deploy/bench/isolation
 
 bench-catalog: release
 	@$(DEPS) bench

@@ -48,12 +48,12 @@ let package = Package(
     ],
     targets: [
         // Executables: parse, build, run.
-        executable("clusterd", on: ["Daemon", "Volumes", "Names", "Model", "Platform"]),
+        executable("clusterd", on: ["Daemon", "Volumes", "Names", "Overlay", "Model", "Platform"]),
         executable(
             "clusterctl",
             on: [
                 "Dashboard", "Migration", "Provisioning", "Diagnosis", "SSH", "Stacks", "APIClient", "Compose",
-                "Routes", "Model",
+                "Policies", "Routes", "Model",
                 "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
 
@@ -64,14 +64,16 @@ let package = Package(
                 "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Stacks", "Compose", "Raft", "Discovery",
                 "Dashboard", "Diagnosis", "Engine", "Access",
                 "Images",
-                "Names", "Overlay", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform", "CArchive",
+                "Names", "Overlay", "Store", "Policies", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
+                "CArchive",
             ]),
 
         // The two sides of the dispatcher protocol; neither imports the other.
         floor(
             "Manager",
             on: [
-                "Proxy", "Stacks", "Scheduler", "APIClient", "Compose", "Access", "Overlay", "Routes", "Store", "HTTP",
+                "Proxy", "Stacks", "Scheduler", "APIClient", "Compose", "Access", "Overlay", "Routes", "Store",
+                "Policies", "HTTP",
                 "Model", "DockerAPI", "Channels", "Transfers",
                 "Platform",
             ]),
@@ -104,7 +106,7 @@ let package = Package(
 
         // Each usable and testable alone; none imports another.
         floor("Raft", on: ["Platform"]),
-        floor("Scheduler", on: ["Model", "Platform"]),
+        floor("Scheduler", on: ["Model", "DockerAPI", "Platform"]),
         floor("Discovery", on: ["Access", "Store", "HTTP", "Transfers", "Model", "DockerAPI", "Platform", "CLinux"]),
         floor(
             "Engine",
@@ -113,15 +115,18 @@ let package = Package(
                 "YAML", "Platform", "CLinux",
             ]),
         floor("APIClient", on: ["Routes", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
-        floor("Compose", on: ["Routes", "Model", "DockerAPI", "YAML", "Platform"]),
+        floor("Compose", on: ["Policies", "Routes", "Model", "DockerAPI", "YAML", "Platform"]),
 
         // Rights of routes; replicated tables and change feed; images; networks; names; the labels that give services host names.
         floor("Access", on: ["HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Store", on: ["Model", "Platform"]),
         floor("Images", on: ["DockerAPI", "Transfers", "Platform", "CArchive", "CCurl", "CLinux"]),
-        floor("Overlay", on: ["Model", "Platform", "CLinux"]),
+        floor("Overlay", on: ["Policies", "Model", "Platform", "CLinux"]),
         floor("Names", on: ["Platform"]),
         floor("Routes", on: ["Model", "DockerAPI", "Platform"]),
+
+        // The meaning of network policies, for managers and nodes alike.
+        floor("Policies", on: ["Model", "Platform"]),
 
         // HTTP/1.1; calls over HTTP/2; the cluster's objects; what both halves of the Engine API share.
         floor("HTTP", on: ["Channels", "Platform"]),
@@ -171,7 +176,8 @@ let package = Package(
         tests("RaftTests", of: ["Raft", "Platform", "RaftSimulation", "raft-simulate"], besides: ["Scenarios"]),
         tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
         tests("DiscoveryTests", of: ["Discovery", "Store", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
-        tests("OverlayTests", of: ["Overlay", "Model", "Platform", "CLinux"]),
+        tests("PoliciesTests", of: ["Policies", "Model", "Platform"]),
+        tests("OverlayTests", of: ["Overlay", "Policies", "Model", "Platform", "CLinux"]),
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
@@ -221,7 +227,8 @@ let package = Package(
             "ManagerTests",
             of: [
                 "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
-                "Proxy", "Volumes", "Stacks", "APIClient", "Compose", "HTTP", "Model", "DockerAPI", "Channels",
+                "Policies", "Proxy", "Volumes", "Stacks", "APIClient", "Compose", "HTTP", "Model", "DockerAPI",
+                "Channels",
                 "Transfers", "Platform",
             ]),
         tests(

@@ -56,6 +56,13 @@ package struct BuildRequest: Sendable {
         return outline.reach
     }
 
+    /// Refuses a build that would reach the node, and gives its steps the isolation that the caller's token requires.
+    mutating func confine(within limit: ReachLimit) throws {
+        try limit.check(reach)
+        // A user namespace cannot have the host's network, and builds have no option to leave it.
+        settings.options.apply(options.allowsHostNetwork ? Isolation(userNamespace: "host") : limit.isolation)
+    }
+
     /// The client's login at the registry of an image.
     func credentials(for image: ImageReference) async -> RegistryCredentials? {
         let names = image.domain == "docker.io" ? ["https://index.docker.io/v1/", "docker.io"] : [image.domain]

@@ -18,6 +18,10 @@ public struct NodeEngine: Sendable {
         public var runDirectory: String
         /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
         public var runtime: String?
+        /// Whether containers get a user namespace unless they opt out.
+        public var requiresUserNamespace = false
+        /// How the process is started that serves published ports on IPv6; nil for none.
+        public var relay: RelayLaunch?
         public var conmon = "conmon"
         /// The paths of the daemon's own sockets, which containers may mount.
         public var apiSockets: [String] = []
@@ -84,6 +88,7 @@ public struct NodeEngine: Sendable {
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
             cgroupParent: configuration.cgroupParent)
         engine.runtime = configuration.runtime
+        engine.requiresUserNamespace = configuration.requiresUserNamespace
         engine.volumeDrivers = configuration.volumeDrivers
         engine.conmon = configuration.conmon
         engine.apiSockets = configuration.apiSockets
@@ -107,7 +112,7 @@ public struct NodeEngine: Sendable {
             BridgeConfiguration(
                 engineID: configuration.engineID, runDirectory: configuration.runDirectory,
                 hostNamespace: configuration.hostNamespace, pools: configuration.addressPools,
-                nameServers: configuration.nameServers))
+                nameServers: configuration.nameServers, relayLaunch: configuration.relay))
         return try LocalNetworks(
             path: configuration.dataDirectory + "/networks.json", bridges: bridges, resolver: resolver,
             launch: configuration.resolver, loop: loop)

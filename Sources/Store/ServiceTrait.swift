@@ -7,6 +7,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     case dottedName
     /// It runs beside or before another service.
     case groupMember
+    case networkPolicy
 
     static let index = "trait"
 
@@ -17,6 +18,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .ports: service.endpoint.ports?.isEmpty == false || service.spec.endpointSpec?.ports?.isEmpty == false
         case .dottedName: service.name?.utf8.contains(UInt8(ascii: ".")) == true
         case .groupMember: service.spec.group != nil
+        case .networkPolicy: service.spec.hasPolicyLabels
         }
     }
 }

@@ -6,6 +6,7 @@ enum Floors {
         ["Channels", "Transfers", "DockerAPI", "YAML"],
         ["HTTP", "GRPC", "Model"],
         ["Access", "Store", "Images", "Overlay", "Names", "Routes"],
+        ["Policies"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
         ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH", "Diagnosis"],
         ["Manager", "Agent", "Dashboard", "Provisioning", "Migration"],

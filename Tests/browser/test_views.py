@@ -11,6 +11,14 @@ MARKUP = "<img src=x onerror=alert(1)>"
 
 
 class ViewTests(PageTest):
+    def test_denied_connections_appear_on_the_page_of_the_service(self):
+        gateway = "$(ip route | awk '/^default/ { print $3 }')"
+        self.deploy("closed", "--label", "martlet.allow.to=none",
+                    script=f"trap exit TERM; while sleep 1; do nc {gateway} 5432; done")
+        self.open("services/closed", "closed")
+        expect(self.main.get_by_role("row").filter(has_text="5432")).to_contain_text("denied")
+        self.inspect("denied-connections")
+
     def test_each_view_shows_the_shop(self):
         ctl("kv", "put", "shop/colour", "blue")
         ctl("config", "create", "greeting", "-", stdin="hello, config")

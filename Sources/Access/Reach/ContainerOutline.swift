@@ -23,6 +23,8 @@ public struct ContainerOutline: Sendable {
     /// Whether a hook or an `exec` runs with all privileges.
     public var hasPrivilegedCommand = false
     public var logOptions: [String: String] = [:]
+    /// The isolation that the caller's token or the node requires.
+    public var requiredIsolation = Isolation()
 
     public init() {}
 
@@ -39,6 +41,7 @@ public struct ContainerOutline: Sendable {
         if isOnHostNetwork { reach.append(.hostNetwork) }
         if options.reachesHost { reach.append(.hostOptions) }
         if Capabilities.exceedDefaults(addedCapabilities) { reach.append(.capabilities) }
+        if !Isolation(options).satisfies(requiredIsolation) { reach.append(.withoutIsolation(requiredIsolation)) }
         if hasPrivilegedCommand { reach.append(.privilegedCommand) }
         for (name, value) in logOptions.sorted(by: { $0.key < $1.key }) {
             guard Self.logFiles.contains(name) || name.hasSuffix("-address") && Self.isOnNode(address: value) else {

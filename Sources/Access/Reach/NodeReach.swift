@@ -1,3 +1,5 @@
+public import DockerAPI
+
 /// A way from a container to its node. Whoever controls a container with one must be trusted with the node.
 public enum NodeReach: Sendable, Equatable, CustomStringConvertible {
     /// A bind mount.
@@ -9,6 +11,8 @@ public enum NodeReach: Sendable, Equatable, CustomStringConvertible {
     case network(ofContainer: String)
     /// See `HostOptions.reachesHost`.
     case hostOptions
+    /// Less isolation than a token or a node requires.
+    case withoutIsolation(Isolation)
     case capabilities
     case privilegedCommand
     /// A log option that makes the daemon open a socket or file of the node.
@@ -21,6 +25,7 @@ public enum NodeReach: Sendable, Equatable, CustomStringConvertible {
         case .hostNetwork: "the node's network"
         case .network(let container): "the network of container \(container.prefix(200))"
         case .hostOptions: "the node's devices, namespaces or privileges"
+        case .withoutIsolation(let required): "containers without \(required)"
         case .capabilities: "added capabilities"
         case .privilegedCommand: "privileged commands"
         case .logOption(let name, let value): "the log option \(name)=\(value.prefix(200))"

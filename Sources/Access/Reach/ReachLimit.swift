@@ -1,4 +1,6 @@
+public import DockerAPI
 public import HTTP
+import Platform
 
 /// Keeps a caller without `admin` from reaching the node. The gate puts the limit into the request, because only the handler knows the
 /// container as it will run, and the handler may be on another node.
@@ -6,15 +8,26 @@ public struct ReachLimit: Sendable {
     /// The header that carries the limit. Its value says what the caller lacks, such as `token ci lacks admin of container`.
     public static let field = "X-Martlet-Reach-Limit"
 
+    /// The header that carries `isolation`, as its labels.
+    public static let isolationField = "X-Martlet-Isolation"
     /// For callers that may reach the node, and for tasks, which the leader has checked.
-    public static let unlimited = ReachLimit(lack: nil)
+    public static let unlimited = ReachLimit(lack: nil, isolation: Isolation())
 
     private let lack: String?
+    /// The isolation that the caller's token requires.
+    public let isolation: Isolation
 
-    private init(lack: String?) { self.lack = lack }
+    private init(lack: String?, isolation: Isolation) { (self.lack, self.isolation) = (lack, isolation) }
 
     /// The limit of a request that has passed the gate.
-    public init(_ request: HTTPRequest) { self.init(lack: request.headers[Self.field]) }
+    public init(_ request: HTTPRequest) {
+        var labels: [String: String] = [:]
+        for word in request.headers[Self.isolationField]?.words ?? [] {
+            let (key, value) = word.cut(byte: "=")
+            labels[String(key)] = value.map(String.init)
+        }
+        self.init(lack: request.headers[Self.field], isolation: Isolation(labels: labels))
+    }
 
     /// Refuses any reach if the caller is limited.
     ///

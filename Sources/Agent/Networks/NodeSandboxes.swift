@@ -45,7 +45,7 @@ public actor NodeSandboxes: TaskNetworking {
             return ContainerNetwork(
                 namespacePath: handle.path, hosts: Self.hosts(task, handle), resolverConfiguration: "")
         }
-        let handle = try await network.attachSandbox(task.id, attachments: attachments)
+        let handle = try await network.attachSandbox(task.id, ofService: task.serviceID, attachments: attachments)
         let settings = task.spec.containerSpec?.dnsConfig
         let servers = settings?.nameservers ?? []
         let registration = SandboxRegistration(

@@ -30,6 +30,10 @@ extension ContainerSpecification {
         }
         imageVolumeUse = VolumeUse(nil, of: task)
         volumeOwner = task.passesAnonymousVolumes ? task.slotName : nil
+        // Any team can use the name of a stack.
+        usersOwner =
+            task.labels?[StackLabel.name].map { "stack \($0) \(task.volumeLimit?.team.description ?? "")" }
+            ?? task.serviceID
         files = spec.files.map(ContainerFile.init)
         if let resources = task.spec.resources?.limits {
             limits = ContainerLimits(

@@ -32,7 +32,7 @@ extension BuildRequest {
         options.arguments = try Self.object(query, "buildargs", of: String?.self).compactMapValues(\.self)
         try readSettings(query)
         options.allowsHostNetwork = settings.configuration.networkMode == "host"
-        try ReachLimit(request).check(reach)
+        try confine(within: ReachLimit(request))
         if let text = request.headers["X-Registry-Config"], !text.isEmpty {
             // Base64 for URLs.
             let plain = text.utf8.map { $0 == 0x2D ? 0x2B : $0 == 0x5F ? 0x2F : $0 }

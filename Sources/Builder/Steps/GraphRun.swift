@@ -255,7 +255,9 @@ final class GraphRun: Sendable {
         // Always in the same order: two steps never wait for each other.
         for name in locked.sorted() { await cache.locks.enter(name) }
         defer { for name in locked { cache.locks.leave(name) } }
-        let mounts = StepMounts(folder: folder, cache: cache, agents: surroundings.agents, loop: node.loop)
+        let mounts = StepMounts(
+            folder: folder, cache: cache, agents: surroundings.agents,
+            users: node.containers.buildUsers(surroundings.settings.options), loop: node.loop)
         defer { mounts.release() }
         for mount in action.mounts {
             guard try await isGiven(mount) else { continue }

@@ -68,15 +68,17 @@ struct RunStep: Sendable {
     ) async throws -> ImageStore.StepLayer? {
         let (id, paths) = (specification.id, engine.fileSystem(of: specification.id))
         let targets = specification.mounts.map(\.target) + specification.files.compactMap(\.path)
-        let volumes = action.volumes
+        let (volumes, users) = (action.volumes, engine.buildUsers(settings.options))
         // To its end, cancelled or not: half a start is hard to take back.
         let (stubs, copyOutput) = try await Task {
             _ = try await engine.create(specification)
             let stubs = try await runOnThread(named: "build") {
                 let stubs = try MountStubs(targets, in: paths.root)
                 let tree = try FileTree(paths.root)
+                let root = users?.root ?? 0
+                try users?.ownNewFiles()
                 // One that cannot be made is of no use to the command either, which says so.
-                for path in volumes { _ = try? tree.directory(FileTree.names(path.utf8)[...]) }
+                for path in volumes { _ = try? tree.directory(FileTree.names(path.utf8)[...], owner: (root, root)) }
                 return stubs
             }
             let copyOutput = try await engine.subscribeToOutput(of: id)

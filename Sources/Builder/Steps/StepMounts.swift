@@ -19,12 +19,15 @@ final class StepMounts: Sendable {
 
     private let agents: (any BuildAgents)?
     private let loop: EventLoop
+    /// The users of the step's container.
+    private let users: UserRange?
 
-    init(folder: StepFolder, cache: BuildCache, agents: (any BuildAgents)?, loop: EventLoop) {
+    init(folder: StepFolder, cache: BuildCache, agents: (any BuildAgents)?, users: UserRange?, loop: EventLoop) {
         self.folder = folder
         self.cache = cache
         self.agents = agents
         self.loop = loop
+        self.users = users
     }
 
     var all: [ContainerMount] { state.withLock { $0.all } }
@@ -69,7 +72,7 @@ final class StepMounts: Sendable {
                 // What is written there is thrown away.
                 let place = "\(folder.path)/mount-\(state.withLock { $0.all.count })"
                 let root = TemporaryRoot(mount.files == .context ? LayerDirectories(folder: context) : lower, in: place)
-                try root.mount()
+                try root.mount(for: users)
                 state.withLock { $0.roots.append(root) }
                 top = root.path
             }

@@ -197,6 +197,18 @@ static inline int cl_clone_mount(const char *path) { return (int)syscall(SYS_ope
 static inline int cl_attach_mount(int mount, const char *target) {
     return (int)syscall(SYS_move_mount, mount, "", AT_FDCWD, target, 0x04 | 0x10);
 }
+// Maps the owners of such a mount's files through a user namespace: mount_setattr(2) with AT_EMPTY_PATH and MOUNT_ATTR_IDMAP.
+static inline int cl_map_mount(int mount, int user_namespace) {
+    struct { uint64_t set, clear, propagation, user_namespace; } change = {0x00100000, 0, MS_PRIVATE, (uint64_t)user_namespace};
+    return (int)syscall(SYS_mount_setattr, mount, "", 0x1000, &change, sizeof change);
+}
+// Sets the user and group that own the calling thread's new files. The thread keeps its capabilities (SECBIT_NO_SETUID_FIXUP).
+static inline int cl_set_file_owner(unsigned id) {
+    if (prctl(PR_SET_SECUREBITS, prctl(PR_GET_SECUREBITS) | 1 << 2, 0, 0, 0) == -1) return -1;
+    syscall(SYS_setfsuid, id);
+    syscall(SYS_setfsgid, id);
+    return 0;
+}
 static inline int cl_umount2(const char *target, int flags) { return umount2(target, flags); }
 
 // Several datagrams with one call: recvmmsg(2) and sendmmsg(2), whose struct mmsghdr is behind _GNU_SOURCE.

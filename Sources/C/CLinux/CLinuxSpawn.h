@@ -151,3 +151,16 @@ static inline __attribute__((noinline)) int cl_spawn(struct cl_spawn_request *re
     }
     return pid;
 }
+
+static inline int cl_exit_at_once(void *argument) { return 0; }
+
+// A child in a new user namespace that has already ended. Its files in /proc describe the namespace until the caller reaps it.
+static inline int cl_spawn_user_namespace(void) {
+    char stack[4096] __attribute__((aligned(16)));
+    sigset_t all, previous;
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &previous);
+    int pid = clone(cl_exit_at_once, stack + sizeof stack, CLONE_NEWUSER | CLONE_VM | CLONE_VFORK | CLONE_FILES | SIGCHLD, NULL);
+    pthread_sigmask(SIG_SETMASK, &previous, NULL);
+    return pid;
+}

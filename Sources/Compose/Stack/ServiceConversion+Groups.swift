@@ -105,6 +105,7 @@ extension ServiceConversion {
         // A step belongs to the team of its service, and may be the first to create its volumes.
         let inherited = (service.spec.labels ?? [:]).filter { !Self.settingPrefixes.contains(where: $0.key.hasPrefix) }
         labels.merge(inherited) { own, _ in own }
+        labels.merge(service.spec.isolation.labels) { own, _ in own }
         if try taker.flag("per_replica") != true { labels[GroupLabels.onceLabel] = "true" }
         var task = TaskSpec(containerSpec: container)
         task.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none, maxAttempts: 0)

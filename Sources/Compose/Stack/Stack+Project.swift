@@ -33,6 +33,8 @@ extension Stack {
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
         Self.groupByVolumes(&found)
+        try Self.spreadDenial(among: &found)
+        notices += Self.noticesAboutPeers(among: found)
         services = try Self.ordered(found, settings)
         labelBuiltImages()
         places = files.places

@@ -7,6 +7,7 @@ import HTTP
 import Manager
 import Model
 import Platform
+import Policies
 import Proxy
 import Registry
 import Stacks
@@ -96,6 +97,7 @@ enum EngineAPIRoutes {
             if let volumes, NodeVolumeRoutes.serves(request.path) { return try await volumes.respond(to: request) }
             if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
             if request.path.hasPrefix(bytes: NodeDoctor.prefix) { return try await doctor.respond(to: request) }
+            if request.path == UnlistedConnection.nodePath { return try .json(await doctor.unlistedConnections()) }
             if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
             if request.path == UsageHistory.Query.path {
                 return try .json(await agent.usage.series(for: request.decode(UsageHistory.Query.self)))

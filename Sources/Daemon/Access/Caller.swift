@@ -1,6 +1,7 @@
 import Access
 import Channels
 import Discovery
+import DockerAPI
 import HTTP
 import Manager
 import Model
@@ -135,6 +136,8 @@ struct Caller: Sendable, Equatable {
         admitted.headers[AccessToken.callerField] = tokenID
         admitted.headers[CallerName.field] = "\(self)"
         admitted.headers[ReachLimit.field] = reachLimit(for: rights)
+        admitted.headers[ReachLimit.isolationField] =
+            if case .policy(let policy) = right { policy.require?.description } else { nil }
         return admitted
     }
 

@@ -7,6 +7,7 @@ import Model
 import Names
 import Overlay
 import Platform
+import Policies
 import Proxy
 import Registry
 import Volumes
@@ -57,12 +58,14 @@ actor AgentRole {
                 nodeID: identity.nodeID, runDirectory: configuration.runDirectory, dataPathAddress: dataPath,
                 dataPathPort: identity.dataPathPort, wireGuardPort: configuration.wireGuardPort,
                 wireGuardCgroup: "\(engine.configuration.cgroupParent)/wireguard",
-                gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers))
+                gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers,
+                relayLaunch: engine.configuration.relay))
         let resolver = engine.resolver
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
         var facts = HostFacts.current.nodeDescription(
             name: configuration.name, resources: configuration.genericResources)
         facts.registryPort = configuration.registryAddress?.port
+        facts.isolation = engine.containers.isolation
         let description = facts
         let worker = try await environment.agent.startTasks(
             nodeID: identity.nodeID, description: description,
@@ -106,7 +109,7 @@ actor AgentRole {
                     description: description,
                     dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
                     clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
-                    features: NodeNetwork.hasIPv6 ? .current : .current.subtracting(.ipv6),
+                    features: .current.subtracting(await network.missingFeatures),
                     problem: problems.isEmpty ? nil : problems.joined(separator: "; ")
                 )
             })
@@ -188,6 +191,8 @@ actor AgentRole {
 
     /// Compares the node's networks with the desired state now, and repairs them.
     func repairNetwork() async throws -> NetworkReport { try await network.repair() }
+
+    func unlistedConnections() async -> [UnlistedConnection] { await network.unlistedConnections() }
 
     /// Whether the cluster has removed this node.
     var isRemoved: Bool { removal != nil }

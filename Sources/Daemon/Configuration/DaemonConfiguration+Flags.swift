@@ -166,6 +166,21 @@ extension DaemonConfiguration {
             $0.runtime = $1
         },
         Flag(
+            name: "userns", value: "auto|host",
+            help: "auto runs new containers in user namespaces, unless an administrator opts out (default host)"
+        ) {
+            guard ["auto", "host"].contains($1) else {
+                throw ConfigurationError("userns must be auto or host, not '\($1)'")
+            }
+            $0.requiresUserNamespace = $1 == "auto"
+        },
+        Flag(
+            name: "publish-ipv6", value: "on|off",
+            help: "Serve published ports on the host's IPv6 addresses too (default on)"
+        ) {
+            $0.publishesOnIPv6 = try isOn($1, "publish-ipv6")
+        },
+        Flag(
             name: "cdi-spec-dir", value: "DIR|off",
             help:
                 "Directory with CDI files, which describe GPUs and other devices for containers. May be repeated (default /etc/cdi and /var/run/cdi)"

@@ -62,6 +62,10 @@ public struct DaemonConfiguration: Sendable {
     public var sharesImages = true
     /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
     public var runtime: String?
+    /// Whether containers get a user namespace unless an administrator opts out.
+    public var requiresUserNamespace = false
+    /// Whether published ports answer on IPv6 as well.
+    public var publishesOnIPv6 = true
     /// Where vendors describe devices by the Container Device Interface; nil for the usual places.
     public var deviceDirectories: [String]?
     /// Mirrors, proxies and the like.

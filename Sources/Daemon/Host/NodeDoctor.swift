@@ -7,6 +7,7 @@ import Model
 import Names
 import Overlay
 import Platform
+import Policies
 import Synchronization
 
 /// Answers the steps of `clusterctl doctor` about this node, for its clients and for the leader.
@@ -53,6 +54,11 @@ final class NodeDoctor: Sendable {
         case .send: return try .json(await prober.send(request.decode(Probe.self)))
         case .collect: return try .json(await prober.collect(request.decode(Probe.self)))
         }
+    }
+
+    /// The connections that network policies have denied or recorded on this node.
+    func unlistedConnections() async -> [UnlistedConnection] {
+        await owner.withLock { $0.node }?.membership?.agent?.unlistedConnections() ?? []
     }
 
     private func report(of node: LocalNode) async -> NodeReport {

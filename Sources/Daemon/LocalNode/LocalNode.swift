@@ -6,6 +6,7 @@ import HTTP
 import Manager
 import Model
 import Names
+import Overlay
 import Platform
 import Registry
 import Stacks
@@ -53,7 +54,12 @@ actor LocalNode {
         settings.apiSockets = configuration.apiSockets
         settings.registries = configuration.registries
         if let directories = configuration.deviceDirectories { settings.deviceDirectories = directories }
-        settings.resolver = try AgentRole.resolverLaunch(below: settings.cgroupParent)
+        settings.requiresUserNamespace = configuration.requiresUserNamespace
+        let resolver = try AgentRole.resolverLaunch(below: settings.cgroupParent)
+        settings.resolver = resolver
+        if configuration.publishesOnIPv6 {
+            settings.relay = RelayLaunch(executable: resolver.executable, cgroup: settings.cgroupParent + "/relay")
+        }
         settings.addressPools[0] = configuration.gatewaySubnets
         settings.nameServers = HostNetwork.nameServers
         let identity = IdentityFile(dataDirectory: configuration.dataDirectory).path

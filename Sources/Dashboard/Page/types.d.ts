@@ -78,6 +78,11 @@ declare namespace Api {
     Worked?: boolean; Present?: boolean; Missing?: string[];
   }
 
+  interface UnlistedReport {
+    Connections: { From: string; To: string; Port?: string; Denied: boolean; Count: number; LastSeen: string }[];
+    MissingNodes: number;
+  }
+
   interface Step {
     Action: 'create' | 'replace' | 'stop' | 'stay' | 'wait';
     Task: string; Node?: string; FormerNode?: string; Reason?: string; AfterPromotion?: boolean;

@@ -92,9 +92,12 @@ extension HostOptions {
             throw .invalid("invalid PID mode: \(pidMode.prefix(80))")
         }
         for (name, mode, known) in [
-            ("UTS", utsMode, ["", "host"]), ("userns", userNamespace, ["", "host"]),
+            ("UTS", utsMode, ["", "host"]), ("userns", userNamespace, ["", "auto", "host"]),
             ("cgroup namespace", cgroupNamespace, ["", "private", "host"]),
-        ] where mode.map(known.contains) == false { throw .invalid("invalid \(name) mode: \(mode?.prefix(80) ?? "")") }
+        ] where mode.map(known.contains) == false {
+            throw .invalid(
+                "invalid \(name) mode: \(mode?.prefix(80) ?? ""). Use \(known.dropFirst().joined(separator: " or "))")
+        }
         if let cgroupParent, !Self.isControlGroup(cgroupParent) {
             throw .invalid(
                 "invalid cgroup parent '\(Terminal.harmless(cgroupParent).prefix(80))': it must be the path of a group")
@@ -139,7 +142,7 @@ extension HostOptions {
         rest.blockReadOperations = nil
         rest.blockWriteOperations = nil
         rest.hasInit = nil
-        // Users are never mapped.
+        // `host` needs rights only where a node or a token requires a user namespace.
         rest.userNamespace = nil
         // It only ends earlier than others when memory is short.
         if let score = rest.outOfMemoryScore, score >= 0 { rest.outOfMemoryScore = nil }
@@ -164,7 +167,7 @@ extension HostOptions {
         forget(\.utsMode, "")
         forget(\.isPrivileged, false)
         // The node's own may isolate containers better than another one.
-        forget(\.runtime, "")
+        forget(\.runtime, "", Isolation.sandboxRuntime)
         forget(\.annotations, [:])
         forget(\.cgroupParent, "")
         forget(\.storageOptions, [:])

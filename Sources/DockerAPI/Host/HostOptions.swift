@@ -54,7 +54,7 @@ public struct HostOptions: Codable, Sendable, Equatable {
     public var pidMode: String?
     /// `host`
     public var utsMode: String?
-    /// `host`, which is the same here: users of containers are never mapped to others.
+    /// `auto` or `host`; nil or empty for the node's default.
     public var userNamespace: String?
 
     // Rights

@@ -73,12 +73,14 @@ extension ContainerRoutes {
     }
 
     private func export(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let id = try await find(request).id
+        let container = try await find(request).specification
         return HTTPResponse(
             headers: ["Content-Type": "application/octet-stream"],
             body: .stream { [engine] writer in
-                try await engine.withRoot(of: id) { root in
-                    try await Self.send(writer) { put in try RootDirectory(path: root).archiveContent(put) }
+                try await engine.withRoot(of: container.id) { root in
+                    try await Self.send(writer) { put in
+                        try RootDirectory(path: root, users: container.users).archiveContent(put)
+                    }
                 }
             })
     }

@@ -33,8 +33,9 @@ public struct ContainerRoutes: Sendable {
     /// Finds the container for a call that gives access to all that the container reaches.
     func enter(_ request: HTTPRequest, isPrivilegedCommand: Bool = false) async throws -> ContainerRecord {
         let record = try await find(request)
-        try ReachLimit(request).check(
-            await engine.reach(of: record.specification, isPrivilegedCommand: isPrivilegedCommand))
+        let limit = ReachLimit(request)
+        try limit.check(
+            await engine.reach(of: record.specification, within: limit, isPrivilegedCommand: isPrivilegedCommand))
         return record
     }
 

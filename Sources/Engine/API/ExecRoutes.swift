@@ -55,8 +55,9 @@ extension ContainerRoutes {
         try await engine.refuseExec(session.containerID)
         // Another caller may have created the command.
         let container = try await engine.record(session.containerID).specification
-        try ReachLimit(request).check(
-            await engine.reach(of: container, isPrivilegedCommand: session.specification.isPrivileged))
+        let limit = ReachLimit(request)
+        try limit.check(
+            await engine.reach(of: container, within: limit, isPrivilegedCommand: session.specification.isPrivileged))
         if body?.isDetached == true {
             try session.claim()
             let process = try await engine.start(session)

@@ -18,13 +18,17 @@ extension ContainerEngine {
     ) async throws -> T {
         try await withRoot(of: id) { root in
             let record = try await record(id)
-            if let process = record.process { return try await body(ContainerFileSystem(place: .running(process))) }
+            let users = record.specification.users
+            if let process = record.process, runtimes.maker(of: id).sharesKernel {
+                return try await body(ContainerFileSystem(place: .running(process), users: users))
+            }
             let (mounts, isReadOnly) = (record.specification.mounts, record.specification.isRootReadOnly)
             let holder = ContainerVolumes.Holder(container: id, copy: Identifier.random())
             return try await withCleanup {
-                let binds = Self.binds(try await containerVolumes.mount(mounts, for: holder))
+                let binds = Self.binds(try await containerVolumes.mount(mounts, for: holder), of: record.specification)
                 return try await body(
-                    ContainerFileSystem(place: .stopped(root: root, binds: binds, isReadOnly: isReadOnly)))
+                    ContainerFileSystem(place: .stopped(root: root, binds: binds, isReadOnly: isReadOnly), users: users)
+                )
             } cleanup: {
                 await containerVolumes.unmount(mounts, for: holder)
             }
@@ -58,11 +62,14 @@ extension ContainerEngine {
     }
 
     /// The binds and volumes among the mounts, those with the shortest targets first.
-    private static func binds(_ mounts: [ContainerMount]) -> [ContainerFileSystem.Bind] {
+    private static func binds(_ mounts: [ContainerMount], of container: ContainerSpecification) -> [ContainerFileSystem
+        .Bind]
+    {
         let binds = mounts.compactMap { mount in
-            (mount.type == "bind" ? mount.source : mount.volume?.path ?? mount.image?.path).map {
+            mount.hostPath.map {
                 ContainerFileSystem.Bind(
-                    source: $0, subpath: mount.volume?.subpath, target: mount.target, isReadOnly: mount.isReadOnly)
+                    source: $0, subpath: mount.volume?.subpath, target: mount.target, isReadOnly: mount.isReadOnly,
+                    mapsOwners: container.mapsOwners(of: mount))
             }
         }
         let depth = { (bind: ContainerFileSystem.Bind) in bind.target.utf8.count { $0 == UInt8(ascii: "/") } }

@@ -12,31 +12,35 @@ struct ContainerFileSystem: Sendable {
         var subpath: String?
         var target: String
         var isReadOnly: Bool
+        var mapsOwners = false
     }
 
     enum Place: Sendable {
         /// As its first process sees them.
         case running(ProcessIdentity)
-        /// Its root, and what would be mounted there.
+        /// Its root, and what would be mounted there. Also for a running sandbox, whose mounts the host does not see.
         case stopped(root: String, binds: [Bind], isReadOnly: Bool)
     }
 
     let place: Place
+    /// Nil without a user namespace.
+    var users: UserRange?
 
     /// Opens the container's root directory. On a thread of its own, which ends afterwards: it gets a mount namespace, so that the host
     /// sees none of these mounts and none outlives the thread.
     func open() throws -> RootDirectory {
+        try users?.ownNewFiles()
         switch place {
         case .running(let process):
-            let root = try RootDirectory(path: "/proc/\(process.pid)/root")
+            let root = try RootDirectory(path: "/proc/\(process.pid)/root", users: users)
             // The number may have been given to another process.
             guard process.isAlive else { throw EngineError(.conflict, "the container has just ended. Try again") }
             return root
         case .stopped(let path, let binds, let isReadOnly):
-            if binds.isEmpty, !isReadOnly { return try RootDirectory(path: path) }
+            if binds.isEmpty, !isReadOnly { return try RootDirectory(path: path, users: users) }
             try checked(cl_unshare(Int32(CLONE_NEWNS | CLONE_FS)), "unshare", "CLONE_NEWNS")
             try checked(cl_mount("none", "/", "none", UInt(MS_REC | MS_PRIVATE), nil), "mount", "/")
-            let root = try RootDirectory(path: path)
+            let root = try RootDirectory(path: path, users: users)
             for bind in binds { try mount(bind, in: root) }
             // Last: places of mounts may have been missing.
             if isReadOnly {
@@ -52,13 +56,19 @@ struct ContainerFileSystem: Sendable {
             // As if there were none, where it is missing.
             guard let part = try? VolumePart(volume: bind.source, path: subpath).open() else { return }
             let whole = Bind(
-                source: "/proc/self/fd/\(part.rawValue)", target: bind.target, isReadOnly: bind.isReadOnly)
+                source: "/proc/self/fd/\(part.rawValue)", target: bind.target, isReadOnly: bind.isReadOnly,
+                mapsOwners: bind.mapsOwners)
             return try mount(whole, in: root)
         }
         guard Files.exists(bind.source) else { return }
         let target = try root.openMountPoint(bind.target, isDirectory: Files.isDirectory(bind.source))
         let path = "/proc/self/fd/\(target.rawValue)"
-        try checked(cl_mount(bind.source, path, "none", UInt(MS_BIND | MS_REC), nil), "mount", bind.target)
+        if let users, bind.mapsOwners {
+            let mapped = try users.mappedMount(of: bind.source, for: bind.target)
+            try checked(cl_attach_mount(mapped.rawValue, path), "move_mount", bind.target)
+        } else {
+            try checked(cl_mount(bind.source, path, "none", UInt(MS_BIND | MS_REC), nil), "mount", bind.target)
+        }
         guard bind.isReadOnly else { return }
         // The descriptor is below the new mount: open it once more.
         let mounted = try root.openMountPoint(bind.target, isDirectory: Files.isDirectory(bind.source))

@@ -11,19 +11,16 @@ extension Conmon {
     ///   - streams: that are connected; without a terminal.
     ///   - mergesErrors: has the process write errors to its output.
     ///   - files: are there only while it starts.
-    ///   - openFiles: the container's limit of open files.
     func exec(
-        _ process: [UInt8], by runtime: OCIRuntime, in paths: ContainerPaths, id: String,
-        streams: ExecSpecification.Streams,
-        hasTerminal: Bool, mergesErrors: Bool, files: ExecFiles, cgroup: String,
-        openFiles: RuntimeConfiguration.Process.Limit?
+        _ process: [UInt8], by runtime: OCIRuntime, in paths: ContainerPaths, of record: ContainerRecord,
+        streams: ExecSpecification.Streams, hasTerminal: Bool, mergesErrors: Bool, files: ExecFiles, cgroup: String
     ) async throws -> ExecProcess {
         defer { files.remove() }
         let wanted = hasTerminal ? [] : streams
         let (console, child) = try await runOnThread(named: "exec") {
             try Files.write(files.process, process, mode: 0o600)
             let console = hasTerminal ? try ConsoleSocket(path: files.console) : nil
-            return (console, try spawnExec(id, runtime, paths, wanted, mergesErrors, files, cgroup, openFiles))
+            return (console, try spawnExec(record, runtime, paths, wanted, mergesErrors, files, cgroup))
         }
         let beginning = loop.time.monotonic
         let timer = loop.schedule(after: Self.creationTimeout) { try? child.monitor.signal(SIGKILL) }
@@ -42,9 +39,15 @@ extension Conmon {
             output = try PipeEnd(owning: terminal, for: .readable, loop: loop)
             input = try PipeEnd(owning: copy, for: .writable, loop: loop)
         }
+        let inside =
+            runtime.sharesKernel
+            ? nil : (try? Files.readText(files.sandboxPid, limit: 64)).flatMap { Int32($0.trimmed) }
         return ExecProcess(
             pid: report.data, input: input, output: output, errors: child.errors, monitor: child.monitor,
-            reports: child.reports)
+            reports: child.reports
+        ) {
+            if let inside { try? await runtime.kill(process: inside, in: record.id) }
+        }
     }
 
     private struct ExecChild: Sendable {
@@ -57,19 +60,25 @@ extension Conmon {
 
     /// The child's ends of the pipes are closed when this returns.
     private func spawnExec(
-        _ id: String, _ runtime: OCIRuntime, _ paths: ContainerPaths, _ streams: ExecSpecification.Streams,
+        _ record: ContainerRecord, _ runtime: OCIRuntime, _ paths: ContainerPaths, _ streams: ExecSpecification.Streams,
         _ mergesErrors: Bool,
-        _ files: ExecFiles, _ cgroup: String, _ openFiles: RuntimeConfiguration.Process.Limit?
+        _ files: ExecFiles, _ cgroup: String
     ) throws -> ExecChild {
+        let (id, limits) = (record.id, ResourceLimits.all(besides: record.specification.resourceLimits))
         var arguments = ["--api-version", "1", "--sync", "-e", "--exec-process-spec", files.process]
         arguments += ["-c", id, "-u", id, "-n", id, "-r", runtime.path, "-p", files.pid]
-        for argument in ["--root=\(runtime.root)", "--log=\(files.log)"] { arguments += ["--runtime-arg", argument] }
+        for argument in runtime.flags + ["--log=\(files.log)"] { arguments += ["--runtime-arg", argument] }
         arguments += ["-l", "passthrough", "--no-sync-log"]
+        if !runtime.sharesKernel { arguments += ["--runtime-opt", "--internal-pid-file=\(files.sandboxPid)"] }
         if Files.exists(files.console) { arguments += ["--runtime-opt", "--console-socket=\(files.console)"] }
         var command = ChildProcess.Command(path, arguments, environment: environment)
         // `runc exec` gives a process the limit that runc itself began with, whatever it is told (opencontainers/runc 4195). Built
         // with Go 1.19 to 1.19.8, it raises the soft limit to the hard one in half of the cases, and nothing here can prevent it.
-        command.openFiles = openFiles.map { ($0.soft, $0.hard) }
+        command.openFiles = limits.first { $0.type == "RLIMIT_NOFILE" }.map { ($0.soft, $0.hard) }
+        if runtime.inheritsNetwork(of: record.specification) {
+            guard let process = record.process else { throw EngineError(.conflict, "Container \(id) is not running") }
+            command.networkNamespace = "/proc/\(process.pid)/ns/net"
+        }
         command.workingDirectory = paths.bundle
         command.cgroups = try cgroups.makeAccountingGroups(cgroup)
         let report = try ChildPipe(toChild: false, loop: loop)
@@ -107,6 +116,8 @@ private final class ChildPipe: Sendable {
 struct ExecFiles: Sendable {
     let process: String
     let pid: String
+    /// The process's number inside a sandbox.
+    let sandboxPid: String
     let console: String
     let log: String
 
@@ -114,11 +125,12 @@ struct ExecFiles: Sendable {
     init(path: String) {
         process = path + ".json"
         pid = path + ".pid"
+        sandboxPid = path + ".in"
         console = path + ".tty"
         log = path + ".log"
     }
 
-    func remove() { for path in [process, pid, console, log] { unlink(path) } }
+    func remove() { for path in [process, pid, sandboxPid, console, log] { unlink(path) } }
 
     /// The runtime's error message.
     var failure: String {

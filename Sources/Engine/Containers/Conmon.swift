@@ -79,18 +79,21 @@ struct Conmon: Sendable {
         _ record: ContainerRecord, _ runtime: OCIRuntime, paths: ContainerPaths, cgroup: String
     ) throws -> (ChildProcess, Int32) {
         var arguments = [
-            "-c", record.id, "-u", record.id, "-n", record.name, "-r", runtime.path, "--runtime-arg",
-            "--root=\(runtime.root)",
+            "-c", record.id, "-u", record.id, "-n", record.name, "-r", runtime.path,
             "-b", paths.bundle, "-p", paths.pidFile, "--conmon-pidfile", paths.monitorPidFile,
             "-l", record.specification.logSettings.driver == .none ? "none" : "k8s-file:\(paths.log)", "--exit-dir",
             directories.exits, "--persist-dir", paths.persistDirectory,
             "--socket-dir-path", directories.sockets, "--no-sync-log",
         ]
+        arguments += runtime.flags.flatMap { ["--runtime-arg", $0] }
         if record.specification.hasTerminal { arguments.append("-t") }
         if record.specification.isStdinOpen { arguments.append("-i") }
         if !record.specification.closesInput { arguments.append("--leave-stdin-open") }
         var command = ChildProcess.Command(path, arguments, environment: environment)
         command.isSessionLeader = true
+        if runtime.inheritsNetwork(of: record.specification) {
+            command.networkNamespace = record.specification.network.namespacePath
+        }
         // It writes a file named oom where it stands, besides the one in the persist directory.
         command.workingDirectory = paths.bundle
         command.cgroups = try cgroups.makeAccountingGroups(cgroup)

@@ -22,9 +22,10 @@ struct ContainerBundle: Sendable {
         }
         // The container's root directory is the upper one: others than root must be able to enter it.
         chmod(paths.upper, 0o755)
+        if specification.users != nil { chmod(paths.bundle, 0o711) }
         do {
             try Files.write(paths.upper + ContainerPaths.mark, [], mode: 0o755)
-            try OverlayMount.mount(layers, paths: paths)
+            try OverlayMount.mount(layers, paths: paths, users: specification.users)
             if withFiles { try writeFiles() }
         } catch {
             try? Mounts.detach(paths.root)
@@ -39,17 +40,21 @@ struct ContainerBundle: Sendable {
     /// container has written stays. On a thread of its own.
     func renew(withFiles: Bool = true) throws {
         for directory in [paths.root, paths.work, paths.persistDirectory] { try Files.createDirectories(directory) }
-        if try !Mounts.below(paths.bundle).contains(paths.root) { try OverlayMount.mount(layers, paths: paths) }
+        if try !Mounts.below(paths.bundle).contains(paths.root) {
+            try OverlayMount.mount(layers, paths: paths, users: specification.users)
+        }
         if withFiles { try writeFiles() }
     }
 
     private func writeFiles() throws {
+        try specification.users?.ownNewFiles()
         let root = try RootDirectory(path: paths.root)
         let users = try UserResolver(in: root)
         let builder = RuntimeConfigurationBuilder(
             specification: specification, image: image, paths: paths, cgroupPath: cgroupPath,
             surroundings: surroundings, hasRecursiveReadOnly: runtime.hasRecursiveReadOnly,
-            needsHooksToRead: runtime.needsHooksToRead, users: users)
+            needsHooksToRead: runtime.needsHooksToRead, inheritsNetwork: runtime.inheritsNetwork(of: specification),
+            users: users)
         try root.makeDirectory(builder.workingDirectory)
         if builder.sharesMemory {
             try SharedMemory(path: paths.sharedMemory).mount(bytes: builder.sharedMemoryBytes)
@@ -64,6 +69,8 @@ struct ContainerBundle: Sendable {
             // Every user of the container reads them, whatever the daemon's umask is.
             try checked(chmod(path, 0o644), "chmod", path)
         }
+        // The runtime and `exec` trust this file, so the container's root must not own it.
+        if specification.users != nil { try UserRange(root: 0).ownNewFiles() }
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         try Files.write(paths.bundle + "/config.json", Array(try encoder.encode(builder.build())), mode: 0o600)

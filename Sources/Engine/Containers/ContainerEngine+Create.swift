@@ -46,9 +46,10 @@ extension ContainerEngine {
         defer { imageUses.leave(image.id.description) }
         guard table[id] == nil else { throw EngineError(.conflict, "container \(id) already exists") }
         try refuseTaken(specification.name)
-        var specification = try planMounts(of: settled(specification), image.configuration)
+        var specification = try planMounts(
+            of: settled(isolating(specification, ofToken: limit.isolation)), image.configuration)
         // No suspension lies between finding the other containers and this check.
-        try limit.check(reach(of: specification))
+        try limit.check(reach(of: specification, within: limit))
         if specification.standalone == nil {
             let exposed = (image.configuration.execution?.exposedPorts ?? [:]).keys
             specification.network.place?.exposedPorts = exposed.flatMap { (try? ContainerPort.list($0)) ?? [] }.sorted()

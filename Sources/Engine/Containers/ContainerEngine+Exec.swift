@@ -113,14 +113,11 @@ extension ContainerEngine {
         // It may have ended while others were started.
         try refuseExec(id)
         let started = try await conmon.exec(
-            process, by: runtimes.maker(of: id), in: paths, id: id, streams: specification.streams,
+            process, by: runtimes.maker(of: id), in: paths, of: self.record(id), streams: specification.streams,
             hasTerminal: specification.hasTerminal,
             mergesErrors: mergesErrors,
             files: ExecFiles(path: "\(directories.execs)/\(Identifier.randomHex(bytes: 6))"),
-            cgroup: monitorCgroupPath(id),
-            openFiles: ResourceLimits.all(besides: record.specification.resourceLimits).first {
-                $0.type == "RLIMIT_NOFILE"
-            })
+            cgroup: monitorCgroupPath(id))
         if let size { started.output?.resize(size) }
         return started
     }

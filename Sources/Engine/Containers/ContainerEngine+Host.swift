@@ -2,7 +2,7 @@
 extension ContainerEngine {
     /// The OCI runtimes of this node, with their path and version. The default is the first.
     public nonisolated var runtimeDescriptions: [(name: String, description: String)] {
-        runtimes.all.map { ($0.name, "\($0.path) (\($0.version))") }
+        runtimes.all.filter { runtimes.problems[$0.name] == nil }.map { ($0.name, "\($0.path) (\($0.version))") }
     }
 
     /// Whether the kernel limits the swap that a container uses.
@@ -11,5 +11,6 @@ extension ContainerEngine {
     /// The default confinement of containers: `name=seccomp,profile=builtin`.
     public nonisolated var securityFeatures: [String] {
         (appArmor?.hasUsualProfile == true ? ["name=apparmor"] : []) + ["name=seccomp,profile=builtin"]
+            + (configuration.requiresUserNamespace ? ["name=userns"] : [])
     }
 }

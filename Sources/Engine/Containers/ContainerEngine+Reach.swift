@@ -7,10 +7,15 @@ extension ContainerEngine {
     ///
     /// - Parameters:
     ///   - specification: with all its mounts, as `planMounts` gives it.
+    ///   - limit: has the isolation that the caller's token requires.
     ///   - isPrivilegedCommand: whether the question is about a privileged command in the container.
-    func reach(of specification: ContainerSpecification, isPrivilegedCommand: Bool = false) -> [NodeReach] {
+    func reach(
+        of specification: ContainerSpecification, within limit: ReachLimit = .unlimited,
+        isPrivilegedCommand: Bool = false
+    ) -> [NodeReach] {
         var result = outline(of: specification)
         result.hasPrivilegedCommand = isPrivilegedCommand
+        result.requiredIsolation = limit.isolation.completed(by: requiredIsolation)
         var owner = specification.networkOwner
         // Only IDs are followed: a name may mean another container at the start. An ID names an older container, so the chain ends.
         while let id = owner {
@@ -48,7 +53,7 @@ extension ContainerSpecification {
     /// The container whose network this one joins.
     fileprivate var networkOwner: String? { standalone == nil ? network.owner : standalone?.joinedContainer }
 
-    fileprivate var isOnHostNetwork: Bool {
+    var isOnHostNetwork: Bool {
         if let standalone { return standalone.networkMode == "host" }
         return network.namespacePath == nil && network.isIsolated != true && network.owner == nil
     }

@@ -49,7 +49,7 @@ extension ContainerEngine {
             try ContainerFiles(path: paths.files).remove()
             try Mounts.detach(paths.root)
             try Mounts.detach(paths.sharedMemory)
-            try VolumePart.unmountAll(in: paths.parts)
+            for folder in [paths.parts, paths.mapped] { try VolumePart.unmountAll(in: folder) }
             try LocalVolumes.refuseMounts(in: paths.bundle)
             for path in [paths.bundle, paths.persistDirectory, paths.exitFile, paths.pidFile, paths.monitorPidFile] {
                 try removeTree(path)

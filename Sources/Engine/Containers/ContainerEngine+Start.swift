@@ -29,7 +29,10 @@ extension ContainerEngine {
             try await mountVolumes(of: record)
             await starts.enter()
             defer { starts.leave() }
-            if record.isStandalone || !isFirst || record.specification.mounts.contains(where: { $0.type == "volume" }) {
+            // The bundle of a container in a user namespace depends on the runtime, which may have changed with the daemon.
+            if record.isStandalone || !isFirst || record.specification.users != nil
+                || record.specification.mounts.contains(where: { $0.type == "volume" })
+            {
                 try await renewBundle(id)
             }
             if record.startedAt == nil {
@@ -78,7 +81,11 @@ extension ContainerEngine {
         let wanted = record.specification.files
         if !wanted.isEmpty {
             let files = ContainerFiles(path: paths.files)
-            try await runOnThread(named: "files") { try files.write(wanted, contents) }
+            try await runOnThread(named: "files") { try files.write(wanted, contents, for: record.specification.users) }
+        }
+        if let users = record.specification.users {
+            let setup = UserNamespaceSetup(container: record.specification, users: users, paths: paths)
+            try await runOnThread(named: "userns") { try setup.run() }
         }
         if let appArmor { try await findProfile(appArmor.profile(of: record.specification.hostOptions), appArmor) }
         let cgroup = monitorCgroupPath(id)

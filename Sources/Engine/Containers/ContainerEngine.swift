@@ -15,6 +15,8 @@ public actor ContainerEngine {
         public var runDirectory: String
         /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
         public var runtime: String?
+        /// Whether containers get a user namespace unless they opt out.
+        public var requiresUserNamespace = false
         public var conmon = "conmon"
         /// The paths of the daemon's own sockets, which containers may mount.
         public var apiSockets: [String] = []
@@ -43,6 +45,8 @@ public actor ContainerEngine {
 
     // The machine.
     nonisolated let runtimes: OCIRuntimes
+    /// Nil if containers can run in user namespaces.
+    nonisolated let userNamespaceProblem: String?
     nonisolated let conmon: Conmon
     nonisolated let cgroups = Cgroups.system
     /// Nil if the machine has none.
@@ -98,6 +102,12 @@ public actor ContainerEngine {
         for directory in directories.all { try Files.createDirectories(directory, mode: 0o711) }
         runtimes = try await OCIRuntimes.probe(
             configuration.runtime, root: directories.runtimeRoot, cgroups: cgroups, loop: loop)
+        userNamespaceProblem = try await runOnThread(named: "userns") { [directories] in
+            Self.findUserNamespaceProblem(directories)
+        }
+        if configuration.requiresUserNamespace, let userNamespaceProblem {
+            throw EngineError(.unsupported, "this node requires user namespaces, but has none: \(userNamespaceProblem)")
+        }
         conmon = try await Conmon(configuration.conmon, directories: directories, cgroups: cgroups, loop: loop)
         appArmor = await AppArmor.load(loop: loop)
         events = EngineEvents(time: loop.time)

@@ -14,15 +14,17 @@ struct ContainerFiles: Sendable {
     /// Mounts the tmpfs and writes each file; what an earlier attempt left is replaced.
     ///
     /// - Parameter contents: by the files' content IDs.
-    func write(_ files: [ContainerFile], _ contents: [String: [UInt8]]) throws {
+    func write(_ files: [ContainerFile], _ contents: [String: [UInt8]], for users: UserRange? = nil) throws {
         try remove()
         try Files.createDirectories(path, mode: 0o700)
         do {
             try mount(files.map { contents[$0.contentID]?.count ?? 0 })
-            for (place, file) in files.enumerated() {
+            if let users { try checked(chown(path, users.root, users.root), "chown", path) }
+            for (place, var file) in files.enumerated() {
                 guard let content = contents[file.contentID] else {
                     throw EngineError(.notFound, "the data of \(file.name) is not available on this node")
                 }
+                if let users { (file.userID, file.groupID) = (users.outside(file.userID), users.outside(file.groupID)) }
                 try write(content, file, to: source(of: place))
             }
         } catch {

@@ -34,6 +34,12 @@ struct ContainerPaths: Sendable {
     /// The monitor makes it when the kernel kills a process for want of memory.
     var outOfMemoryFile: String { persistDirectory + "/oom" }
 
+    /// Where the layers are mounted with the owners of a user namespace, while the root file system is being mounted.
+    var mapped: String { bundle + "/mapped" }
+
+    /// Where the `/sys` of a container in a user namespace is mounted while the runtime makes the container.
+    var system: String { parts + "/sys" }
+
     /// Where the part of a volume is mounted that the container has at this place of its list of mounts.
     func part(_ place: Int) -> String { "\(parts)/\(place)" }
 

@@ -72,6 +72,10 @@ public struct ContainerSpecification: Codable, Sendable {
     public var ignoresImageEntrypoint: Bool?
     /// Its share of the host and what it sees of it, beyond the limits and capabilities above.
     public var options: HostOptions?
+    /// Containers with the same owner share a range of the host's users if they have a user namespace.
+    public var usersOwner: String?
+    /// Set by the engine if it has a user namespace.
+    var userMapping: UserMapping?
     /// Nil for a task's container.
     public var standalone: StandaloneOptions?
 

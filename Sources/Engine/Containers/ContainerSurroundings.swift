@@ -76,7 +76,7 @@ extension ContainerEngine {
         if options.hasInit == true, ContainerSurroundings.initProgram == nil {
             throw EngineError(.unsupported, "--init needs an init program. Run 'apt-get install tini' on this node")
         }
-        _ = try runtimes.wanted(by: specification)
+
         return result
     }
 }

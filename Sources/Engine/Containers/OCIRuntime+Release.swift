@@ -14,7 +14,7 @@ extension OCIRuntime {
     /// Lets a container's first process go on. False if the runtime is another one, or has to say what is wrong.
     func release(_ id: String) async throws -> Bool {
         let path = fifo(id)
-        guard kind != .other, Files.exists(path) else { return false }
+        guard kind == .runc || kind == .crun, Files.exists(path) else { return false }
         return kind == .runc ? try await readToken(path) : try writeToken(path)
     }
 
@@ -41,7 +41,7 @@ extension OCIRuntime {
     /// Removes what is left of a container that has ended. False if the runtime has to do it: it is another one, the container has not
     /// begun, or processes are left in its control group. Blocks.
     func forget(_ id: String, _ cgroups: Cgroups, group: String) throws -> Bool {
-        guard kind != .other, !Files.exists(fifo(id)), cgroups.remove(group) else { return false }
+        guard kind == .runc || kind == .crun, !Files.exists(fifo(id)), cgroups.remove(group) else { return false }
         try removeTree("\(root)/\(id)")
         return true
     }

@@ -15,6 +15,7 @@ struct OCIRuntime: Sendable {
     enum Kind: Sendable {
         case runc
         case crun
+        case runsc
         case other
     }
 
@@ -37,8 +38,8 @@ struct OCIRuntime: Sendable {
         }
         let version =
             String(decoding: output.stdout, as: UTF8.self).split(byte: "\n").first.map(String.init) ?? "unknown"
-        let kind: Kind =
-            version.hasPrefix("runc version 1.") ? .runc : version.hasPrefix("crun version 1.") ? .crun : .other
+        let kinds: [String: Kind] = ["runc version 1.": .runc, "crun version 1.": .crun, "runsc version ": .runsc]
+        let kind = kinds.first { version.hasPrefix($0.key) }?.value ?? .other
         return OCIRuntime(
             path: path, version: version, kind: kind,
             hasRecursiveReadOnly: await RecursiveReadOnly.isSupported(by: path, version: version, loop: loop),
@@ -47,7 +48,16 @@ struct OCIRuntime: Sendable {
     }
 
     /// Whether a container's first process is an ordinary process of this kernel, which takes signals directly.
-    var sharesKernel: Bool { !path.hasSuffix("runsc") }
+    var sharesKernel: Bool { kind != .runsc }
+
+    /// The options in front of every command.
+    var flags: [String] { ["--root=\(root)"] + (sharesKernel ? [] : Self.sandboxFlags) }
+
+    /// Whether it must be started in the container's network namespace. `runc exec` enters the user namespace first, and from there it
+    /// cannot enter a network namespace that belongs to the host.
+    func inheritsNetwork(of container: ContainerSpecification) -> Bool {
+        kind == .runc && container.users != nil && container.network.namespacePath != nil
+    }
 
     /// Whether it fails if a hook ends without reading its input.
     var needsHooksToRead: Bool { Self.crunRelease(version).map { $0 < (1, 17) } ?? false }
@@ -63,6 +73,7 @@ struct OCIRuntime: Sendable {
         switch kind {
         case .runc: Files.exists("\(root)/\(id)/state.json")
         case .crun: Files.exists("\(root)/\(id)/status")
+        case .runsc: Files.exists("\(root)/\(id)_sandbox:\(id).state")
         case .other: false
         }
     }
@@ -80,6 +91,9 @@ struct OCIRuntime: Sendable {
 
     /// Gives a running container other limits: those of the file, as JSON.
     func update(_ id: String, resources path: String) async throws {
+        guard sharesKernel else {
+            throw EngineError(.unsupported, "runsc cannot change the limits of a running container. Stop it first")
+        }
         try await run(["update", "--resources", path, id])
     }
 
@@ -108,11 +122,11 @@ struct OCIRuntime: Sendable {
     }
 
     func command(_ arguments: [String]) -> ChildProcess.Command {
-        ChildProcess.Command(path, ["--root", root] + arguments)
+        ChildProcess.Command(path, flags + arguments)
     }
 
     @discardableResult
-    private func run(_ arguments: [String]) async throws -> [UInt8] {
+    func run(_ arguments: [String]) async throws -> [UInt8] {
         let output = try await ChildProcess.run(command(arguments), timeout: .seconds(60), loop: loop)
         guard output.status == .exited(0) else {
             let name = path.split(byte: "/").last ?? "runtime"

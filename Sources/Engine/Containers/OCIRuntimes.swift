@@ -5,6 +5,8 @@ struct OCIRuntimes: Sendable {
     /// Makes containers that ask for none.
     let usual: OCIRuntime
     private let others: [OCIRuntime]
+    /// The reasons why installed runtimes cannot start containers, by name. They still look after those that they have.
+    let problems: [String: String]
 
     var all: [OCIRuntime] { [usual] + others }
 
@@ -13,19 +15,30 @@ struct OCIRuntimes: Sendable {
     static func probe(_ name: String?, root: String, cgroups: Cgroups, loop: EventLoop) async throws -> OCIRuntimes {
         async let crun = try? OCIRuntime.probe("crun", root: root, loop: loop)
         async let runc = try? OCIRuntime.probe("runc", root: root, loop: loop)
-        let known = await [crun, runc].compactMap(\.self)
+        async let runsc = try? OCIRuntime.probe("runsc", root: root, loop: loop)
+        let known = await [crun, runc, runsc].compactMap(\.self)
         let usual =
             if let name, let found = known.first(where: { $0.isCalled(name) }) {
                 found
             } else if let name {
                 try await OCIRuntime.probe(name, root: root, loop: loop)
-            } else if let found = known.first(where: { $0.kind != .crun || cgroups.suitCrun }) {
+            } else if let found = known.first(where: { $0.sharesKernel && ($0.kind != .crun || cgroups.suitCrun) }) {
                 found
             } else {
                 // Says what to install.
                 try await OCIRuntime.probe("runc", root: root, loop: loop)
             }
-        return OCIRuntimes(usual: usual, others: known.filter { $0.path != usual.path })
+        let others = known.filter { $0.name != usual.name }
+        var problems: [String: String] = [:]
+        for runtime in [usual] + others where !runtime.sharesKernel {
+            problems[runtime.name] = await runtime.findSandboxProblem()
+        }
+        if !cgroups.suitCrun, usual.kind != .crun {
+            problems["crun"] = "it refuses control groups of both versions side by side"
+        }
+        let runtimes = OCIRuntimes(usual: usual, others: others, problems: problems)
+        _ = try runtimes.named(usual.name)
+        return runtimes
     }
 
     /// By the name that users give it; nil or "" for the usual one.
@@ -36,6 +49,9 @@ struct OCIRuntimes: Sendable {
                 .invalid,
                 "unknown or invalid runtime name: \(name.prefix(80)). This node has \(all.map(\.name).joined(separator: ", "))"
             )
+        }
+        if let problem = problems[runtime.name] {
+            throw EngineError(.unsupported, "the runtime \(runtime.name) cannot be used: \(problem)")
         }
         return runtime
     }
@@ -48,7 +64,9 @@ struct OCIRuntimes: Sendable {
         var result: [OCIRuntime.Status] = []
         // One that has made none need not be asked.
         for runtime in all
-        where try runtime.path == usual.path || Files.list(runtime.root).contains(where: runtime.hasMade) {
+        where try runtime.path == usual.path
+            || Files.list(runtime.root).contains(where: { runtime.hasMade(String($0.prefix(64))) })
+        {
             result += try await runtime.list()
         }
         return result

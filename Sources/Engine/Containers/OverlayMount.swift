@@ -12,21 +12,40 @@ enum OverlayMount {
     ///
     /// The lower directories are named relative to the thread's own working directory, to save space: call it on a thread that ends
     /// afterwards. Blocks.
-    static func mount(_ layers: LayerDirectories, paths: ContainerPaths) throws {
+    ///
+    /// - Parameter users: the range in which the owners of all files appear. The thread's new files then belong to its root.
+    static func mount(_ layers: LayerDirectories, paths: ContainerPaths, users: UserRange? = nil) throws {
+        guard let users else { return try mount(layers.links, in: layers.base, under: paths.bundle, paths) }
+        // Linux 6.1 cannot map an overlay, so its layers are mapped. That includes the upper one, which thus holds an ordinary layer.
+        let (lower, own) = (paths.mapped + "/layers", paths.mapped + "/own")
+        try Files.createDirectories(paths.mapped, mode: 0o700)
+        defer { for path in [lower, own] { try? Mounts.detach(path) } }
+        try Mounts.attach(users.mappedMount(of: layers.base), at: lower)
+        try Mounts.attach(users.mappedMount(of: paths.bundle), at: own)
+        // The overlay writes to the upper layer as the user who has mounted it.
+        try users.ownNewFiles()
+        try mount(layers.links, in: lower, under: own, paths)
+    }
+
+    /// - Parameter bundle: the folder with the upper and the work directory.
+    private static func mount(_ links: [String], in base: String, under bundle: String, _ paths: ContainerPaths) throws
+    {
         // From here on this thread alone has the working directory it sets.
         try checked(cl_unshare(Int32(CLONE_FS)), "unshare", "CLONE_FS")
-        try checked(chdir(layers.base), "chdir", layers.base)
-        var options = options(layers.links.reversed(), paths)
+        try checked(chdir(base), "chdir", base)
+        var options = options(links.reversed(), bundle)
         defer { try? Files.remove(paths.lower) }
-        if options.utf8.count > optionBytes { options = Self.options(try numbered(layers, in: paths.lower), paths) }
+        if options.utf8.count > optionBytes {
+            options = Self.options(try numbered(links, of: base, in: paths.lower), bundle)
+        }
         guard options.utf8.count <= optionBytes else {
-            throw EngineError(.unsupported, "an image of \(layers.links.count) layers is more than mount(2) takes")
+            throw EngineError(.unsupported, "an image of \(links.count) layers is more than mount(2) takes")
         }
         try checked(cl_mount("overlay", paths.root, "overlay", 0, options), "mount", paths.root)
     }
 
-    private static func options(_ lower: [String], _ paths: ContainerPaths) -> String {
-        "lowerdir=\(lower.joined(separator: ":")),upperdir=\(escaped(paths.upper)),workdir=\(escaped(paths.work)),index=off"
+    private static func options(_ lower: [String], _ bundle: String) -> String {
+        "lowerdir=\(lower.joined(separator: ":")),upperdir=\(escaped(bundle))/upper,workdir=\(escaped(bundle))/work,index=off"
     }
 
     /// A comma would end the option. The kernel takes it, and a backslash, behind a backslash.
@@ -37,12 +56,12 @@ enum OverlayMount {
 
     /// The shortest names that there are, for hundreds of layers, in a folder that is the working directory then. Highest layer first,
     /// as `LayerStore` expects them where it looks for mounts.
-    private static func numbered(_ layers: LayerDirectories, in folder: String) throws -> [String] {
+    private static func numbered(_ links: [String], of base: String, in folder: String) throws -> [String] {
         try Files.createDirectories(folder)
         try checked(chdir(folder), "chdir", folder)
-        return try layers.links.reversed().enumerated().map { number, link in
+        return try links.reversed().enumerated().map { number, link in
             let name = String(number, radix: 36)
-            try checked(symlink("\(layers.base)/\(link)", name), "symlink", name)
+            try checked(symlink("\(base)/\(link)", name), "symlink", name)
             return name
         }
     }

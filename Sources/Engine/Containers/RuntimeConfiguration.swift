@@ -69,6 +69,12 @@ struct RuntimeConfiguration: Encodable {
             var path: String?
         }
 
+        struct IDMapping: Encodable {
+            var containerID: UInt32
+            var hostID: UInt32
+            var size: UInt32
+        }
+
         var namespaces: [Namespace]
         var cgroupsPath: String
         var resources: RuntimeResources
@@ -78,6 +84,8 @@ struct RuntimeConfiguration: Encodable {
         var maskedPaths: [String]
         var readonlyPaths: [String]
         var rootfsPropagation: String?
+        var uidMappings: [IDMapping]?
+        var gidMappings: [IDMapping]?
     }
 
     var ociVersion = "1.0.2"

@@ -36,13 +36,21 @@ extension RuntimeConfigurationBuilder {
             result.append(.init(type: type, path: path))
         }
         if let path = specification.network.namespacePath {
-            result.append(.init(type: "network", path: path))
+            if !inheritsNetwork { result.append(.init(type: "network", path: path)) }
         } else if specification.network.isIsolated == true {
             result.append(.init(type: "network"))
         }
         if hasCgroupNamespace { result.append(.init(type: "cgroup")) }
+        if specification.users != nil { result.append(.init(type: "user")) }
         return result
     }
+
+    var idMappings: [RuntimeConfiguration.Linux.IDMapping]? {
+        specification.users.map { [.init(containerID: 0, hostID: $0.root, size: UserRange.count)] }
+    }
+
+    /// Whether `UserNamespaceSetup` prepares its `/sys` and the settings of its network.
+    var hasForeignNetwork: Bool { specification.users != nil && specification.network.namespacePath != nil }
 
     /// As Docker: a container has its own where control groups are of version 2.
     private var hasCgroupNamespace: Bool {
@@ -56,11 +64,13 @@ extension RuntimeConfigurationBuilder {
     var sysctls: [String: String]? {
         var defaults: [String: String] = [:]
         if specification.network.namespacePath != nil || specification.network.isIsolated == true {
-            defaults = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647"]
+            let lastGroup = specification.users == nil ? UInt32(Int32.max) : UserRange.count - 1
+            defaults = ["net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 \(lastGroup)"]
         }
         // The runtimes have no other field for it.
         if options.utsMode != "host", let name = specification.domainName { defaults["kernel.domainname"] = name }
         let all = defaults.merging(specification.sysctls) { $1 }
+            .filter { !hasForeignNetwork || !UserNamespaceSetup.isOfNetwork(sysctl: $0.key) }
         return all.isEmpty ? nil : all
     }
 

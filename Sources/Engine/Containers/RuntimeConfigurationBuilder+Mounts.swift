@@ -9,7 +9,7 @@ extension RuntimeConfigurationBuilder {
         var wanted: [Mount] = []
         for (place, mount) in specification.mounts.enumerated() {
             var wish = try self.mount(mount)
-            if mount.volume?.subpath != nil { wish.source = paths.part(place) }
+            if mount.volume?.subpath != nil || specification.mapsOwners(of: mount) { wish.source = paths.part(place) }
             wanted.append(wish)
         }
         let taken = Set(wanted.map(\.destination))

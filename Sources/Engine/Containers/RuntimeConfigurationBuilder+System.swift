@@ -21,7 +21,10 @@ extension RuntimeConfigurationBuilder {
             Mount(
                 destination: "/dev/pts", type: "devpts", source: "devpts",
                 options: ["nosuid", "noexec", "newinstance", "ptmxmode=0666", "mode=0620", "gid=5"]),
-            Mount(destination: "/sys", type: "sysfs", source: "sysfs", options: system),
+            hasForeignNetwork
+                ? Mount(
+                    destination: "/sys", type: "bind", source: paths.system, options: ["bind", "rprivate"] + system)
+                : Mount(destination: "/sys", type: "sysfs", source: "sysfs", options: system),
             Mount(
                 destination: "/sys/fs/cgroup", type: "cgroup", source: "cgroup",
                 options: hasWritableCgroups ? usual : system),

@@ -13,6 +13,8 @@ struct RuntimeConfigurationBuilder {
     var hasRecursiveReadOnly = false
     /// Whether the runtime fails if a hook ends without reading its input.
     var needsHooksToRead = false
+    /// Whether the runtime is started in the container's network namespace.
+    var inheritsNetwork = false
     var users: UserResolver
 
     /// Entrypoint and command by Docker's rules: an entrypoint that users give drops the image's command.
@@ -40,12 +42,9 @@ struct RuntimeConfigurationBuilder {
     /// Its own, or the host's where it has that of the host.
     var hostname: String {
         if let hostname = specification.hostname { return hostname }
-        if options.utsMode == "host" || specification.standalone?.networkMode == "host" { return Self.nameOfHost }
+        if options.utsMode == "host" || specification.standalone?.networkMode == "host" { return HostName.current }
         return String(specification.id.prefix(12))
     }
-
-    private static let nameOfHost =
-        (try? Files.readText("/proc/sys/kernel/hostname", limit: 256))?.trimmed ?? "localhost"
 
     var workingDirectory: String {
         let directory = specification.workingDirectory ?? image.execution?.workingDirectory ?? ""
@@ -56,6 +55,12 @@ struct RuntimeConfigurationBuilder {
     func build() throws(EngineError) -> RuntimeConfiguration {
         let user = try users.resolve(
             specification.user ?? image.execution?.user ?? "", additionalGroups: specification.groups)
+        if specification.users != nil, let id = ([user.uid, user.gid] + (user.additionalGids ?? [])).max(),
+            id >= UserRange.count
+        {
+            throw EngineError(
+                .invalid, "a user namespace has only users and groups below \(UserRange.count), not \(id)")
+        }
         let arguments = try Self.arguments(specification, image.execution)
         do {
             let capabilities = try capabilities()
@@ -78,7 +83,8 @@ struct RuntimeConfigurationBuilder {
                 linux: .init(
                     namespaces: try namespaces(), cgroupsPath: cgroupPath, resources: try resources(),
                     devices: try devices(), seccomp: seccomp, sysctl: sysctls, maskedPaths: maskedPaths,
-                    readonlyPaths: readOnlyPaths, rootfsPropagation: rootPropagation),
+                    readonlyPaths: readOnlyPaths, rootfsPropagation: rootPropagation, uidMappings: idMappings,
+                    gidMappings: idMappings),
                 annotations: options.annotations)
             if let requests = options.deviceRequests, !requests.isEmpty {
                 for (file, edits) in try CDIInventory(of: surroundings.deviceDirectories).edits(for: requests) {

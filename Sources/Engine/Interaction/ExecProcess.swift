@@ -16,10 +16,14 @@ final class ExecProcess: Sendable {
     let end: Task<Int32, Never>
     /// Whether `kill` ended it.
     let wasKilled = Atomic(false)
+    /// For a sandbox, the host's process only waits for the one inside.
+    private let killInSandbox: @Sendable () async -> Void
 
     init(
-        pid: Int32, input: PipeEnd?, output: PipeEnd?, errors: PipeEnd?, monitor: ChildProcess, reports: ConmonReports
+        pid: Int32, input: PipeEnd?, output: PipeEnd?, errors: PipeEnd?, monitor: ChildProcess, reports: ConmonReports,
+        killInSandbox: @escaping @Sendable () async -> Void
     ) {
+        self.killInSandbox = killInSandbox
         identity = ProcessIdentity(pid: pid)
         (self.input, self.output, self.errors) = (input, output, errors)
         // Ends with the process, which need not be awaited by anybody.
@@ -36,6 +40,7 @@ final class ExecProcess: Sendable {
     /// Kills it with all its children, and answers once they are gone.
     func kill() async {
         wasKilled.store(true, ordering: .relaxed)
+        await killInSandbox()
         if let identity { try? await runOnThread(named: "kill-exec") { ProcessTree(root: identity).kill() } }
     }
 }

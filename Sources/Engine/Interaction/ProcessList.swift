@@ -41,7 +41,9 @@ extension ContainerEngine {
     public func processes(_ id: String, arguments: String) async throws -> ProcessList {
         guard try record(id).isAlive else { throw EngineError(.conflict, "Container \(id) is not running") }
         let arguments = arguments.split(byte: " ").map(String.init)
-        let pids = Set(try await runtimes.maker(of: id).processes(id))
+        let runtime = runtimes.maker(of: id)
+        guard runtime.sharesKernel else { return try await runtime.sandboxProcesses(id) }
+        let pids = Set(try await runtime.processes(id))
         let program = try findProgram("ps", neededFor: "listing processes")
         let output = try await ChildProcess.run(
             .init(program, arguments), timeout: .seconds(30), outputLimit: Self.longestTable, loop: loop)

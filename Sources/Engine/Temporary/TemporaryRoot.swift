@@ -1,7 +1,7 @@
 import CLinux
 import Glibc
 package import Images
-import Platform
+package import Platform
 
 /// An overlay file system without a container: image layers below, and a directory for changes above.
 package struct TemporaryRoot: Sendable {
@@ -22,10 +22,10 @@ package struct TemporaryRoot: Sendable {
     package var path: String { layers == nil ? paths.upper : paths.root }
 
     /// Mounts the layers. Call it on a thread that ends afterwards, because it changes the working directory.
-    package func mount() throws {
+    package func mount(for users: UserRange? = nil) throws {
         for directory in [paths.upper, paths.work, paths.root] { try Files.createDirectories(directory) }
         chmod(paths.upper, 0o755)
-        if let layers { try OverlayMount.mount(layers, paths: paths) }
+        if let layers { try OverlayMount.mount(layers, paths: paths, users: users) }
     }
 
     /// Unmounts the layers. The changes stay in `upper`.

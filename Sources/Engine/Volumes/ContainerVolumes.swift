@@ -128,17 +128,31 @@ package final class ContainerVolumes: Sendable {
             guard isPlain || areMounted else { continue }
             await store.locks.enter(name)
             defer { store.locks.leave(name) }
-            let filling = VolumeFilling(volume: path, scratchDirectory: isPlain ? store.local.folder(name) : nil)
-            let part = mount.volume?.subpath.map { VolumePart(volume: path, path: $0) }
+            let folder = isPlain ? store.local.folder(name) : nil
             try await runOnThread(named: "volume-copy") {
-                let root = try RootDirectory(path: root)
-                if let part {
-                    try part.fill(from: root, mount.target)
-                } else {
-                    try filling.fill(from: root, mount.target)
+                guard let users = container.users else {
+                    return try Self.fill(path, in: folder, for: mount, from: root)
                 }
+                // The root shows mapped owners. A mapped mount of the volume turns them back.
+                let mapped = try users.mappedMount(of: folder ?? path, for: mount.target)
+                let top = "/proc/self/fd/\(mapped.rawValue)/."
+                try users.ownNewFiles()
+                try Self.fill(
+                    top + (path.after(bytes: folder ?? path) ?? ""), in: folder == nil ? nil : top, for: mount,
+                    from: root)
+                _ = consume mapped
             }
         }
+    }
+
+    /// - Parameter folder: the folder that contains a plain volume.
+    private static func fill(_ volume: String, in folder: String?, for mount: ContainerMount, from root: String) throws
+    {
+        let root = try RootDirectory(path: root)
+        if let subpath = mount.volume?.subpath {
+            return try VolumePart(volume: volume, path: subpath).fill(from: root, mount.target)
+        }
+        try VolumeFilling(volume: volume, scratchDirectory: folder).fill(from: root, mount.target)
     }
 
     /// Notes that a container is gone.
@@ -180,9 +194,10 @@ package final class ContainerVolumes: Sendable {
         return mounts
     }
 
-    /// Unmounts the parts of volumes (`volume-subpath`) from the host. They are needed there only while the runtime creates the container.
+    /// Unmounts parts of volumes (`volume-subpath`) and mapped volumes from the host. They are needed there
+    /// only while the runtime creates the container.
     func unmountParts(of container: ContainerSpecification) async throws {
-        guard container.mounts.contains(where: { $0.volume?.subpath != nil }) else { return }
+        guard container.users != nil || container.mounts.contains(where: { $0.volume?.subpath != nil }) else { return }
         let folder = paths(container).parts
         try await runOnThread(named: "volume-parts") { try VolumePart.unmountAll(in: folder) }
     }

@@ -52,30 +52,16 @@ public enum HTTPProxy {
     public static nonisolated(nonsending) func splice(_ client: any ByteStream, _ server: any ByteStream) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
-                if await pump(from: client, to: server) {
+                if await client.pump(to: server) {
                     try? await server.shutdownWrite()
                 } else {
                     server.close()
                 }
             }
-            if await pump(from: server, to: client) { try? await client.shutdownWrite() }
+            if await server.pump(to: client) { try? await client.shutdownWrite() }
             group.cancelAll()
         }
         server.close()
-    }
-
-    /// True at the end of `source`, false when one of them failed.
-    private static nonisolated(nonsending) func pump(from source: any ByteStream, to sink: any ByteStream) async -> Bool
-    {
-        do {
-            while true {
-                let bytes = try await source.read(upTo: 64 * 1024)
-                if bytes.isEmpty { return true }
-                try await sink.write(bytes)
-            }
-        } catch {
-            return false
-        }
     }
 
     private static func tunnel(

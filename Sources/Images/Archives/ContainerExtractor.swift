@@ -27,7 +27,7 @@ final class ContainerExtractor {
         var limits = MemberWriter.Limits()
         limits.entries = 100_000_000
         limits.bytes = .max
-        writer = MemberWriter(limits: limits, subject: subject, owner: unpacking.owner)
+        writer = MemberWriter(limits: limits, subject: subject, owner: unpacking.owner, users: container.users)
         keepsKinds = unpacking.keepsKinds
         self.prefix = prefix
     }

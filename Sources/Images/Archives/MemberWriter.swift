@@ -24,13 +24,15 @@ final class MemberWriter {
     let subject: String
     /// Owner of all unpacked files; nil keeps the owners of the archive.
     private let owner: (user: UInt32, group: UInt32)?
+    private let users: UserRange?
     /// Bytes of all regular files.
     private(set) var writtenBytes: Int64 = 0
 
-    init(limits: Limits, subject: String, owner: (user: UInt32, group: UInt32)? = nil) {
+    init(limits: Limits, subject: String, owner: (user: UInt32, group: UInt32)? = nil, users: UserRange? = nil) {
         self.limits = limits
         self.subject = subject
         self.owner = owner
+        self.users = users
     }
 
     /// Makes what is neither a directory nor a hard link. Nothing may have the name.
@@ -96,7 +98,7 @@ final class MemberWriter {
     /// Owner, mode and attributes of an open file or directory; the owner first, because chown(2) takes set-id bits and
     /// capabilities away.
     func describe(_ descriptor: Int32, _ entry: ArchiveEntry) throws {
-        let owner = owner ?? (entry.owner, entry.group)
+        let owner = hostOwner(of: entry)
         try checked(fchown(descriptor, owner.user, owner.group), "fchown", subject)
         try checked(fchmod(descriptor, entry.mode), "fchmod", subject)
         var bytes = 0
@@ -111,10 +113,15 @@ final class MemberWriter {
         }
     }
 
+    private func hostOwner(of entry: ArchiveEntry) -> (user: UInt32, group: UInt32) {
+        let (user, group) = owner ?? (entry.owner, entry.group)
+        return (users?.outside(user) ?? user, users?.outside(group) ?? group)
+    }
+
     private func describeNode(
         _ entry: ArchiveEntry, _ name: [CChar], in parent: Int32, changingMode: Bool
     ) throws {
-        let owner = owner ?? (entry.owner, entry.group)
+        let owner = hostOwner(of: entry)
         try checked(fchownat(parent, name, owner.user, owner.group, AT_SYMLINK_NOFOLLOW), "fchownat", text(name))
         if changingMode { try checked(fchmodat(parent, name, entry.mode, 0), "fchmodat", text(name)) }
         utimensat(parent, name, [entry.modified, entry.modified], AT_SYMLINK_NOFOLLOW)

@@ -138,13 +138,13 @@ extension RootDirectory {
     /// Writes what is there, with all below it, as a tar archive whose members begin with the path's last part.
     public func archive(_ path: ContainerPath, _ put: ([UInt8]) throws -> Void) throws {
         let directory = try directory(of: path)
-        try TreeArchive.write(path.lastName, in: directory.rawValue, as: Array(path.name.utf8), put)
+        try TreeArchive.write(path.lastName, in: directory.rawValue, as: Array(path.name.utf8), users: users, put)
     }
 
     /// Writes all that is in here as a tar archive, without the directory itself.
     public func archiveContent(_ put: ([UInt8]) throws -> Void) throws {
         let directory = try open([], flags: O_RDONLY | O_DIRECTORY)
-        try TreeArchive.write(nil, in: directory.rawValue, as: [], put)
+        try TreeArchive.write(nil, in: directory.rawValue, as: [], users: users, put)
     }
 
     /// How an archive is unpacked into a container.

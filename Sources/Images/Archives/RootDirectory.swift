@@ -8,11 +8,14 @@ public import Platform
 public struct RootDirectory: ~Copyable {
     let descriptor: Descriptor
     let path: String
+    /// The range in which the owners of the files appear. Archives have the IDs inside it.
+    let users: UserRange?
 
-    public init(path: String) throws {
+    public init(path: String, users: UserRange? = nil) throws {
         descriptor = Descriptor(
             owning: try checked(Glibc.open(path, CL_O_PATH | O_DIRECTORY | O_CLOEXEC), "open", path))
         self.path = path
+        self.users = users
     }
 
     /// The same directory, with a descriptor of its own.
@@ -20,6 +23,7 @@ public struct RootDirectory: ~Copyable {
         descriptor = Descriptor(
             owning: try checked(fcntl(other.descriptor.rawValue, F_DUPFD_CLOEXEC, 0), "fcntl", other.path))
         path = other.path
+        users = other.users
     }
 
     /// Opens what `components` name; a symbolic link on the way is followed inside the root.

@@ -19,16 +19,19 @@ struct TreeArchive {
 
     private let writer: ArchiveWriter
     private let put: Put
+    private let users: UserRange?
     /// Under which name each file that has several is in the archive.
     private var names: [File: [UInt8]] = [:]
 
     /// Writes what `name` in a directory is, or the directory itself where it is nil.
     ///
     /// - Parameter shown: the first member's path in the archive; empty leaves the directory itself out.
-    static func write(_ name: [CChar]?, in directory: Int32, as shown: [UInt8], _ put: Put) throws {
+    static func write(_ name: [CChar]?, in directory: Int32, as shown: [UInt8], users: UserRange? = nil, _ put: Put)
+        throws
+    {
         try withoutActuallyEscaping(put) { put in
             try withUnicodeNames {
-                var tree = TreeArchive(writer: try ArchiveWriter(), put: put)
+                var tree = TreeArchive(writer: try ArchiveWriter(), users: users, put: put)
                 if let name {
                     try tree.add(name, in: directory, as: shown, depth: 0)
                 } else {
@@ -42,9 +45,10 @@ struct TreeArchive {
         }
     }
 
-    private init(writer: ArchiveWriter, put: @escaping Put) {
+    private init(writer: ArchiveWriter, users: UserRange?, put: @escaping Put) {
         self.writer = writer
         self.put = put
+        self.users = users
     }
 
     private func handOver() throws {
@@ -65,7 +69,7 @@ struct TreeArchive {
             let opened = Descriptor(owning: try checked(openat(directory, name, flags), "openat", text(name)))
             return try addDirectory(opened.rawValue, status, as: path, depth: depth)
         }
-        var entry = ArchiveEntry(status, path)
+        var entry = ArchiveEntry(status, path, users)
         if status.st_nlink > 1 {
             let file = File(device: status.st_dev, number: status.st_ino)
             if let first = names[file] {
@@ -93,7 +97,7 @@ struct TreeArchive {
         let slash = UInt8(ascii: "/")
         let prefix = path.isEmpty || path.last == slash ? path : path + [slash]
         if !path.isEmpty {
-            var entry = ArchiveEntry(status, prefix)
+            var entry = ArchiveEntry(status, prefix, users)
             entry.attributes = FileAttributes.of(directory)
             try writer.begin(entry)
         }
@@ -127,10 +131,12 @@ struct TreeArchive {
 
 extension ArchiveEntry {
     /// An entry for a file on disk, still without its attributes and the target of a link.
-    init(_ status: stat, _ path: [UInt8]) {
+    init(_ status: stat, _ path: [UInt8], _ users: UserRange? = nil) {
         self.init(
-            path: path, kind: Kind(of: status.st_mode), mode: status.st_mode & 0o7777, owner: status.st_uid,
-            group: status.st_gid, size: Int64(status.st_size), modified: status.st_mtim, linkTarget: [],
+            path: path, kind: Kind(of: status.st_mode), mode: status.st_mode & 0o7777,
+            owner: users?.inside(status.st_uid) ?? status.st_uid,
+            group: users?.inside(status.st_gid) ?? status.st_gid, size: Int64(status.st_size), modified: status.st_mtim,
+            linkTarget: [],
             deviceMajor: cl_major(UInt64(status.st_rdev)), deviceMinor: cl_minor(UInt64(status.st_rdev)),
             attributes: [])
     }

@@ -44,6 +44,7 @@ public struct ClusterAPI: Sendable {
         SessionRoutes.register(in: &leader)
         NodeRoutes.register(in: &leader)
         NetworkRoutes.register(in: &leader)
+        PolicyRoutes.register(in: &leader)
         ClusterRoutes.register(in: &leader)
         ClientCertificateRoutes.register(in: &leader)
         FileRoutes<SecretKind>.register(in: &leader)

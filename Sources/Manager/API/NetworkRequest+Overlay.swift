@@ -36,9 +36,7 @@ extension NetworkRequest {
         }
         if enableIPv4 == false { throw ServiceValidation.unsupported("a network without IPv4 (EnableIPv4)") }
         if configOnly == true { throw ServiceValidation.unsupported("ConfigOnly") }
-        if ingress == true, isEncrypted {
-            throw ServiceValidation.unsupported("the option 'encrypted' of the ingress network")
-        }
+
         if ingress == true, hasIPv6 { throw ServiceValidation.unsupported("IPv6 on the ingress network") }
         let smallestMTU: UInt32 = hasIPv6 ? 1280 : 68
         if let mtu = options?["com.docker.network.driver.mtu"],

@@ -1,6 +1,6 @@
 internal import APIClient
 internal import Access
-import DockerAPI
+internal import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
@@ -282,6 +282,13 @@ struct ServiceRoutes: Sendable {
             (
                 [spec.labels, spec.taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
                 CommandLevel.routes, "routes"
+            ),
+            (
+                spec.isolation.mapsUsers
+                    || [spec.labels, spec.taskTemplate.containerSpec?.labels].contains {
+                        $0?.keys.contains(where: ServiceSpec.isConfiningLabel) == true
+                    },
+                CommandLevel.isolation, "network policies and labels of isolation"
             ),
         ]
     }

@@ -1,3 +1,4 @@
+internal import DockerAPI
 internal import Model
 internal import Platform
 internal import Store
@@ -87,8 +88,9 @@ extension AccessView {
     /// caller who is limited to labels needs the rights to write its service.
     private func checkReach(of task: ClusterTask) throws(Refusal) {
         guard let policy, !policy.allows(.write, .container) else { return }
-        let spec = ServiceSpec(
-            name: task.serviceName, labels: task.accessLabels(in: snapshot), taskTemplate: task.spec)
+        // The task's own options say how it is isolated. The service's labels may be newer.
+        let labels = task.accessLabels(in: snapshot).filter { !Isolation.labelNames.contains($0.key) }
+        let spec = ServiceSpec(name: task.serviceName, labels: labels, taskTemplate: task.spec)
         do {
             try ServiceReach(view: self).check(spec)
             try TeamVolumes(self, writing: .container, with: spec.labels)?.checkVolumes(of: task, allowsUnknown: false)

@@ -1,4 +1,5 @@
 internal import Access
+internal import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
@@ -66,8 +67,8 @@ struct TokenRoutes: Sendable {
         try Self.check(wish.policy)
         // One that does not know them would take the rule for one without.
         let level =
-            wish.policy.rules.contains { $0.domains != nil }
-            ? CommandLevel.routes
+            wish.policy.require != nil || wish.policy.rules.contains { $0.domains != nil }
+            ? max(CommandLevel.routes, CommandLevel.isolation)
             : wish.policy.namesCatalogOrKeys
                 ? CommandLevel.workloads : wish.policy.namesLabels ? CommandLevel.labelledPolicies : CommandLevel.first
         if level > CommandLevel.first {
@@ -118,6 +119,11 @@ struct TokenRoutes: Sendable {
     private static func check(_ policy: AccessPolicy) throws {
         guard policy.rules.count <= AccessPolicy.ruleLimit else {
             throw HTTPError(.badRequest, "a policy can have at most \(AccessPolicy.ruleLimit) rules")
+        }
+        if let required = policy.require,
+            required.isEmpty || !Isolation(runtime: Isolation.sandboxRuntime, userNamespace: "auto").satisfies(required)
+        {
+            throw HTTPError(.badRequest, #"'require' must be {"userns": "auto"} or {"runtime": "runsc"}, or have both"#)
         }
         for rule in policy.rules {
             try check(labels: rule)

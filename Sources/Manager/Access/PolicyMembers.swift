@@ -33,21 +33,23 @@ struct PolicyMembers: Decodable {
 
     private struct Policy: Decodable {
         let rules: [Names]?
+        let require: Names?
     }
 
     private let members: Names?
-    private let rules: [Names]
+    private let policy: Policy?
 
     init(from decoder: any Decoder) throws {
         let (request, key) = (try decoder.container(keyedBy: Key.self), Key(stringValue: "Policy"))
         members = try request.decodeIfPresent(Names.self, forKey: key)
-        rules = try request.decodeIfPresent(Policy.self, forKey: key)?.rules ?? []
+        policy = try request.decodeIfPresent(Policy.self, forKey: key)
     }
 
     /// - Throws: `HTTPError` 400 for an unknown member, with the name that was probably meant.
     func check() throws(HTTPError) {
-        try members?.check("a policy", has: ["rules"])
-        for rule in rules {
+        try members?.check("a policy", has: ["rules", "require"])
+        try policy?.require?.check("'require'", has: ["runtime", "userns"])
+        for rule in policy?.rules ?? [] {
             try rule.check("a rule", has: ["kind", "access", "labels", "domains", "prefix", "key", "part"])
         }
     }

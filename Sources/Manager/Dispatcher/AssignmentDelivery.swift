@@ -1,5 +1,6 @@
 internal import Model
 internal import Platform
+internal import Policies
 
 /// Assignments that one agent was told, and the next messages for it. Pure.
 struct AssignmentDelivery {
@@ -46,6 +47,10 @@ struct AssignmentDelivery {
         // Every task could connect to the others there.
         if !features.contains(.routes) {
             assignment.networks.parts.removeAll { $0.entry.content.network.isForProxy == true }
+        }
+        // It would let everybody through to the services that have a policy.
+        if !features.contains(.policies), let policies = assignment.networks.policies.take() {
+            assignment.networks.publishedPorts.removeAll { policies[$0.serviceID].incoming?.isEnforced == true }
         }
         defer { considered = plan.revision }
         let files = plan.messages(with: assignment.files.filter { told?.files.contains($0) != true })
@@ -103,7 +108,7 @@ struct AssignmentDelivery {
 
     /// Whether all that is new in the node's networks can wait.
     private static func mayWait(_ networks: NodeNetworks, since told: NodeNetworks) -> Bool {
-        networks.publishedPorts == told.publishedPorts
+        networks.publishedPorts == told.publishedPorts && networks.policies == told.policies
             && networks.parts.map(\.id) == told.parts.map(\.id)
             && networks.parts.allSatisfy { $0.entry.urgent <= told.revision }
     }

@@ -30,6 +30,7 @@ struct AssignmentPlan: Sendable {
     let networks: SharedNetworks
     let taskSizes: TaskSizes
     let proxies: ProxyPlan
+    private let policyPlan: PolicyPlan
     /// Ports in ingress mode, which are open on every node.
     private let ingressPorts: [PublishedPort]
     /// Running tasks that are to stop and that others may still send traffic to.
@@ -48,6 +49,7 @@ struct AssignmentPlan: Sendable {
         networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
         proxies = ProxyPlan(
             snapshot, services: plansRoutes ? services : [], endpoints: endpoints, after: former?.proxies)
+        policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)
         let ports = Self.ingressPorts(of: services)
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
     }
@@ -61,9 +63,10 @@ struct AssignmentPlan: Sendable {
     /// Whether the node has said that it leaves the cluster. It ends its tasks itself.
     func hasLeft(_ nodeID: String) -> Bool { snapshot.read(Node.self, nodeID, \.status.hasLeft) == true }
 
-    /// The nodes whose networks or published ports may be others than in the plan that this one was made after.
+    /// The nodes whose networks, published ports or policies may differ from those of the former plan.
     func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
-        guard ingressPorts == former.ingressPorts, networks.ingressIDs == former.networks.ingressIDs,
+        guard ingressPorts == former.ingressPorts, policyPlan.policies == former.policyPlan.policies,
+            networks.ingressIDs == former.networks.ingressIDs,
             networks.changed.isDisjoint(with: networks.ingressIDs)
         else { return .all }
         var ids: Set<String> = []
@@ -76,9 +79,10 @@ struct AssignmentPlan: Sendable {
         return .some(ids)
     }
 
-    /// Whether networks or published ports have changed since another plan in a way that nodes have to hear of at once.
+    /// Whether networks, published ports or policies have changed since another plan in a way that nodes have to hear of at once.
     func hasUrgentNews(since other: AssignmentPlan) -> Bool {
         networks.urgent != other.networks.urgent || ingressPorts != other.ingressPorts
+            || policyPlan.policies != other.policyPlan.policies
     }
 
     /// - Parameter held: tasks that are not told yet that they are to stop.
@@ -97,7 +101,8 @@ struct AssignmentPlan: Sendable {
         return Assignment(
             all: all, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
             networks: NodeNetworks(
-                nodeID: nodeID, revision: snapshot.revision, parts: parts, publishedPorts: publishedPorts(tasks)),
+                nodeID: nodeID, revision: snapshot.revision, parts: parts, publishedPorts: publishedPorts(tasks),
+                policies: policyPlan.policies),
             files: files(of: tasks))
     }
 

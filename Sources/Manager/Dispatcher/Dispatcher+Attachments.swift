@@ -51,6 +51,12 @@ extension Dispatcher {
                     .unsupported, "the network \(network.networkName) is encrypted. Upgrade clusterd on this node first"
                 )
             }
+            if !features.contains(.policies),
+                PolicyScope(limiting: transaction.snapshot)?.contains(network: network.id) == true
+            {
+                throw Refusal(
+                    .unsupported, "the network \(network.networkName) has policies, which this node cannot enforce")
+            }
             if network.enableIPv6, !features.contains(.ipv6) {
                 throw Refusal(
                     .unsupported,

@@ -16,10 +16,12 @@ struct NodeNetworks: Sendable {
     /// Sorted by id.
     var parts: [Part]
     var publishedPorts: [PublishedPort]
+    var policies: NetworkPolicies?
 
     /// As the node is told of them.
     var state: NetworkState {
-        NetworkState(revision: revision, networks: parts.map(network), publishedPorts: publishedPorts)
+        NetworkState(
+            revision: revision, networks: parts.map(network), publishedPorts: publishedPorts, policies: policies)
     }
 
     /// How many places on them the node is told of.
@@ -32,7 +34,8 @@ struct NodeNetworks: Sendable {
 
     /// Whether both say the same, whatever their revisions are.
     func says(_ other: NodeNetworks) -> Bool {
-        guard publishedPorts == other.publishedPorts, parts.count == other.parts.count else { return false }
+        guard publishedPorts == other.publishedPorts, policies == other.policies, parts.count == other.parts.count
+        else { return false }
         return zip(parts, other.parts).allSatisfy { new, old in new.id == old.id && changes(from: old, to: new) == nil }
     }
 
@@ -45,7 +48,9 @@ struct NodeNetworks: Sendable {
 
     /// Without what differs from node to node, which takes long to write out.
     private var outline: NetworkState {
-        NetworkState(revision: revision, networks: parts.map(\.entry.content.network), publishedPorts: publishedPorts)
+        NetworkState(
+            revision: revision, networks: parts.map(\.entry.content.network), publishedPorts: publishedPorts,
+            policies: policies)
     }
 
     private func part(_ id: String) -> Part? { parts.first { $0.id == id } }

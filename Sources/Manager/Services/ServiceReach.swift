@@ -37,6 +37,12 @@ struct ServiceReach: Sendable {
     private func reach(of spec: ServiceSpec) -> [NodeReach] {
         // For a token with labels, `TeamVolumes` and the node check the names that placeholders really give.
         var result = outline(of: spec, guessesNames: view.policy?.allows(.write, .service) == true)
+        result.requiredIsolation = view.policy?.require ?? Isolation()
+        if spec.isolation.userNamespace == "host",
+            view.snapshot.presentNodes.contains(where: { $0.description.isolation?.requiresUserNamespace == true })
+        {
+            result.requiredIsolation.userNamespace = "auto"
+        }
         // Each of the names counts: when one service is removed, the next one becomes the main service.
         let mains = (spec.group?.mainNames(spec.labels) ?? []).flatMap { view.snapshot.named(Service.self, $0) }
         result.joined = mains.flatMap { outline(of: $0.spec, guessesNames: true).reach }
@@ -62,6 +68,7 @@ struct ServiceReach: Sendable {
             outline.mounts.append(.path("the volumes of the CSI plugin \(plugin)"))
         }
         outline.options = container.options
+        outline.options.apply(spec.isolation)
         outline.addedCapabilities = container.capabilityAdd ?? []
         let hooks = (container.postStart ?? []) + (container.preStop ?? [])
         outline.hasPrivilegedCommand = hooks.contains { $0.isPrivileged == true }
@@ -95,7 +102,8 @@ struct ServiceReach: Sendable {
 extension ServiceSpec {
     /// Whether both specs give the same containers. The source of a mount may depend on the service's labels.
     func hasSameContainers(as other: ServiceSpec?) -> Bool {
-        guard let other, other.taskTemplate.containerSpec == taskTemplate.containerSpec else { return false }
+        guard let other, other.taskTemplate.containerSpec == taskTemplate.containerSpec, other.isolation == isolation
+        else { return false }
         return labels == other.labels
             || taskTemplate.containerSpec?.mounts?.contains { $0.uses(".Service.Labels") } != true
     }

@@ -16,21 +16,21 @@ struct ServiceRules: Sendable {
     /// - Throws: `Refusal` that names the field, or the right that the caller lacks.
     func create(_ given: ServiceSpec, id: String, at now: Timestamp) throws -> Service {
         try view.check(.write, .service, with: given.labels)
+        var given = adopted(given, after: nil)
         try ServiceReach(view: view).check(given)
-        var given = routes.adopted(given)
         if given.name?.isEmpty != false {
             given.name = RandomName.make { view.snapshot.named(Service.self, $0).isEmpty }
         }
         var service = Service(id: id, createdAt: now, spec: try ServiceValidation(view).checked(given, serviceID: id))
         if service.spec.isJob { service.jobStatus = JobStatus() }
-        return try limiting(routes.checked(service, after: nil), after: nil, changesContainers: true)
+        return try checked(service, after: nil)
     }
 
     /// The service with another spec. Its name and mode stay.
     ///
     /// - Throws: as `create`.
     func change(_ service: Service, to given: ServiceSpec) throws -> Service {
-        var given = routes.adopted(given)
+        var given = adopted(given, after: service.spec)
         if given.name?.isEmpty != false { given.name = service.spec.name }
         try ServiceReach(view: view).check(given, from: service.spec)
         let spec = try ServiceValidation(view).checked(given, serviceID: service.id)
@@ -160,9 +160,26 @@ struct ServiceRules: Sendable {
         if worked(spec, in: service) { result.promotedVersion = result.specVersion }
         result.specBase = service.version
         result.updateStatus = Self.continuedUpdate(of: service, in: result)
-        return try limiting(
-            routes.checked(result, after: service), after: service.spec,
-            changesContainers: !spec.hasSameContainers(as: service.spec))
+        return try checked(result, after: service)
+    }
+
+    /// The spec with its labels in their proper place, and with the isolation that the caller's token requires.
+    private func adopted(_ given: ServiceSpec, after former: ServiceSpec?) -> ServiceSpec {
+        var spec = routes.adopted(given)
+        spec.adoptConfiningLabels()
+        guard let required = view.policy?.require, !spec.hasSameContainers(as: former) else { return spec }
+        let chosen = spec.isolation.labels
+        spec.labels = (spec.labels ?? [:]).merging(required.labels.filter { chosen[$0.key] == nil }) { $1 }
+        return spec
+    }
+
+    /// The checks of every write, including rollbacks: routes, teams and policies.
+    private func checked(_ service: Service, after former: Service?) throws -> Service {
+        let result = try limiting(
+            routes.checked(service, after: former), after: former?.spec,
+            changesContainers: !service.spec.hasSameContainers(as: former?.spec))
+        try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
+        return result
     }
 
     /// The status of an update that goes on after a change which needs no other tasks; nil if the planners are to begin again.

@@ -48,6 +48,7 @@ struct ServiceValidation: Sendable {
         guard !container.image.isEmpty else { throw Self.invalid("ContainerSpec: image reference must be provided") }
         try Self.checkContainer(container)
         try Self.checkOptions(container, spec.taskTemplate.resources?.limits)
+        try Self.checkIsolation(spec)
         try FileReferenceValidation(snapshot).check(container)
         try Self.checkTask(spec.taskTemplate)
         try Self.checkUpdate(spec.updateConfig, "UpdateConfig")

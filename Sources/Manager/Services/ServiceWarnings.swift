@@ -1,5 +1,7 @@
+internal import DockerAPI
 internal import Model
 internal import Platform
+internal import Policies
 internal import Routes
 internal import Scheduler
 
@@ -17,13 +19,16 @@ enum ServiceWarnings {
             ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
             UpdateLabel.maxErrors, RouteLabels.main, BackupLabel.include, BackupLabel.pause, BackupLabel.command,
-            CSILabel.plugin, CSILabel.type, LifetimeLabel.stopped, LifetimeLabel.command,
-        ] + ScaleLabel.all).sorted()
+            CSILabel.plugin, CSILabel.type, LifetimeLabel.stopped, LifetimeLabel.command, LifetimeLabel.commandService,
+        ] + groupsOfLabels).sorted()
+
+    private static let groupsOfLabels: [String] = ScaleLabel.all + PolicyLabels.names + Isolation.labelNames
 
     /// - Parameter former: the service before the change; nil for a new one.
     static func list(for service: Service, after former: Service?) -> [String] {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
             + canaries(service, after: former) + stopsFirst(service.spec)
+            + PolicyValidation.warnings(about: service.spec)
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {

@@ -27,7 +27,7 @@ package struct DockerSource: Sendable {
         let ways = Ways(source: self, cluster: cluster, ssh: try .standard(), loop: try EventLoop(name: "import"))
         let members = try await cluster.nodes().filter { $0.status.state == .ready }
         let own = try await cluster.fetch(JSONValue.self, ["info"]).string("Swarm.NodeID")
-        let here = members.first { isLocal && $0.id == own && $0.description.hostname == Self.machineName }
+        let here = members.first { isLocal && $0.id == own && $0.description.hostname == HostName.current }
         let first = ways.docker(in: host == nil ? .local(ways.loop) : try await ways.logIn(to: host))
         let info = try await first.engine.fetch(JSONValue.self, ["info"])
         var pairs: [HostPair] = []
@@ -102,8 +102,6 @@ package struct DockerSource: Sendable {
                 return (name, node.string("ID"), node.string("Status.Addr"))
             }.sorted { $0.name < $1.name }
     }
-
-    private static var machineName: String { ((try? Files.readText("/proc/sys/kernel/hostname")) ?? "").trimmed }
 
     /// Opens shells and the APIs behind them.
     private struct Ways {

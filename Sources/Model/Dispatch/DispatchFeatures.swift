@@ -70,11 +70,14 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     /// An agent answers the steps of `clusterctl doctor`. They came in the same release as `history`, and share its bit.
     public static let diagnosis = history
 
+    /// An agent enforces `NetworkState.policies`, and answers `UnlistedConnection.nodePath`. One whose kernel cannot leaves it out.
+    public static let policies = DispatchFeatures(rawValue: 1 << 12)
+
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes, .volumeOrders,
-        .builds, .imageMounts, .history,
+        .builds, .imageMounts, .history, .policies,
     ]
 }

@@ -8,11 +8,17 @@ public struct NetworkState: Codable, Sendable, Equatable {
     public var networks: [OverlayNetwork]
     /// Ports to open on this node, sorted by transport and port.
     public var publishedPorts: [PublishedPort]
+    /// Nil in a cluster without network policies. For agents that take `.policies`.
+    public var policies: NetworkPolicies?
 
-    public init(revision: UInt64 = 0, networks: [OverlayNetwork] = [], publishedPorts: [PublishedPort] = []) {
+    public init(
+        revision: UInt64 = 0, networks: [OverlayNetwork] = [], publishedPorts: [PublishedPort] = [],
+        policies: NetworkPolicies? = nil
+    ) {
         self.revision = revision
         self.networks = networks
         self.publishedPorts = publishedPorts
+        self.policies = policies
     }
 }
 

@@ -10,6 +10,8 @@ public struct NetworkStateChanges: Codable, Sendable, Equatable {
     public var removedNetworks: [String]
     /// All published ports; nil if none changed.
     public var publishedPorts: [PublishedPort]?
+    /// Nil if no policy changed.
+    public var policies: NetworkPolicies.Changes?
 
     public init(
         base: UInt64, revision: UInt64, networks: [OverlayNetworkChanges] = [], removedNetworks: [String] = [],
@@ -65,13 +67,13 @@ extension NetworkState {
     ) -> NetworkStateChanges? {
         let before = Dictionary(previous.networks.map { ($0.id, $0) }) { first, _ in first }
         let after = Set(networks.map(\.id))
-        let changes = NetworkStateChanges(
+        var changes = NetworkStateChanges(
             base: previous.revision, revision: revision,
             networks: networks.compactMap { compare(before[$0.id], $0) },
             removedNetworks: previous.networks.map(\.id).filter { !after.contains($0) },
             publishedPorts: publishedPorts == previous.publishedPorts ? nil : publishedPorts)
-        let isEmpty = changes.networks.isEmpty && changes.removedNetworks.isEmpty && changes.publishedPorts == nil
-        return isEmpty ? nil : changes
+        changes.policies = .init(from: previous.policies, to: policies)
+        return changes == NetworkStateChanges(base: previous.revision, revision: revision) ? nil : changes
     }
 
     /// The state that the changes lead to; nil if they were computed from another state than this one.
@@ -85,7 +87,8 @@ extension NetworkState {
         }
         return NetworkState(
             revision: changes.revision, networks: known.values.sorted { $0.id < $1.id },
-            publishedPorts: changes.publishedPorts ?? publishedPorts)
+            publishedPorts: changes.publishedPorts ?? publishedPorts,
+            policies: changes.policies.map { $0.applied(to: policies) } ?? policies)
     }
 }
 

@@ -1,4 +1,4 @@
-import DockerAPI
+public import DockerAPI
 import Platform
 
 /// The rights of a token: any one of its rules is enough, and nothing else is allowed.
@@ -96,6 +96,8 @@ public struct AccessPolicy: Codable, Sendable, Hashable {
     public static let ruleLimit = 64
 
     public var rules: [Rule]
+    /// The isolation that the token's containers, services and builds get. Only `admin` may choose another.
+    public var require: Isolation?
 
     public init(rules: [Rule]) { self.rules = rules }
 

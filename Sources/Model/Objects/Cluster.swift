@@ -13,6 +13,8 @@ public struct Cluster: SpecifiedObject {
     public var defaultAddressPool: [String]
     public var subnetSize: UInt32
     public var rootRotationInProgress = false
+    /// Nil for the defaults. It is not in `spec`, from which Docker's clients would drop it. An extra field.
+    public var networkPolicy: PolicySettings?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
 
@@ -42,6 +44,7 @@ public struct Cluster: SpecifiedObject {
         case subnetSize = "SubnetSize"
         case rootRotationInProgress = "RootRotationInProgress"
         case specBase = "SpecBase"
+        case networkPolicy = "NetworkPolicy"
     }
 }
 

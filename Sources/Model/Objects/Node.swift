@@ -161,6 +161,8 @@ public struct NodeDescription: Codable, Sendable, Equatable {
     public var registryPort: UInt16?
     /// Nil on a node that cannot encrypt, and from earlier versions. Docker has no word for it.
     public var tunnelEnd: TunnelEnd?
+    /// Nil from earlier versions. Docker has no word for it.
+    public var isolation: NodeIsolation?
 
     public init(
         hostname: String, platform: Platform, resources: Resources, engine: EngineDescription, tlsInfo: TLSInfo? = nil,
@@ -184,6 +186,7 @@ public struct NodeDescription: Codable, Sendable, Equatable {
         case hostNetwork = "HostNetwork"
         case registryPort = "RegistryPort"
         case tunnelEnd = "TunnelEnd"
+        case isolation = "Isolation"
         case tlsInfo = "TLSInfo"
     }
 

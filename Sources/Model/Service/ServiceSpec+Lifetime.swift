@@ -4,6 +4,8 @@ public enum LifetimeLabel {
     public static let stopped = "martlet.stopped"
     /// Marks the service of a one-time command. The managers remove it after the command has ended.
     public static let command = "martlet.command"
+    /// The service whose place a one-time command takes in network policies.
+    public static let commandService = "martlet.command.service"
     /// The value of `command` while the container is created but not started, so that a client can attach to it.
     public static let held = "held"
 }

@@ -16,7 +16,8 @@ enum ResolverProcess {
         defer { withExtendedLifetime(lock) {} }
         _ = signal(SIGPIPE, SIG_IGN)
         _ = signal(SIGHUP, SIG_IGN)
-        raiseDescriptorLimit()
+        // Each sandbox takes two descriptors.
+        Files.raiseDescriptorLimit()
         // Where memory runs out, containers go before the names of all of them. Not root: as it is.
         try? Files.writeControl("/proc/self/oom_score_adj", "-500")
         let loop = try EventLoop(name: "resolver")
@@ -41,15 +42,6 @@ enum ResolverProcess {
             }
             try await Task.sleep(for: .milliseconds(20))
         }
-    }
-
-    /// Each sandbox takes two descriptors.
-    private static func raiseDescriptorLimit() {
-        var limit = rlimit()
-        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-        guard getrlimit(resource, &limit) == 0, limit.rlim_cur < limit.rlim_max else { return }
-        limit.rlim_cur = limit.rlim_max
-        _ = setrlimit(resource, &limit)
     }
 }
 

@@ -16,6 +16,8 @@ public struct BridgeConfiguration: Sendable {
     public var nameServers: @Sendable () -> [IPv4Address]
     /// How often the kernel is looked at for drift; nil: only when `repair` is called.
     public var repairInterval: Duration?
+    /// Nil publishes ports on IPv6 only for containers that have an IPv6 address.
+    public var relayLaunch: RelayLaunch?
 
     /// As many large subnets as the first pool has, then 256 small ones.
     public static let defaultPools = [
@@ -26,7 +28,7 @@ public struct BridgeConfiguration: Sendable {
     public init(
         engineID: String, runDirectory: String, hostNamespace: NetworkNamespace? = nil,
         pools: [SubnetPool] = Self.defaultPools, nameServers: @escaping @Sendable () -> [IPv4Address] = { [] },
-        repairInterval: Duration? = .seconds(10)
+        repairInterval: Duration? = .seconds(10), relayLaunch: RelayLaunch? = nil
     ) {
         self.engineID = engineID
         self.runDirectory = runDirectory
@@ -34,6 +36,7 @@ public struct BridgeConfiguration: Sendable {
         self.pools = pools
         self.nameServers = nameServers
         self.repairInterval = repairInterval
+        self.relayLaunch = relayLaunch
     }
 
     var host: Place { Place(namespace: hostNamespace) }
@@ -41,6 +44,11 @@ public struct BridgeConfiguration: Sendable {
         "\(NodeNetworkConfiguration.tablePrefix)bridges-\(StableHash.text(of: engineID.utf8, digits: 6))"
     }
 
+    var relay: PortRelay {
+        PortRelay(
+            socket: "\(runDirectory)/relay-\(StableHash.text(of: engineID.utf8, digits: 6))", launch: relayLaunch,
+            host: host)
+    }
     private static func root(_ runDirectory: String) -> String { "\(runDirectory)/bridges" }
     var directory: String { "\(Self.root(runDirectory))/\(engineID)" }
 
@@ -121,6 +129,7 @@ public struct BridgeConfiguration: Sendable {
     /// ended.
     public func removeAll() throws {
         guard Files.isDirectory(directory) else { return }
+        relay.stop()
         let present = try present()
         for id in present.sandboxes { try sandboxNamespace(id).remove() }
         try removeBridges(present.bridges)

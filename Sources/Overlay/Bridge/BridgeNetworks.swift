@@ -16,6 +16,7 @@ public actor BridgeNetworks {
     /// By id of their containers.
     var sandboxes: [String: AttachedSandbox] = [:]
     var reservations = PortReservations()
+    private var relay: PortRelay
     /// The rules that the kernel has.
     var rules: BridgeRules?
     /// Whether the kernel still has those of an earlier process, which lead to containers that are not connected anew yet.
@@ -47,6 +48,7 @@ public actor BridgeNetworks {
     /// Starts the thread; the kernel is first touched by the first call.
     public init(_ configuration: BridgeConfiguration) throws {
         self.configuration = configuration
+        relay = configuration.relay
         loop = try EventLoop(name: "bridges")
     }
 
@@ -249,6 +251,8 @@ public actor BridgeNetworks {
             return count
         }
         rules = next
+        let open = next.ports.map(\.key).filter { $0.address == .any }
+        relay.serve(open.map { RelayedPort(transport: $0.transport, number: $0.port) }, isRepair: isRepair, on: loop)
         guard isRepair else { return changes }
         // The next repair tries again: another program may change its firewall at this very moment.
         do { changes += try passForeignFirewalls(next) } catch {

@@ -36,6 +36,7 @@ enum HostBridge {
             if let link { try route.perform(RouteSession.setAlias(link.index, Forwarding.mark + "network")) }
         }
         guard let link else { throw OverlayError(.kernelRefused, "bridge \(name) is gone") }
+        try route.ensure(link, isIn: .containerBridges)
         NamespaceSetting.ignoreRouters(on: name)
         changes += try Segment.ensure(link, has: network.gateway, mtu: mtu, route)
         if !network.isInternal { try Forwarding.ipv4.enable(for: link, route) }

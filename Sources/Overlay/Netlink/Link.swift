@@ -15,6 +15,14 @@ struct Link: Sendable, Equatable {
     var port: BridgePortOptions?
     /// A note that anybody may attach; 255 bytes at most.
     var alias: String?
+    var group: InterfaceGroup?
+}
+
+/// The groups (`ip link show group`) by which rules know our interfaces in the host's namespace, including those created later.
+enum InterfaceGroup: UInt32, Sendable {
+    /// The gateway bridge and the bridges of the node's own networks.
+    case containerBridges = 23_770
+    case gatewayPorts = 23_771
 }
 
 /// Parameters of a VXLAN device that cannot change later.

@@ -79,10 +79,10 @@ extension RouteSession {
         return nil
     }
 
-    private static func replaceDefaultRoute(over link: Int32, to gateway: IPv6Address) -> Request {
-        Request(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_REPLACE, "set the IPv6 default route to \(gateway)") {
+    static func replaceDefaultRoute(over link: Int32, to gateway: IPv6Address?) -> Request {
+        Request(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_REPLACE, "set the IPv6 default route") {
             defaultRouteHeader(&$0, type: UInt8(RTN_UNICAST))
-            $0.content(RTA_GATEWAY, gateway.bytes)
+            if let gateway { $0.content(RTA_GATEWAY, gateway.bytes) }
             $0.value(RTA_OIF, link)
         }
     }

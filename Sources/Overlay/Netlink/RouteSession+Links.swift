@@ -117,6 +117,15 @@ extension RouteSession {
         }
     }
 
+    func ensure(_ link: Link, isIn group: InterfaceGroup) throws {
+        if link.group == group { return }
+        try perform(
+            Request(RTM_NEWLINK, "set interface \(link.name) group") {
+                Self.linkHeader(&$0, index: link.index)
+                $0.value(IFLA_GROUP, group.rawValue)
+            })
+    }
+
     static func setMaster(_ index: Int32, _ master: Int32) -> Request {
         Request(RTM_NEWLINK, "make interface \(index) a port of \(master)") {
             linkHeader(&$0, index: index)
@@ -200,7 +209,8 @@ extension RouteSession {
             vxlan: kind == "vxlan" ? try details?.nested(IFLA_INFO_DATA).flatMap(vxlan) : nil,
             port: details?.text(IFLA_INFO_SLAVE_KIND) == "bridge"
                 ? try details?.nested(IFLA_INFO_SLAVE_DATA).map(port) : nil,
-            alias: attributes.text(IFLA_IFALIAS))
+            alias: attributes.text(IFLA_IFALIAS),
+            group: attributes.number(IFLA_GROUP).flatMap(InterfaceGroup.init(rawValue:)))
     }
 
     private static func vxlan(_ attributes: NetlinkAttributes) -> VXLANParameters? {

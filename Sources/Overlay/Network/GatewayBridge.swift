@@ -38,6 +38,7 @@ struct GatewayBridge: Sendable {
             changes += 1
         }
         guard let link else { throw OverlayError(.kernelRefused, "bridge \(name) is gone") }
+        try route.ensure(link, isIn: .containerBridges)
         NamespaceSetting.ignoreRouters(on: name)
         changes += try Segment.ensure(link, has: address, mtu: mtu, route)
         try Forwarding.ipv4.enable(for: link, route)

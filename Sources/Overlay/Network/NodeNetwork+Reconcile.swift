@@ -29,7 +29,7 @@ extension NodeNetwork {
                 try sandbox.namespace.remove()
                 continue
             }
-            guard let address = try sandbox.gatewayAddress()?.address else { continue }
+            guard let address = try sandbox.gatewayAddress() else { continue }
             gatewayAddresses[taskID] = address
             try? gatewayAllocator?.reserve(address)
         }
@@ -68,6 +68,11 @@ extension NodeNetwork {
         }
         for network in state.networks {
             do {
+                guard NodeNetworkConfiguration.isSafeName(network.id) else {
+                    throw OverlayError(.invalidAttachment, "network id \"\(network.id)\" cannot be used as a file name")
+                }
+                // The rules for a new task come before the way to it.
+                report.repaired += try enforcePolicies(on: network, isRepair: isRepair)
                 report.add(try reconcile(network, isRepair: isRepair))
             } catch {
                 report.problems.append("network \(network.name): \(error)")
@@ -136,6 +141,8 @@ extension NodeNetwork {
         for networkID in pinned.networks where !wanted.contains(networkID) {
             let segment = segment(networkID)
             guard try segment.portNames().isDisjoint(with: ports) else { continue }
+            enforcer.forget(networkID, at: loop.time.wall)
+            policyProblems[networkID] = nil
             try segment.remove()
             segments[networkID] = nil
             report.removed += 1
@@ -144,9 +151,6 @@ extension NodeNetwork {
     }
 
     private func reconcile(_ network: OverlayNetwork, isRepair: Bool) throws -> NetworkReport {
-        guard NodeNetworkConfiguration.isSafeName(network.id) else {
-            throw OverlayError(.invalidAttachment, "network id \"\(network.id)\" cannot be used as a file name")
-        }
         if network.isEncrypted, let encryptionProblem {
             throw OverlayError(.encryptionUnavailable, encryptionProblem)
         }
@@ -181,6 +185,19 @@ extension NodeNetwork {
         return report
     }
 
+    /// The addresses of this node's sandboxes on a network, by the names of their ports.
+    func tenants(of network: OverlayNetwork) -> [String: IPv4Address] {
+        var ports: [String: IPv4Address] = [:]
+        for (taskID, sandbox) in sandboxes {
+            for leg in sandbox.legs where leg.networkID == network.id {
+                ports[NodeNetworkConfiguration.overlayPort(taskID)] = leg.address.address
+            }
+        }
+        let own = network.isIngress ? IngressRules.sandboxID : Self.proxyID
+        ports[NodeNetworkConfiguration.overlayPort(own)] = network.nodeAddress
+        return ports
+    }
+
     private func desire(for network: OverlayNetwork) -> Segment.Desire {
         var remotes: [IPv4Address: IPv4Address] = [:]
         for peer in network.nodePeers where peer.nodeID != configuration.nodeID {
@@ -189,16 +206,9 @@ extension NodeNetwork {
         for endpoint in network.endpoints where endpoint.nodeID != configuration.nodeID {
             remotes[endpoint.address] = endpoint.tunnelAddress
         }
-        var ports: [String: IPv4Address] = [:]
-        for (taskID, sandbox) in sandboxes {
-            for leg in sandbox.legs where leg.networkID == network.id {
-                ports[NodeNetworkConfiguration.overlayPort(taskID)] = leg.address.address
-                // The address lives here now, whatever the state still says of a task that had it before.
-                remotes[leg.address.address] = nil
-            }
-        }
-        let own = network.isIngress ? IngressRules.sandboxID : Self.proxyID
-        ports[NodeNetworkConfiguration.overlayPort(own)] = network.nodeAddress
+        let ports = tenants(of: network)
+        // These addresses are here now, even if the state still has a task that had one before.
+        for address in ports.values { remotes[address] = nil }
         let usual = network.isEncrypted ? mtu - Underlay.encryptionOverhead : mtu
         let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
         return Segment.Desire(
@@ -215,6 +225,11 @@ extension NodeNetwork {
     func reconcileHost(isRepair: Bool) throws -> NetworkReport {
         guard let state, let gateway else { return NetworkReport() }
         var report = NetworkReport()
+        do { report.repaired += try enforceHostPolicies(state, gateway, isRepair: isRepair) } catch {
+            // No port is opened, and no task starts, without its rules.
+            describeHost(takenPorts: [], problems: policyProblems.values.sorted())
+            throw error
+        }
         let keys = Set(state.publishedPorts.map { PortReservations.Key(transport: $0.transport, port: $0.port) })
         var taken = try reservations.reserve(keys, in: configuration.host)
         let ofClients = PortReservations.ofClients(among: taken, in: configuration.host)
@@ -239,7 +254,11 @@ extension NodeNetwork {
         report.add(try ensure(rules, isRepair: isRepair))
         if isRepair { reservations.endStrayConnections() }
         report.add(try ensure(routing, isRepair: false))
-        let others = conflicts(in: state) + firewallProblems
+        let served = rules.ports.filter { !$0.backends.isEmpty }
+        relay.serve(
+            served.map { RelayedPort(transport: $0.transport, number: $0.port, isLocal: $0.isLocal) },
+            isRepair: isRepair, on: loop)
+        let others = conflicts(in: state) + firewallProblems + policyProblems.values.sorted()
         report.problems += others
         describeHost(takenPorts: taken.keys.sorted(), problems: others + encryptionProblems(in: state))
         return report

@@ -49,6 +49,11 @@ public actor NodeNetwork {
     var hasKernelWireGuard: Bool?
     /// The settings that this process made WireGuard have.
     var wireGuardSettings: WireGuardSettings?
+    var enforcer: PolicyEnforcer
+    var takeover: Takeover
+    /// The failures to update policies, by network ID; nil stands for the host.
+    var policyProblems: [String?: String] = [:]
+    var relay: PortRelay
     var listener: Signal?
     private var isRepairScheduled = false
     private var tableWatch: TableWatch?
@@ -59,6 +64,8 @@ public actor NodeNetwork {
     struct AttachedSandbox: Sendable {
         var legs: [Attachment]
         var hasGateway: Bool
+        /// Nil for a container without a service.
+        var serviceID: String?
         /// Made by this process, so that nothing can have been translated in it before.
         var isNew = false
         var rules: SandboxRules?
@@ -83,12 +90,20 @@ public actor NodeNetwork {
         self.configuration = configuration
         dataPathAddress = configuration.dataPathAddress
         loop = try EventLoop(name: "overlay")
+        enforcer = PolicyEnforcer(configuration)
+        relay = configuration.relay
+        takeover = try configuration.pinned().tasks.isEmpty ? .done : .findingSandboxes
     }
 
     deinit { loop.stop() }
 
     /// Whether this host has IPv6, and so can give containers IPv6 addresses.
     public static var hasIPv6: Bool { NamespaceSetting.hasIPv6 }
+
+    /// The features of networks that this host's kernel lacks.
+    public var missingFeatures: DispatchFeatures {
+        [Self.hasIPv6 ? [] : .ipv6, BridgeFiltering.isAvailable ? [] : .policies]
+    }
 
     // MARK: State
 
@@ -99,6 +114,7 @@ public actor NodeNetwork {
     public func apply(_ state: NetworkState) throws -> NetworkReport {
         if let current = self.state, state.revision < current.revision { return NetworkReport() }
         self.state = state
+        if takeover == .awaitingManagers { takeover = .done }
         scheduleRepair()
         return try reconcile(state, isRepair: false)
     }
@@ -172,11 +188,12 @@ public actor NodeNetwork {
     /// Makes a task's sandbox, or finds the one that is there and mends it. May be called again with other attachments.
     ///
     /// - Parameters:
+    ///   - serviceID: whose policy applies. It is in force when the call returns.
     ///   - attachments: the task's place on each network, addresses with prefix length. The networks must be part of the applied
     ///     state, or have been made by an earlier process.
     ///   - leadsOut: whether it reaches the outside, unless all its networks are internal.
     public func attachSandbox(
-        _ taskID: String, attachments: [NetworkAttachment], leadsOut: Bool = true
+        _ taskID: String, ofService serviceID: String? = nil, attachments: [NetworkAttachment], leadsOut: Bool = true
     ) throws -> SandboxHandle {
         try open()
         guard NodeNetworkConfiguration.isSafeName(taskID) else {
@@ -184,7 +201,7 @@ public actor NodeNetwork {
         }
         let legs = try attachments.map(Self.attachment)
         if !sandbox(taskID).namespace.exists { try checkEncryption(of: legs) }
-        return try attach(taskID, legs, hasGateway: leadsOut && !isInternal(legs))
+        return try attach(taskID, ofService: serviceID, legs, hasGateway: leadsOut && !isInternal(legs))
     }
 
     func isInternal(_ legs: [AttachedSandbox.Attachment]) -> Bool {
@@ -192,17 +209,19 @@ public actor NodeNetwork {
     }
 
     func attach(
-        _ taskID: String, _ legs: [AttachedSandbox.Attachment], hasGateway: Bool
+        _ taskID: String, ofService serviceID: String? = nil, _ legs: [AttachedSandbox.Attachment], hasGateway: Bool
     ) throws -> SandboxHandle {
         if legs.contains(where: { $0.ipv6 != nil }) { try NamespaceSetting.checkIPv6() }
         var sandbox = sandboxes[taskID] ?? AttachedSandbox(legs: legs, hasGateway: hasGateway)
         sandbox.legs = legs
         sandbox.hasGateway = hasGateway
+        sandbox.serviceID = serviceID
         sandbox.isNew = try Phase.sandbox.measure { try makeLegs(taskID, sandbox).isNew }
         sandboxes[taskID] = sandbox
         metrics.record(sandboxes: sandboxes.count)
         try updateRules(of: taskID, isRepair: true)
         try forgetFlows(of: taskID)
+        for network in legs.compactMap({ network($0.networkID) }) { try enforcePolicies(on: network) }
         // A task that publishes ports may be reached here now.
         if state != nil { try reconcileHost(isRepair: false) }
         return SandboxHandle(
@@ -244,13 +263,17 @@ public actor NodeNetwork {
         if known?.legs.allSatisfy({ network($0.networkID) != nil }) != true { try removeOrphans(state) }
     }
 
-    /// Takes away every sandbox that is not of one of these tasks or containers, and every interface without a sandbox.
+    /// Removes every sandbox that is not of one of these tasks or containers, and every interface without a sandbox. A restarted
+    /// daemon calls it once it has attached the others again.
     @discardableResult
     public func sweep(keeping tasks: Set<String>, containers: Set<String> = []) throws -> NetworkReport {
+        let isTakingOver = takeover == .findingSandboxes
+        if isTakingOver { takeover = .awaitingManagers }
         let pinned = try configuration.pinned()
         // A new node makes its gateway bridge with the first state, which says which subnets are taken.
         if state == nil, pinned.tasks.isEmpty, pinned.networks.isEmpty { return NetworkReport() }
         try open()
+        if isTakingOver, let state, state.policies != nil { _ = try reconcile(state, isRepair: false) }
         var report = NetworkReport()
         for taskID in pinned.tasks where !tasks.contains(taskID) {
             if let containerID = NodeNetworkConfiguration.container(ofSandbox: taskID) {
@@ -288,6 +311,7 @@ public actor NodeNetwork {
         (segments, sandboxes, gatewayAddresses) = ([:], [:], [:])
         (router, ingressRules, proxyLegs) = (nil, nil, nil)
         (tunnelEnd, wireGuardSettings) = (nil, nil)
+        (enforcer, relay) = (PolicyEnforcer(configuration), configuration.relay)
     }
 
     // MARK: Parts

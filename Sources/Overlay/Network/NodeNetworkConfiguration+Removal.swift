@@ -15,6 +15,7 @@ extension NodeNetworkConfiguration {
     /// Removes the node's namespaces, and its interfaces, rules and settings in the host's namespace. Does nothing if there
     /// are none. The node's containers must have ended.
     public func removeNetwork() throws {
+        relay.stop()
         let pinned = try pinned()
         for taskID in pinned.tasks + Self.ownSandboxes { try sandboxNamespace(taskID).remove() }
         for networkID in pinned.networks {
@@ -27,6 +28,7 @@ extension NodeNetworkConfiguration {
             _ = try GatewayBridge.removePorts(of: bridge, except: [])
             try GatewayBridge.removeInterfaces([leg, bridge])
             try PacketFilter().remove(table)
+            try PacketFilter().removePolicyTables(named: policyTable)
             try OtherFirewalls.withdraw([bridge, leg])
         }
         for directory in [namespaceDirectory, Self.namespaceRoot(runDirectory)] { rmdir(directory) }

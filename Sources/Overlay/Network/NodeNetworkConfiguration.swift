@@ -23,12 +23,15 @@ public struct NodeNetworkConfiguration: Sendable {
     public var nameServers: @Sendable () -> [IPv4Address]
     /// How often the kernel is looked at for drift; nil: only when `repair` is called.
     public var repairInterval: Duration?
+    /// Nil publishes ports on IPv4 only.
+    public var relayLaunch: RelayLaunch?
 
     public init(
         nodeID: String, runDirectory: String, hostNamespace: NetworkNamespace? = nil, dataPathAddress: IPv4Address,
         dataPathPort: UInt16 = 4789, wireGuardPort: UInt16 = 4788, wireGuardCgroup: String? = nil,
         gatewayPool: SubnetPool = .gatewayDefault,
-        nameServers: @escaping @Sendable () -> [IPv4Address] = { [] }, repairInterval: Duration? = .seconds(10)
+        nameServers: @escaping @Sendable () -> [IPv4Address] = { [] }, repairInterval: Duration? = .seconds(10),
+        relayLaunch: RelayLaunch? = nil
     ) {
         self.nodeID = nodeID
         self.runDirectory = runDirectory
@@ -40,6 +43,7 @@ public struct NodeNetworkConfiguration: Sendable {
         self.gatewayPool = gatewayPool
         self.nameServers = nameServers
         self.repairInterval = repairInterval
+        self.relayLaunch = relayLaunch
     }
 
     /// Six digits that stand for the node where a name must be short.
@@ -55,6 +59,8 @@ public struct NodeNetworkConfiguration: Sendable {
     }
     static let tablePrefix = "martlet-"
     var hostTable: String { "\(Self.tablePrefix)\(nodeTag)" }
+    var policyTable: String { "\(Self.tablePrefix)policy-\(nodeTag)" }
+    var relay: PortRelay { PortRelay(socket: "\(runDirectory)/relay-\(nodeTag)", launch: relayLaunch, host: host) }
     var namespaceDirectory: String { "\(runDirectory)/netns/\(nodeID)" }
 
     private static let networkPrefix = "network-"

@@ -96,13 +96,8 @@ enum NamespaceSetting {
         try? set("netfilter/nf_conntrack_tcp_timeout_syn_sent", "1")
     }
 
-    /// A segment: IPv6 off; what asks for routers and neighbours is noise on an overlay. Bridged packets pass no IP hooks.
-    static func prepareSegment() {
-        try? set("ipv6/conf/default/disable_ipv6", "1")
-        for protocolName in ["iptables", "ip6tables", "arptables"] {
-            try? set("bridge/bridge-nf-call-\(protocolName)", "0")
-        }
-    }
+    /// A segment: IPv6 off, because its searches for routers and neighbours are noise on an overlay.
+    static func prepareSegment() { try? set("ipv6/conf/default/disable_ipv6", "1") }
 
     /// The limits of the neighbour table, the highest first.
     private static let neighbourLimits = [("gc_thresh3", 65_536), ("gc_thresh2", 49_152), ("gc_thresh1", 8_192)]

@@ -175,6 +175,9 @@ struct Sandbox: Sendable {
                 changes += 1
             }
             guard let link else { throw OverlayError(.kernelRefused, "interface \(port) is gone") }
+            try route.ensure(link, isIn: .gatewayPorts)
+            let address = "\(gateway.address.address)"
+            if link.alias != address { try route.perform(RouteSession.setAlias(link.index, address)) }
             let requests = RouteSession.join(link, to: bridge, as: GatewayBridge.portOptions)
             try route.perform(requests)
             return changes + (changes == 0 ? requests.count : 0)
@@ -239,12 +242,16 @@ struct Sandbox: Sendable {
         }
     }
 
-    /// The address on the gateway bridge that the kernel says the sandbox has.
-    func gatewayAddress() throws -> IPv4Prefix? {
-        try namespace.run {
+    /// The sandbox's address on the gateway bridge. The alias of its port says it, because the container can change its own interface.
+    func gatewayAddress() throws -> IPv4Address? {
+        let port = NodeNetworkConfiguration.gatewayPort(taskID)
+        guard let link = try host.run({ try RouteSession().link(named: port) }) else { return nil }
+        if let address = link.alias.flatMap({ IPv4Address($0) }) { return address }
+        // Earlier versions set no alias.
+        return try namespace.run {
             let route = try RouteSession()
             guard let link = try route.link(named: Self.gatewayInterface) else { return nil }
-            return try route.addresses().first { $0.link == link.index }?.prefix
+            return try route.addresses().first { $0.link == link.index }?.prefix.address
         }
     }
 

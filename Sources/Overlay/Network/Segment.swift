@@ -41,7 +41,11 @@ struct Segment: Sendable {
     func reconcile(_ desire: Desire, known: Desire?) throws -> NetworkReport {
         var report = NetworkReport()
         var changes = 0
-        if try namespace.ensure() { changes += 1 }
+        if try namespace.ensure() {
+            // A network with policies has its namespace already.
+            try namespace.run { BridgeFiltering.disable() }
+            changes += 1
+        }
         changes += try ensureTunnel(desire)
         changes += try ensureInside(desire)
         if known == desire { report.repaired += changes } else { report.created += changes }
@@ -115,7 +119,9 @@ struct Segment: Sendable {
                 requests.append(RouteSession.addAddress(desire.gateway, to: bridge.index))
             }
             requests += addresses.filter { $0.prefix != desire.gateway }.map(RouteSession.removeAddress)
-            try route.perform(requests)
+            // The kernel resets a denied IPv6 connection only if it has a route to the sender.
+            let routes = desire.subnets == nil ? [] : [RouteSession.replaceDefaultRoute(over: tunnel.index, to: nil)]
+            try route.perform(requests + routes)
             return changes + requests.count
         }
     }

@@ -1,5 +1,4 @@
 import CLinux
-import Glibc
 import Platform
 
 extension FilterEncoder {
@@ -8,104 +7,127 @@ extension FilterEncoder {
     static func write(
         _ expression: FilterExpression, set: UInt32?, _ family: FilterTable.Family, to writer: inout NetlinkWriter
     ) {
-        func element(_ name: String, _ data: ((inout NetlinkWriter) -> Void)? = nil) {
-            writer.nest(NFTA_LIST_ELEM) {
-                $0.text(NFTA_EXPR_NAME, name)
-                if let data { $0.nest(NFTA_EXPR_DATA, data) }
-            }
+        writer.nest(NFTA_LIST_ELEM) {
+            $0.text(NFTA_EXPR_NAME, name(of: expression))
+            if [.masquerade, .notrack, .counter].contains(expression) { return }
+            $0.nest(NFTA_EXPR_DATA) { writeAttributes(of: expression, set: set, family, to: &$0) }
         }
-        func number(_ value: UInt32) -> UInt32 { value.bigEndian }
+    }
 
+    private static func name(of expression: FilterExpression) -> String {
+        switch expression {
+        case .payload: "payload"
+        case .meta: "meta"
+        case .conntrack, .tuple: "ct"
+        case .destinationAddressType: "fib"
+        case .bitwiseAnd: "bitwise"
+        case .compare, .bound: "cmp"
+        case .immediate, .verdict: "immediate"
+        case .verdictMap, .pickAddress, .member: "lookup"
+        case .tally: "dynset"
+        case .choose: "numgen"
+        case .destinationTranslation, .sourceTranslation: "nat"
+        case .masquerade: "masq"
+        case .reject: "reject"
+        case .notrack: "notrack"
+        case .counter: "counter"
+        }
+    }
+
+    private static func writeAttributes(
+        of expression: FilterExpression, set: UInt32?, _ family: FilterTable.Family, to writer: inout NetlinkWriter
+    ) {
+        func number(_ attribute: some RawRepresentable<UInt32>, _ value: UInt32) {
+            writer.value(attribute, value.bigEndian)
+        }
+        func data(_ attribute: some RawRepresentable<UInt32>, _ bytes: [UInt8]) {
+            writer.nest(attribute) { $0.content(NFTA_DATA_VALUE, bytes) }
+        }
+        func comparison(_ register: UInt32, _ operation: nft_cmp_ops, _ bytes: [UInt8]) {
+            number(NFTA_CMP_SREG, register)
+            number(NFTA_CMP_OP, operation.rawValue)
+            data(NFTA_CMP_DATA, bytes)
+        }
+        func lookup(_ name: String, _ register: UInt32, into result: UInt32?) {
+            writer.text(NFTA_LOOKUP_SET, name)
+            number(NFTA_LOOKUP_SREG, register)
+            if let result { number(NFTA_LOOKUP_DREG, result) }
+        }
         switch expression {
         case .payload(let base, let offset, let length, let register):
-            element("payload") {
-                $0.value(NFTA_PAYLOAD_DREG, number(register))
-                $0.value(NFTA_PAYLOAD_BASE, number(base.rawValue))
-                $0.value(NFTA_PAYLOAD_OFFSET, number(offset))
-                $0.value(NFTA_PAYLOAD_LEN, number(length))
-            }
+            number(NFTA_PAYLOAD_DREG, register)
+            number(NFTA_PAYLOAD_BASE, base.rawValue)
+            number(NFTA_PAYLOAD_OFFSET, offset)
+            number(NFTA_PAYLOAD_LEN, length)
         case .meta(let key, let register):
-            element("meta") {
-                $0.value(NFTA_META_DREG, number(register))
-                $0.value(NFTA_META_KEY, number(key.rawValue))
-            }
+            number(NFTA_META_DREG, register)
+            number(NFTA_META_KEY, key.rawValue)
         case .conntrack(let key, let register):
-            element("ct") {
-                $0.value(NFTA_CT_DREG, number(register))
-                $0.value(NFTA_CT_KEY, number(key.rawValue))
-            }
+            number(NFTA_CT_DREG, register)
+            number(NFTA_CT_KEY, key.rawValue)
+        case .tuple(let key, let isOfReply, let register):
+            number(NFTA_CT_DREG, register)
+            number(NFTA_CT_KEY, Self.key(key, family).rawValue)
+            writer.value(NFTA_CT_DIRECTION, UInt8(isOfReply ? 1 : 0))
         case .destinationAddressType(let register):
-            element("fib") {
-                $0.value(NFTA_FIB_DREG, number(register))
-                $0.value(NFTA_FIB_RESULT, number(NFT_FIB_RESULT_ADDRTYPE.rawValue))
-                $0.value(NFTA_FIB_FLAGS, number(NFTA_FIB_F_DADDR.rawValue))
-            }
+            number(NFTA_FIB_DREG, register)
+            number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
+            number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
         case .bitwiseAnd(let register, let mask):
-            element("bitwise") {
-                $0.value(NFTA_BITWISE_SREG, number(register))
-                $0.value(NFTA_BITWISE_DREG, number(register))
-                $0.value(NFTA_BITWISE_LEN, number(UInt32(mask.count)))
-                $0.nest(NFTA_BITWISE_MASK) { $0.content(NFTA_DATA_VALUE, mask) }
-                $0.nest(NFTA_BITWISE_XOR) { $0.content(NFTA_DATA_VALUE, mask.map { _ in 0 }) }
-            }
+            number(NFTA_BITWISE_SREG, register)
+            number(NFTA_BITWISE_DREG, register)
+            number(NFTA_BITWISE_LEN, UInt32(mask.count))
+            data(NFTA_BITWISE_MASK, mask)
+            data(NFTA_BITWISE_XOR, mask.map { _ in 0 })
         case .compare(let register, let isEqual, let bytes):
-            element("cmp") {
-                $0.value(NFTA_CMP_SREG, number(register))
-                $0.value(NFTA_CMP_OP, number(isEqual ? NFT_CMP_EQ.rawValue : NFT_CMP_NEQ.rawValue))
-                $0.nest(NFTA_CMP_DATA) { $0.content(NFTA_DATA_VALUE, bytes) }
-            }
+            comparison(register, isEqual ? NFT_CMP_EQ : NFT_CMP_NEQ, bytes)
+        case .bound(let register, let isLower, let bytes):
+            comparison(register, isLower ? NFT_CMP_GTE : NFT_CMP_LTE, bytes)
         case .immediate(let register, let bytes):
-            element("immediate") {
-                $0.value(NFTA_IMMEDIATE_DREG, number(register))
-                $0.nest(NFTA_IMMEDIATE_DATA) { $0.content(NFTA_DATA_VALUE, bytes) }
-            }
+            number(NFTA_IMMEDIATE_DREG, register)
+            data(NFTA_IMMEDIATE_DATA, bytes)
         case .verdict(let verdict):
-            element("immediate") {
-                $0.value(NFTA_IMMEDIATE_DREG, number(0))
-                $0.nest(NFTA_IMMEDIATE_DATA) { $0.nest(NFTA_DATA_VERDICT) { write(verdict, to: &$0) } }
-            }
-        case .verdictMap(let name, let register):
-            element("lookup") {
-                $0.text(NFTA_LOOKUP_SET, name)
-                $0.value(NFTA_LOOKUP_SREG, number(register))
-                $0.value(NFTA_LOOKUP_DREG, number(0))
-            }
-        case .choose(let choice, let modulus, let register):
-            element("numgen") {
-                $0.value(NFTA_NG_DREG, number(register))
-                $0.value(NFTA_NG_MODULUS, number(modulus))
-                $0.value(NFTA_NG_TYPE, number(choice.rawValue))
-                $0.value(NFTA_NG_OFFSET, number(0))
-            }
+            number(NFTA_IMMEDIATE_DREG, 0)
+            writer.nest(NFTA_IMMEDIATE_DATA) { $0.nest(NFTA_DATA_VERDICT) { write(verdict, to: &$0) } }
+        case .verdictMap(let name, let register): lookup(name, register, into: 0)
+        case .member(let name, let register, let isMember):
+            lookup(name, register, into: nil)
+            if !isMember { number(NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV.rawValue) }
         case .pickAddress(_, let register):
-            element("lookup") {
-                $0.text(NFTA_LOOKUP_SET, "__map%d")
-                $0.value(NFTA_LOOKUP_SREG, number(register))
-                $0.value(NFTA_LOOKUP_DREG, number(register))
-                if let set { $0.value(NFTA_LOOKUP_SET_ID, number(set)) }
-            }
+            lookup("__map%d", register, into: register)
+            if let set { number(NFTA_LOOKUP_SET_ID, set) }
+        case .tally(let name, let register):
+            writer.text(NFTA_DYNSET_SET_NAME, name)
+            number(NFTA_DYNSET_OP, NFT_DYNSET_OP_ADD.rawValue)
+            number(NFTA_DYNSET_SREG_KEY, register)
+            writer.nest(NFTA_DYNSET_EXPR) { $0.text(NFTA_EXPR_NAME, Self.name(of: .counter)) }
+        case .choose(let choice, let modulus, let register):
+            number(NFTA_NG_DREG, register)
+            number(NFTA_NG_MODULUS, modulus)
+            number(NFTA_NG_TYPE, choice.rawValue)
+            number(NFTA_NG_OFFSET, 0)
         case .destinationTranslation(let address, let port):
-            element("nat") { translation(&$0, NFT_NAT_DNAT.rawValue, family, address: address, port: port) }
+            translation(&writer, NFT_NAT_DNAT.rawValue, family, address: address, port: port)
         case .sourceTranslation(let address):
-            element("nat") { translation(&$0, NFT_NAT_SNAT.rawValue, family, address: address, port: nil) }
-        case .masquerade:
-            element("masq")
+            translation(&writer, NFT_NAT_SNAT.rawValue, family, address: address, port: nil)
+        case .reject(.tcpReset):
+            number(NFTA_REJECT_TYPE, NFT_REJECT_TCP_RST.rawValue)
+            writer.value(NFTA_REJECT_ICMP_CODE, UInt8(0))
         case .reject(let rejection):
-            element("reject") {
-                switch rejection {
-                case .tcpReset:
-                    $0.value(NFTA_REJECT_TYPE, number(NFT_REJECT_TCP_RST.rawValue))
-                    $0.value(NFTA_REJECT_ICMP_CODE, UInt8(0))
-                case .portUnreachable, .hostUnreachable:
-                    // ICMP destination unreachable codes: 3 port, 1 host (RFC 792).
-                    $0.value(NFTA_REJECT_TYPE, number(NFT_REJECT_ICMP_UNREACH.rawValue))
-                    $0.value(NFTA_REJECT_ICMP_CODE, UInt8(rejection == .portUnreachable ? 3 : 1))
-                }
-            }
-        case .notrack:
-            element("notrack")
-        case .counter:
-            element("counter")
+            // The codes of "destination unreachable" (RFC 792, RFC 4443).
+            let (port, host): (UInt8, UInt8) = family == .ipv6 ? (4, 3) : (3, 1)
+            number(NFTA_REJECT_TYPE, NFT_REJECT_ICMP_UNREACH.rawValue)
+            writer.value(NFTA_REJECT_ICMP_CODE, rejection == .portUnreachable ? port : host)
+        case .masquerade, .notrack, .counter: break
+        }
+    }
+
+    private static func key(_ key: FilterExpression.TupleKey, _ family: FilterTable.Family) -> nft_ct_keys {
+        switch key {
+        case .source: family == .ipv6 ? NFT_CT_SRC_IP6 : NFT_CT_SRC_IP
+        case .destination: family == .ipv6 ? NFT_CT_DST_IP6 : NFT_CT_DST_IP
+        case .sourcePort: NFT_CT_PROTO_SRC
+        case .destinationPort: NFT_CT_PROTO_DST
         }
     }
 
@@ -124,6 +146,7 @@ extension FilterEncoder {
         switch verdict {
         case .accept: code = NF_ACCEPT
         case .drop: code = NF_DROP
+        case .return: code = NFT_RETURN.rawValue
         case .jump(let name): (code, chain) = (NFT_JUMP.rawValue, name)
         case .goto(let name): (code, chain) = (NFT_GOTO.rawValue, name)
         }

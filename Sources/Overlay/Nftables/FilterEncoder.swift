@@ -5,6 +5,7 @@ import Platform
 /// Writes tables as nf_tables messages; the numbers in them are big-endian, unlike the rest of netlink.
 struct FilterEncoder {
     typealias Request = NetlinkSession.Request
+    private typealias Element = (key: [UInt8], data: ((inout NetlinkWriter) -> Void)?)
 
     /// Elements in one message: keeps the list attribute well below its 64 KiB.
     static let elementsPerMessage = 500
@@ -36,6 +37,7 @@ struct FilterEncoder {
         encoder.requests.append(create(table.name, table.family, comment: comment))
         for chain in table.chains { encoder.add(chain) }
         for map in table.maps { encoder.add(map) }
+        for set in table.sets { encoder.add(set) }
         for chain in table.chains {
             for rule in chain.rules { encoder.add(rule, to: chain.name) }
         }
@@ -135,8 +137,9 @@ struct FilterEncoder {
             case .address: (DataType.address, 4)
             case .transportAndPort: (DataType.concatenation(DataType.transport, DataType.port), 8)
             }
-        let id = addSet(map.name, flags: NFT_SET_MAP.rawValue, keyType: type, keyLength: length, DataType.verdict, 16)
-        let elements = map.elements.map { element in
+        let id = addSet(
+            map.name, flags: NFT_SET_MAP.rawValue, keyType: type, keyLength: length, data: (DataType.verdict, 16))
+        let elements: [Element] = map.elements.map { element in
             (
                 element.key,
                 { (writer: inout NetlinkWriter) in
@@ -145,6 +148,16 @@ struct FilterEncoder {
             )
         }
         addElements(elements, set: map.name, id: id)
+    }
+
+    private mutating func add(_ set: FilterTable.KeySet) {
+        // With a known size, the kernel chooses a quicker kind of hash table.
+        let id = addSet(
+            set.name, flags: set.capacity == nil ? 0 : NFT_SET_EVAL.rawValue,
+            keyType: set.parts.map(\.rawValue).reduce(0, DataType.concatenation),
+            keyLength: set.parts.map(\.length).reduce(0, +),
+            data: nil, capacity: set.capacity ?? UInt32(set.keys.count + 1))
+        addElements(set.keys.map { ($0, nil) }, set: set.name, id: id)
     }
 
     private mutating func add(_ rule: FilterTable.Rule, to chain: String) {
@@ -170,8 +183,8 @@ struct FilterEncoder {
     /// A constant map from index to address that belongs to the one rule that uses it.
     private mutating func addAnonymousMap(_ addresses: [IPv4Address]) -> UInt32 {
         let flags = NFT_SET_ANONYMOUS.rawValue | NFT_SET_CONSTANT.rawValue | NFT_SET_MAP.rawValue
-        let id = addSet("__map%d", flags: flags, keyType: DataType.integer, keyLength: 4, DataType.address, 4)
-        let elements = addresses.enumerated().map { index, address in
+        let id = addSet("__map%d", flags: flags, keyType: DataType.integer, keyLength: 4, data: (DataType.address, 4))
+        let elements: [Element] = addresses.enumerated().map { index, address in
             (
                 [FilterExpression].hostOrder(UInt32(index)),
                 { (writer: inout NetlinkWriter) in writer.content(NFTA_DATA_VALUE, address.bytes) }
@@ -182,7 +195,8 @@ struct FilterEncoder {
     }
 
     private mutating func addSet(
-        _ set: String, flags: UInt32, keyType: UInt32, keyLength: UInt32, _ dataType: UInt32, _ dataLength: UInt32
+        _ set: String, flags: UInt32, keyType: UInt32, keyLength: UInt32, data: (type: UInt32, length: UInt32)?,
+        capacity: UInt32? = nil
     ) -> UInt32 {
         lastSet += 1
         let id = lastSet
@@ -194,8 +208,11 @@ struct FilterEncoder {
                 $0.value(NFTA_SET_FLAGS, flags.bigEndian)
                 $0.value(NFTA_SET_KEY_TYPE, keyType.bigEndian)
                 $0.value(NFTA_SET_KEY_LEN, keyLength.bigEndian)
-                $0.value(NFTA_SET_DATA_TYPE, dataType.bigEndian)
-                $0.value(NFTA_SET_DATA_LEN, dataLength.bigEndian)
+                if let data {
+                    $0.value(NFTA_SET_DATA_TYPE, data.type.bigEndian)
+                    $0.value(NFTA_SET_DATA_LEN, data.length.bigEndian)
+                }
+                if let capacity { $0.nest(NFTA_SET_DESC) { $0.value(NFTA_SET_DESC_SIZE, capacity.bigEndian) } }
                 $0.value(NFTA_SET_ID, id.bigEndian)
                 // For nft's listing: keys are numbers in host byte order (type 0, 4 bytes, BYTEORDER_HOST_ENDIAN).
                 if keyType == DataType.integer {
@@ -206,7 +223,7 @@ struct FilterEncoder {
     }
 
     private mutating func addElements(
-        _ elements: [(key: [UInt8], data: (inout NetlinkWriter) -> Void)], set: String, id: UInt32
+        _ elements: [Element], set: String, id: UInt32
     ) {
         let name = table.name
         var rest = elements[...]
@@ -222,7 +239,7 @@ struct FilterEncoder {
                         for element in part {
                             writer.nest(NFTA_LIST_ELEM) {
                                 $0.nest(NFTA_SET_ELEM_KEY) { $0.content(NFTA_DATA_VALUE, element.key) }
-                                $0.nest(NFTA_SET_ELEM_DATA, element.data)
+                                if let data = element.data { $0.nest(NFTA_SET_ELEM_DATA, data) }
                             }
                         }
                     }

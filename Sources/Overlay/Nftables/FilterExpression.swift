@@ -5,6 +5,7 @@ import Platform
 /// Registers are the kernel's: 1 to 4 of 16 bytes, 8 to 23 of 4 bytes over the same memory; 0 is the verdict.
 enum FilterExpression: Sendable, Hashable {
     enum PayloadBase: UInt32, Sendable {
+        case link = 0
         case network = 1
         case transport = 2
     }
@@ -12,13 +13,20 @@ enum FilterExpression: Sendable, Hashable {
     enum MetaKey: UInt32, Sendable {
         case inputInterfaceName = 6
         case outputInterfaceName = 7
+        case socketUser = 10
         case transportProtocol = 16
+        case inputInterfaceGroup = 21
+        case outputInterfaceGroup = 22
     }
 
     enum ConntrackKey: UInt32, Sendable {
         case state = 0
+        case direction = 1
         case status = 2
     }
+
+    /// A part of a tracked connection's addresses and ports.
+    enum TupleKey: Sendable { case source, destination, sourcePort, destinationPort }
 
     enum Choice: UInt32, Sendable {
         case inTurn = 0
@@ -34,10 +42,18 @@ enum FilterExpression: Sendable, Hashable {
     case payload(PayloadBase, offset: UInt32, length: UInt32, into: UInt32)
     case meta(MetaKey, into: UInt32)
     case conntrack(ConntrackKey, into: UInt32)
+    /// The tuple of replies has the addresses after translation.
+    case tuple(TupleKey, ofReply: Bool, into: UInt32)
     /// The type of the destination address (RTN_LOCAL, ...) by the routing table.
     case destinationAddressType(into: UInt32)
     case bitwiseAnd(register: UInt32, mask: [UInt8])
     case compare(register: UInt32, equal: Bool, [UInt8])
+    /// Compares a number in network byte order with an inclusive bound.
+    case bound(register: UInt32, isLower: Bool, [UInt8])
+    /// Matches if the registers from this one on are, or are not, a key of a named set.
+    case member(of: String, register: UInt32, isMember: Bool)
+    /// Adds the registers from this one on to a dynamic set, and counts the packet there.
+    case tally(in: String, register: UInt32)
     case immediate(register: UInt32, [UInt8])
     case verdict(FilterTable.Verdict)
     /// Looks a register up in a named verdict map.
@@ -107,8 +123,12 @@ extension [FilterExpression] {
     static func output(not interface: String) -> Self { named(.outputInterfaceName, interface, equal: false) }
 
     private static func named(_ key: FilterExpression.MetaKey, _ name: String, equal: Bool) -> Self {
-        let padded = [UInt8](name.utf8.prefix(15)) + [UInt8](repeating: 0, count: 16 - Swift.min(name.utf8.count, 15))
-        return [.meta(key, into: 1), .compare(register: 1, equal: equal, padded)]
+        [.meta(key, into: 1), .compare(register: 1, equal: equal, interfaceName(name))]
+    }
+
+    /// An interface's name as a register holds it.
+    static func interfaceName(_ name: String) -> [UInt8] {
+        [UInt8](name.utf8.prefix(15)) + [UInt8](repeating: 0, count: 16 - Swift.min(name.utf8.count, 15))
     }
 
     /// The destination is one of this host's own addresses.
@@ -121,7 +141,7 @@ extension [FilterExpression] {
     static var isDestinationTranslated: Self { bits(.status, 1 << 5, set: true) }
     static var isNotDestinationTranslated: Self { bits(.status, 1 << 5, set: false) }
 
-    private static func bits(_ key: FilterExpression.ConntrackKey, _ mask: UInt32, set: Bool) -> Self {
+    static func bits(_ key: FilterExpression.ConntrackKey, _ mask: UInt32, set: Bool) -> Self {
         [
             .conntrack(key, into: 1), .bitwiseAnd(register: 1, mask: hostOrder(mask)),
             .compare(register: 1, equal: !set, hostOrder(0)),

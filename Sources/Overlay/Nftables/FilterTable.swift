@@ -2,15 +2,17 @@ import Platform
 
 /// An nftables table as a value: what `PacketFilter` makes the kernel have.
 struct FilterTable: Sendable, Hashable {
-    /// `ip` or `ip6`, as NFPROTO_* numbers.
+    /// `ip`, `bridge` or `ip6`, as NFPROTO_* numbers.
     enum Family: UInt8, Sendable {
         case ipv4 = 2
+        case bridge = 7
         case ipv6 = 10
     }
 
     var family = Family.ipv4
     var name: String
     var maps: [VerdictMap] = []
+    var sets: [KeySet] = []
     var chains: [Chain]
 
     /// Adds a NAT chain that is named after its hook, and a copy at the next priority.
@@ -83,6 +85,34 @@ struct FilterTable: Sendable, Hashable {
         }
     }
 
+    /// A named set. Unlike a map, it keeps its elements for the former rules while the table is replaced.
+    struct KeySet: Sendable, Hashable {
+        /// The parts of a key, by the numbers with which `nft list` prints them.
+        enum Part: UInt32, Sendable {
+            case ipv4 = 7
+            case ipv6 = 8
+            case mac = 9
+            case transport = 12
+            case port = 13
+            case interface = 41
+
+            /// Bytes in the registers.
+            var length: UInt32 {
+                switch self {
+                case .ipv4, .transport, .port: 4
+                case .mac: 8
+                case .ipv6, .interface: 16
+                }
+            }
+        }
+
+        var name: String
+        var parts: [Part]
+        var keys: [[UInt8]] = []
+        /// The most keys of a set that rules fill; nil for other sets.
+        var capacity: UInt32?
+    }
+
     /// A named map from a key to the chain that goes on.
     struct VerdictMap: Sendable, Hashable {
         var name: String
@@ -114,6 +144,7 @@ struct FilterTable: Sendable, Hashable {
     enum Verdict: Sendable, Hashable {
         case accept
         case drop
+        case `return`
         case jump(String)
         case goto(String)
     }

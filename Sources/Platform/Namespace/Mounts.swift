@@ -23,6 +23,17 @@ public enum Mounts {
         return stat(path, &own) == 0 && stat(Files.parent(of: path), &parent) == 0 && own.st_dev != parent.st_dev
     }
 
+    /// Attaches a detached mount of a directory or file. The mount point is created.
+    public static func attach(_ mount: borrowing Descriptor, at target: String) throws(SystemError) {
+        if Files.isDirectory("/proc/self/fd/\(mount.rawValue)") {
+            try Files.createDirectories(target)
+        } else {
+            try Files.createDirectories(Files.parent(of: target))
+            _ = try Files.open(target, O_RDONLY | O_CREAT)
+        }
+        try checked(cl_attach_mount(mount.rawValue, target), "move_mount", target)
+    }
+
     /// Detaches a mount, also while it is in use. Does nothing if nothing is mounted.
     public static func detach(_ path: String) throws(SystemError) {
         if cl_umount2(path, Int32(MNT_DETACH)) == 0 || errno == EINVAL || errno == ENOENT { return }

@@ -31,6 +31,19 @@ public protocol ByteStream: Sendable {
 extension ByteStream {
     public var isClear: Bool { false }
 
+    /// Copies all bytes to another stream. Returns true at the end of this one, and false if either has failed.
+    public nonisolated(nonsending) func pump(to sink: any ByteStream) async -> Bool {
+        do {
+            while true {
+                let bytes = try await read(upTo: 64 << 10)
+                if bytes.isEmpty { return true }
+                try await sink.write(bytes)
+            }
+        } catch {
+            return false
+        }
+    }
+
     /// Of a stream that always waits.
     public func tryWrite(_ bytes: [UInt8]) -> Bool { false }
 

@@ -7,7 +7,7 @@ public struct DatagramBatch: ~Copyable {
     /// Bytes of the longest datagram that is taken; what is longer comes cut.
     static let queryLimit = 4_096
     /// Where the reply to a datagram comes from, when the socket has several addresses: IP_PKTINFO or IPV6_PKTINFO.
-    private static let controlLength = 64
+    fileprivate static let controlLength = 64
 
     private let datagrams = UnsafeMutablePointer<cl_datagram>.allocate(capacity: Self.capacity)
     private let replies = UnsafeMutablePointer<cl_datagram>.allocate(capacity: Self.capacity)
@@ -127,25 +127,51 @@ public struct ReturnPath: Sendable {
     /// Sends, or drops where the socket is full: the client asks again.
     public func send(_ reply: [UInt8], on socket: DatagramSocket) {
         var (receiver, control, reply) = (receiver, control, reply)
-        withUnsafeMutablePointer(to: &receiver) { receiver in
-            reply.withUnsafeMutableBytes { bytes in
+        msghdr.with(&receiver, receiverLength, &reply, &control) { header in
+            header.answerFromDestination()
+            _ = sendmsg(socket.rawValue, &header, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL))
+        }
+    }
+}
+
+extension DatagramSocket {
+    /// Takes one datagram without waiting; nil if there is none.
+    func receive(into buffer: inout [UInt8]) -> (count: Int, sender: SocketAddress, path: ReturnPath)? {
+        var (sender, control) = (sockaddr_storage(), [UInt8](repeating: 0, count: DatagramBatch.controlLength))
+        var count = -1
+        let header = msghdr.with(&sender, socklen_t(MemoryLayout<sockaddr_storage>.size), &buffer, &control) {
+            count = recvmsg(rawValue, &$0, Int32(MSG_DONTWAIT))
+        }
+        guard count >= 0, let address = SocketAddress(sender, length: header.msg_namelen) else { return nil }
+        control.removeLast(control.count - Int(header.msg_controllen))
+        return (count, address, ReturnPath(receiver: sender, receiverLength: header.msg_namelen, control: control))
+    }
+}
+
+extension msghdr {
+    /// Lends a header that points to these buffers. Only the lengths of the returned header are valid.
+    @discardableResult
+    fileprivate static func with(
+        _ peer: inout sockaddr_storage, _ peerLength: socklen_t, _ bytes: inout [UInt8], _ control: inout [UInt8],
+        _ body: (inout msghdr) -> Void
+    ) -> msghdr {
+        withUnsafeMutablePointer(to: &peer) { peer in
+            bytes.withUnsafeMutableBytes { bytes in
                 control.withUnsafeMutableBytes { control in
                     var vector = iovec(iov_base: bytes.baseAddress, iov_len: bytes.count)
-                    withUnsafeMutablePointer(to: &vector) { vector in
+                    return withUnsafeMutablePointer(to: &vector) { vector in
                         var header = msghdr(
-                            msg_name: receiver, msg_namelen: receiverLength, msg_iov: vector, msg_iovlen: 1,
+                            msg_name: peer, msg_namelen: peerLength, msg_iov: vector, msg_iovlen: 1,
                             msg_control: control.isEmpty ? nil : control.baseAddress, msg_controllen: control.count,
                             msg_flags: 0)
-                        header.answerFromDestination()
-                        _ = sendmsg(socket.rawValue, &header, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL))
+                        body(&header)
+                        return header
                     }
                 }
             }
         }
     }
-}
 
-extension msghdr {
     /// Turns the address that a datagram was sent to, as the kernel reports it, into the one that the reply is sent from. Which
     /// interface it leaves by is for the routes to say, unless the address is of one link only.
     fileprivate mutating func answerFromDestination() {

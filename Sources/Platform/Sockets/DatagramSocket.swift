@@ -26,7 +26,7 @@ public final class DatagramSocket: Sendable {
         return sockets
     }
 
-    private init(_ wanted: SocketAddress, isSharing: Bool) throws(SystemError) {
+    init(_ wanted: SocketAddress, isSharing: Bool, isIPv6Only: Bool = false) throws(SystemError) {
         let type = Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         let socket = Descriptor(owning: try checked(socket(wanted.family, type, 0), "socket", "\(wanted)"))
         let number = socket.rawValue
@@ -41,6 +41,7 @@ public final class DatagramSocket: Sendable {
             if wanted.isWildcard { try SocketOption.set(number, Int32(IPPROTO_IP), IP_PKTINFO, 1) }
         } else {
             try SocketOption.set(number, Int32(IPPROTO_IPV6), IPV6_FREEBIND, 1)
+            if isIPv6Only { try SocketOption.set(number, Int32(IPPROTO_IPV6), IPV6_V6ONLY, 1) }
             if wanted.isWildcard { try SocketOption.set(number, Int32(IPPROTO_IPV6), IPV6_RECVPKTINFO, 1) }
         }
         try checked(try wanted.withSockaddr { bind(number, $0, $1) }, "bind", "\(wanted)")

@@ -26,7 +26,7 @@ public final class SocketListener: Sendable {
     /// none. A unix socket's file is made with `mode`, in the place of one at which nobody listens any more.
     public init(
         on address: SocketAddress, loop: EventLoop, workers: LoopPool? = nil, backlog: Int = 1024,
-        mode: UInt32 = 0o660,
+        mode: UInt32 = 0o660, isIPv6Only: Bool = false,
         onAccept: @escaping @Sendable (SocketStream) -> Void
     ) throws(SystemError) {
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
@@ -36,6 +36,7 @@ public final class SocketListener: Sendable {
         } else {
             try SocketOption.set(descriptor.rawValue, SOL_SOCKET, SO_REUSEADDR, 1)
             try Self.allowLateAddress(descriptor.rawValue, address)
+            if isIPv6Only { try SocketOption.set(descriptor.rawValue, Int32(IPPROTO_IPV6), IPV6_V6ONLY, 1) }
         }
         try checked(try address.withSockaddr { bind(descriptor.rawValue, $0, $1) }, "bind", "\(address)")
         if case .unix(let path) = address { try checked(chmod(path, mode), "chmod", path) }

@@ -12,6 +12,8 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
     case ipv6
     /// The task has a volume of the driver `martlet`.
     case btrfs
+    /// The node lacks a runtime, user namespaces or network policies: `no runtime runsc (REASON)`.
+    case isolation(String)
     case constraint(Constraint, actual: String)
     /// No task of that service is there, with which the task is to be.
     case without(String)
@@ -33,6 +35,7 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
             return "cannot encrypt: install wireguard-tools there, and wireguard-go if its kernel has no WireGuard"
         case .ipv6: return "has no IPv6 for containers: its kernel has it disabled, or its version is an earlier one"
         case .btrfs: return "cannot keep volumes of the driver martlet: install btrfs-progs there"
+        case .isolation(let lack): return "has \(lack)"
         case .constraint(let constraint, let actual): return Self.text(constraint, actual)
         case .without(let name): return "runs no task of \(name)"
         case .beside(let name): return "runs a task of \(name)"
@@ -67,6 +70,7 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
         case .encryption: .encryption
         case .ipv6: .ipv6
         case .btrfs: .btrfs
+        case .isolation: .isolation
         case .constraint: .constraints
         case .without: .without
         case .beside: .beside
@@ -82,7 +86,7 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
     var cause: String? {
         switch self {
         case .constraint(let constraint, _): constraint.description
-        case .without(let name), .beside(let name): name
+        case .without(let name), .beside(let name), .isolation(let name): name
         case .hostPort(let port): "\(port.port)/\(port.transport.rawValue)"
         default: nil
         }

@@ -46,6 +46,7 @@ struct Summary {
         case .encryption: "no encryption on \(several): install wireguard-tools there"
         case .ipv6: "no IPv6 for containers on \(several)"
         case .btrfs: "no volumes of the driver martlet on \(several): install btrfs-progs there"
+        case .isolation: "\(named) on \(several)"
         case .constraints: "scheduling constraints not satisfied on \(several): \(named)"
         case .without: "no task of \(named) on \(several)"
         case .beside: "to be apart from \(named) on \(several)"

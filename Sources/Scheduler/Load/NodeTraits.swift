@@ -17,6 +17,7 @@ public struct NodeTraits: Sendable, Equatable {
     public var features: DispatchFeatures = []
     /// Whether it can encrypt what containers send to other nodes.
     public var encrypts = false
+    public var isolation = NodeIsolation.ofEarlierVersion
 
     public init(
         id: String, hostname: String, role: NodeRole = .worker,
@@ -46,6 +47,7 @@ public struct NodeTraits: Sendable, Equatable {
         takesBoundTasks = node.status.state == .ready && node.keepsBoundTasks
         features = node.features ?? []
         encrypts = node.description.tunnelEnd != nil
+        if let reported = node.description.isolation { isolation = reported }
     }
 
     /// Whether an image made for one of `platforms` runs here. No platforms, or a field not given, means any.

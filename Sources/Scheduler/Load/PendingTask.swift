@@ -1,3 +1,4 @@
+public import DockerAPI
 public import Model
 
 /// A task that needs a node.
@@ -17,6 +18,8 @@ public struct PendingTask: Sendable, Equatable {
     public var features: DispatchFeatures = []
     /// Whether it is on an encrypted network.
     public var isEncrypted = false
+    /// The isolation of its container, and of the other members of its group.
+    public var isolations: [Isolation] = []
     /// Whether its data is on `nodeID`, so that it runs there although the node is paused or drained.
     public var isBoundToData = false
 
@@ -42,6 +45,8 @@ public struct PendingTask: Sendable, Equatable {
             placement: task.spec.placement, hostPorts: HostPort.all(in: task.ports), nodeID: task.nodeID,
             image: task.spec.containerSpec?.image, isBeyondFirstRelease: task.spec.isBeyondFirstRelease,
             companions: companions)
+        let isolation = Isolation(task.spec.containerSpec?.hostOptions)
+        if !isolation.isEmpty { isolations = [isolation] }
         if task.mainTask != nil { features.insert(.groups) }
         if task.spec.mountsVolumeParts { features.insert(.volumeParts) }
         if task.spec.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true {
@@ -58,6 +63,6 @@ public struct PendingTask: Sendable, Equatable {
         serviceID == other.serviceID && reservation == other.reservation && hostPorts == other.hostPorts
             && placement == other.placement && image == other.image
             && isBeyondFirstRelease == other.isBeyondFirstRelease && companions == other.companions
-            && features == other.features && isEncrypted == other.isEncrypted
+            && features == other.features && isEncrypted == other.isEncrypted && isolations == other.isolations
     }
 }

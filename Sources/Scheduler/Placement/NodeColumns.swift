@@ -1,3 +1,4 @@
+import DockerAPI
 import Model
 
 /// Properties of the nodes that do not change while tasks are placed, computed once for all groups with the same
@@ -20,6 +21,7 @@ struct NodeColumns {
         let isBeyondFirstRelease: Bool
         let features: DispatchFeatures
         let isEncrypted: Bool
+        let isolations: [Isolation]
         let isBoundToData: Bool
 
         init(_ task: PendingTask) {
@@ -28,6 +30,7 @@ struct NodeColumns {
             isBeyondFirstRelease = task.isBeyondFirstRelease
             features = task.features
             isEncrypted = task.isEncrypted
+            isolations = task.isolations
             isBoundToData = task.isBoundToData
         }
 
@@ -39,13 +42,20 @@ struct NodeColumns {
         /// Whether the version there would leave out something that the task needs.
         func isBeyond(_ node: NodeTraits) -> Bool {
             isBeyondFirstRelease && node.isOfFirstRelease
-                || !features.subtracting([.ipv6, .btrfs]).isSubset(of: node.features)
+                || !features.subtracting([.ipv6, .btrfs, .policies]).isSubset(of: node.features)
         }
 
         /// Whether the task would have no IPv6 address there, and needs one. No upgrade helps where the host has no IPv6.
         func lacksIPv6(_ node: NodeTraits) -> Bool { features.contains(.ipv6) && !node.features.contains(.ipv6) }
 
         func lacksBtrfs(_ node: NodeTraits) -> Bool { features.contains(.btrfs) && !node.features.contains(.btrfs) }
+
+        func missingIsolation(on node: NodeTraits) -> String? {
+            if features.contains(.policies), !node.features.contains(.policies) {
+                return "no network policies (they need a newer clusterd, and the kernel module br_netfilter)"
+            }
+            return isolations.lazy.compactMap(node.isolation.lack).first
+        }
 
         /// Everything in which the node fails it.
         func objections(to node: NodeTraits, _ constraints: ConstraintSet) -> [Objection] {
@@ -59,6 +69,7 @@ struct NodeColumns {
             if isEncrypted && !node.encrypts { objections.append(.encryption) }
             if lacksIPv6(node) { objections.append(.ipv6) }
             if lacksBtrfs(node), !isBeyond(node) { objections.append(.btrfs) }
+            if let lack = missingIsolation(on: node) { objections.append(.isolation(lack)) }
             for constraint in constraints.constraints where !constraint.isSatisfied(by: node) {
                 objections.append(.constraint(constraint, actual: constraint.subject.value(on: node)))
             }
@@ -89,6 +100,7 @@ struct NodeColumns {
             if demand.isEncrypted && !node.traits.encrypts { return .encryption }
             if demand.lacksIPv6(node.traits) { return .ipv6 }
             if demand.lacksBtrfs(node.traits) { return .btrfs }
+            if demand.missingIsolation(on: node.traits) != nil { return .isolation }
             return constraints.isSatisfied(by: node.traits) ? nil : .constraints
         }
         if obstacles.count >= NodeColumns.maximumKept { obstacles = [:] }

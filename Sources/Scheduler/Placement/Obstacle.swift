@@ -7,6 +7,7 @@ enum Obstacle: Int {
     case encryption
     case ipv6
     case btrfs
+    case isolation
     case constraints
     case without
     case beside

@@ -188,7 +188,8 @@ extension PlacementRound {
             case nil: return []
             case .processors, .memory, .otherResource, .hostPort:
                 if limit == 0 || UInt64(counts[index]) < limit { nodes.append(index) }
-            case .unavailable, .platform, .version, .encryption, .ipv6, .btrfs, .constraints, .without, .beside,
+            case .unavailable, .platform, .version, .encryption, .ipv6, .btrfs, .isolation, .constraints, .without,
+                .beside,
                 .replicasPerNode:
                 break
             }

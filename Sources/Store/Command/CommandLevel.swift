@@ -53,6 +53,8 @@ public enum CommandLevel {
     public static let alerts = 13
     /// The level from which managers keep the sessions of tokens.
     public static let sessions = 13
+    /// The level from which managers know network policies, and the runtimes and user namespaces of services and tokens.
+    public static let isolation = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -21,7 +21,7 @@ struct LockRequests: Sendable {
     let times: LockTimes
 
     private var note: LockNote {
-        let name = (try? Files.readText("/proc/sys/kernel/hostname"))?.trimmed ?? "a host"
+        let name = HostName.current
         return LockNote(holder: "\(name), process \(getpid())", limit: keys.limit)
     }
 

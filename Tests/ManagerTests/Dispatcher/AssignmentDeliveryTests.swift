@@ -39,6 +39,26 @@ import Testing
         }
     }
 
+    @Test func policyIsSentAtOnceAndClosesItsPortOnAgentsThatCannotEnforceIt() async throws {
+        let cluster = try await cluster()
+        try await cluster.change(Service.self, "web") {
+            $0.endpoint.ports = [
+                PortConfig(transport: .tcp, targetPort: 80, publishedPort: 8080, publishMode: .ingress)
+            ]
+        }
+        var (old, new) = (Agent("n1", features: .current.subtracting(.policies)), Agent("n1"))
+        let first = AssignmentPlan(cluster.snapshot)
+        try await cluster.change(Service.self, "web") { $0.spec.labels = ["martlet.allow.from": "none"] }
+        let second = AssignmentPlan(cluster.snapshot, after: first)
+        #expect(second.hasUrgentNews(since: first) && second.nodesWithOtherNetworks(than: first) == .all)
+        for plan in [first, second] {
+            try old.hear(plan)
+            try new.hear(plan)
+        }
+        #expect(old.networks.policies == nil && old.networks.publishedPorts.isEmpty)
+        #expect(new.networks.policies?.services.first?.isRestricted == true && new.networks.publishedPorts.count == 1)
+    }
+
     /// An agent of an earlier version would send its packets in clear text.
     @Test func onlyAgentsThatEncryptAreToldOfAnEncryptedNetwork() async throws {
         let cluster = try await cluster()

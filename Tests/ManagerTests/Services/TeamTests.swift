@@ -255,7 +255,7 @@ extension World {
     ///   - team: the token, whose label the service gets; nil for an administrator.
     ///   - labels: added to those that the service has.
     ///   - memory: GiB to reserve.
-    fileprivate mutating func write(
+    mutating func write(
         _ name: String, as team: String?, labels: [String: String] = [:], volumes: [String]? = nil,
         memory: Int64? = nil, change: (inout ServiceSpec) -> Void = { _ in }
     ) throws {

@@ -137,7 +137,7 @@ struct BuildKit: Sendable {
             request.options.allowsHostNetwork =
                 request.settings.configuration.networkMode == "host"
                 || job.request.entitlements.contains("network.host")
-            try limit.check(request.reach)
+            try request.confine(within: limit)
             var build = SessionBuild(
                 builder: builder, request: request,
                 session: try await session(job.request.session), trace: job.trace)

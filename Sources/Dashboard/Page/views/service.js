@@ -20,6 +20,7 @@ import { table } from '../ui/table.js';
 import { runTable } from './jobs.js';
 import { chartSection } from './parts/charts.js';
 import { alertConcerns, concernList } from './parts/concerns.js';
+import { connectionSection } from './parts/connections.js';
 import { serviceDiagnosis } from './parts/diagnosis.js';
 import { addresses, replicas } from './parts/service-table.js';
 import { taskSection } from './parts/task-table.js';
@@ -91,6 +92,7 @@ function summary(service) {
     ]),
     isJob(service) && section('Runs', runTable(service.JobRuns ?? [])),
     taskSection(tasksOf(service)),
+    connectionSection('service', service.ID),
     chartSection('services', service, releases),
     Boolean(pairs(service.Spec.Labels).length)
       && section('Labels', h('p.labels', pairs(service.Spec.Labels).sort().map((label) => h('code', label)))),

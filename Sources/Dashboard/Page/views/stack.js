@@ -11,6 +11,7 @@ import { h } from '../ui/element.js';
 import { header, link, muted, notFound, preformatted, status, tabs, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { alertConcerns, concernList } from './parts/concerns.js';
+import { connectionSection } from './parts/connections.js';
 import { serviceTable } from './parts/service-table.js';
 import { deployLink } from './stacks.js';
 
@@ -31,7 +32,7 @@ export function stackView(stack, part) {
       ],
     }),
     tabs(href('stacks', stack), part, [['', 'Services', 'o'], ['logs', 'Logs', 'l'], ['releases', 'Releases', 'v']]),
-    !part && [concernList(own), serviceTable(services)],
+    !part && [concernList(own), serviceTable(services), connectionSection('stack', stack)],
     part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`)),
     part === 'releases' && [lastFailure(stack), releaseTable(stack, mayRollBack)],
   ];

@@ -131,7 +131,7 @@ extension Transaction {
             grant.policies.removeAll { $0 == id || snapshot.sharedPolicy($0) == nil }
             grant.roles.removeAll { $0 == id || get(AccessRole.self, $0) == nil }
             try put(grant)
-            do { token.policy = try snapshot.policy(of: grant) } catch {
+            do { token.policy.rules = try snapshot.policy(of: grant).rules } catch {
                 throw HTTPError(error.status, "the token '\(token.tokenName)' has it: \(error.message)")
             }
             try put(token)

@@ -41,7 +41,7 @@ extension Transaction {
         var grant = try grant(wish, to: token.id)
         grant.createdAt = token.createdAt
         var token = token
-        token.policy = try snapshot.policy(of: grant)
+        token.policy.rules = try snapshot.policy(of: grant).rules
         try put(token)
         try put(grant)
         return token

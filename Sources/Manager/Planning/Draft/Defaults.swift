@@ -1,3 +1,4 @@
+internal import DockerAPI
 internal import Model
 
 /// Defaults of absent fields of a spec, as in Docker.
@@ -41,6 +42,11 @@ extension ServiceSpec {
     var effectiveTaskSpec: TaskSpec {
         var spec = taskTemplate
         spec.networks = attachedNetworks.isEmpty ? nil : attachedNetworks
+        if !Isolation(labels: labels).isEmpty {
+            var options = spec.containerSpec?.hostOptions ?? HostOptions()
+            options.apply(isolation)
+            spec.containerSpec?.hostOptions = options
+        }
         return spec
     }
 

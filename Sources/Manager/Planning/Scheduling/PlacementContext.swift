@@ -13,10 +13,12 @@ struct PlacementContext {
     private let encryptedNetworks: Set<String>
     private let ipv6Networks: Set<String>
     private let proxyNetworks: Set<String>
+    private let policyScope: PolicyScope?
 
     init(_ snapshot: Snapshot) {
         self.snapshot = snapshot
         groups = ServiceGroups(snapshot)
+        policyScope = PolicyScope(limiting: snapshot)
         let networks = snapshot.all(Network.self)
         encryptedNetworks = Set(networks.filter(\.isEncrypted).map(\.id))
         ipv6Networks = Set(networks.filter(\.enableIPv6).map(\.id))
@@ -73,6 +75,7 @@ struct PlacementContext {
         if isOn(ipv6Networks, task) { pending.features.insert(.ipv6) }
         // An earlier version would let other tasks connect to it.
         if isOn(proxyNetworks, task) { pending.features.insert(.routes) }
+        if policyScope?.contains(task) == true { pending.features.insert(.policies) }
         return pending
     }
 

@@ -59,7 +59,6 @@ struct Application: Sendable {
     var volumeUsers: Set<String> = []
     /// Mounted files and folders of hosts whose node is another machine. They are not copied.
     var hostPaths: [(host: String, path: String)] = []
-    var publishesPorts = false
     /// Differences that the user should know.
     var notes: [String] = []
     /// Reasons why the application cannot be imported, each with a remedy.
@@ -83,8 +82,7 @@ struct Application: Sendable {
     var generalNotes: [String] {
         guard needsCopy, !journal.members.isEmpty else { return [] }
         return ["files that containers have written outside of volumes and mounted folders are not copied"]
-            + (publishesPorts
-                ? ["published ports will answer on IPv4 only, unless a container's network has IPv6"] : [])
+
     }
 
     /// The changes that the managers can try in advance.

@@ -155,7 +155,6 @@ extension Planner {
     ///   - port: such as `8080/tcp`.
     ///   - host: nil for a port of all nodes.
     mutating func addPort(_ port: String, of owner: String, on host: Inventory.Host?) {
-        plan.publishesPorts = true
         let has = { (ports: [JSONValue], number: String, transport: String) in
             ports.contains { "\($0[number]?.integer ?? 0)/\($0.string(transport))" == port }
         }

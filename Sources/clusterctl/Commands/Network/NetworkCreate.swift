@@ -20,6 +20,7 @@ enum NetworkCreate: Command {
             .flag("ipv6", "Give containers IPv6 addresses as well"),
             .flag("attachable", "Allow containers that do not belong to a service"),
             .flag("internal", "Do not connect containers to other networks or the internet"),
+            .flag("ingress", "Carry published ports between nodes, in the place of the network ingress"),
             .repeated("label", "KEY=VALUE", "Label"),
             .repeated("opt", short: "o", "KEY=VALUE", "Driver option"),
         ])
@@ -35,6 +36,7 @@ enum NetworkCreate: Command {
     static func request(_ arguments: Arguments) throws(UsageError) -> NetworkRequest {
         var request = NetworkRequest(name: arguments.positionals[0], driver: arguments.value("driver") ?? "overlay")
         request.attachable = arguments.flag("attachable")
+        request.ingress = arguments.flag("ingress") ? true : nil
         request.isInternal = arguments.flag("internal")
         request.enableIPv6 = arguments.flag("ipv6")
         request.labels = try arguments.pairs("label") ?? [:]

@@ -23,7 +23,7 @@ enum SystemDialStdio: Command {
         } catch {
             // The user reads this on another machine.
             var failure = endpoint.unreachable(error, .get, isSecured: false)
-            let host = (try? Files.readText("/proc/sys/kernel/hostname"))?.trimmed ?? "the remote host"
+            let host = HostName.current
             failure.message = "on \(host): \(failure.message)"
             throw failure
         }

@@ -31,6 +31,7 @@ enum TokenCreate: Command {
             keys. 'labels', each KEY=VALUE or KEY, limits it to services, networks, nodes, volumes, secrets and configs that have
             these labels, and to the tasks of such services. What the token creates or changes must have them, too. 'domains'
             lists the host names that the routes of such services may use, each with the names below it.
+            Beside 'rules', "require": {"userns": "auto"} or {"runtime": "runsc"} isolates all containers that the token creates.
             """,
             """
             Some actions need admin access. For 'service' and 'container': privileged containers, and files, devices and other rights

@@ -1,4 +1,5 @@
 import APIClient
+import DockerAPI
 import HTTP
 import Model
 import Platform
@@ -20,6 +21,7 @@ enum TokenList: Command {
             ["ID": "ID", "NAME": "Name", "CREATED": "CreatedAt", "EXPIRES": "ExpiresAt", "ALLOWS": "Allows"],
             rows: tokens.sorted { $0.value.name < $1.value.name }.map { token in
                 let value = token.value
+                let required = value.policy.require.map { "; requires \($0)" } ?? ""
                 let rules = value.policy.rules.map { rule in
                     let kind = rule.part?.rawValue ?? rule.kind.rawValue
                     let name = rule.key.map { "=" + $0 } ?? rule.prefix.map { ":" + $0 } ?? ""
@@ -31,7 +33,7 @@ enum TokenList: Command {
                     cells: [
                         value.id.shortened, value.name, DurationText.ago(value.createdAt, now: now),
                         value.expiresAt.map { $0 <= now ? "expired" : "in " + DurationText.human($0 - now) } ?? "never",
-                        rules.isEmpty ? "nothing" : rules.joined(separator: ", "),
+                        (rules.isEmpty ? "nothing" : rules.joined(separator: ", ")) + required,
                     ], object: token.raw, id: value.id)
             })
     }

@@ -90,7 +90,7 @@ enum ContainerOptions {
         .value("ipc", "MODE", "IPC namespace: private, shareable, host or container:NAME"),
         .value("pid", "MODE", "PID namespace: host or container:NAME"),
         .value("uts", "MODE", "UTS namespace: host"),
-        .value("userns", "MODE", "User namespace: host"),
+        .value("userns", "MODE", "auto makes root in the container an unprivileged user of the host, host does not"),
         .value("cgroupns", "MODE", "Cgroup namespace: private or host"),
         .value("cgroup-parent", "PATH", "Parent cgroup"),
         .value("runtime", "NAME", "OCI runtime"),

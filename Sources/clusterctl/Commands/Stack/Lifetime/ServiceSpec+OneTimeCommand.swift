@@ -4,7 +4,7 @@ import Model
 import Platform
 
 extension ServiceSpec {
-    /// Labels of Martlet that a one-time command keeps: they say where its data is.
+    /// Labels of Martlet that a one-time command keeps besides the confining ones: they say where its data is.
     private static let keptLabels = ["martlet.stack.", "martlet.placement.lost-node"]
 
     /// The spec of a service that runs one held task with these settings, and that no request reaches.
@@ -16,7 +16,7 @@ extension ServiceSpec {
         let isKept = { (label: (key: String, value: String)) in
             !label.key.hasPrefix(bytes: "traefik.")
                 && (!label.key.hasPrefix(bytes: "martlet.")
-                    || Self.keptLabels.contains { label.key.hasPrefix(bytes: $0) })
+                    || Self.isConfiningLabel(label.key) || Self.keptLabels.contains { label.key.hasPrefix(bytes: $0) })
         }
         var task = taskTemplate
         task.networks = attachedNetworks.map { NetworkAttachmentConfig(target: $0.target) }
@@ -34,6 +34,7 @@ extension ServiceSpec {
         }
         var labels = (labels ?? [:]).filter(isKept)
         labels[LifetimeLabel.command] = LifetimeLabel.held
+        labels[LifetimeLabel.commandService] = name
         return ServiceSpec(name: "\((name ?? "").prefix(50))-run-\(suffix)", labels: labels, taskTemplate: task)
     }
 }

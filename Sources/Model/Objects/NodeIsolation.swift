@@ -1,0 +1,40 @@
+public import DockerAPI
+
+/// The kinds of isolation that work on a node, and the reasons why others do not.
+public struct NodeIsolation: Codable, Sendable, Equatable {
+    /// The names of the OCI runtimes that work. The default is the first.
+    public var runtimes: [String]
+    /// The reasons why installed runtimes do not work, by name.
+    public var refusedRuntimes: [String: String] = [:]
+    /// Nil if user namespaces work.
+    public var userNamespaceProblem: String?
+    /// Whether containers get a user namespace unless an administrator opts out.
+    public var requiresUserNamespace = false
+
+    public init(runtimes: [String]) { self.runtimes = runtimes }
+
+    /// What nodes of earlier versions are assumed to have. They reject a task whose runtime they lack.
+    public static var ofEarlierVersion: NodeIsolation {
+        var node = NodeIsolation(runtimes: ["runc", "crun"])
+        node.userNamespaceProblem = "clusterd has to be upgraded"
+        node.refusedRuntimes[Isolation.sandboxRuntime] = node.userNamespaceProblem
+        return node
+    }
+
+    /// The reason why a container with this isolation cannot run on the node; nil if it can.
+    public func lack(for wanted: Isolation) -> String? {
+        if let name = wanted.runtime,
+            !runtimes.contains(where: { name == $0 || name.hasSuffix("/\($0)") || name == "io.containerd.\($0).v2" })
+        {
+            return "no runtime \(name.prefix(80)) (\(refusedRuntimes[name] ?? "install it and restart clusterd"))"
+        }
+        return wanted.mapsUsers ? userNamespaceProblem.map { "no user namespaces (\($0))" } : nil
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case runtimes = "Runtimes"
+        case refusedRuntimes = "RefusedRuntimes"
+        case userNamespaceProblem = "UsernsProblem"
+        case requiresUserNamespace = "RequiresUserns"
+    }
+}
