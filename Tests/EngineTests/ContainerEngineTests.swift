@@ -179,8 +179,8 @@ struct ContainerEngineTests {
             runc "$@" || exit 1
             find '\(folder.path)' -name exec.fifo -delete; exit 0 ;;
             *" start "*)
-            runc "$1" "$2" kill "$4" KILL
-            until [ -e '\(folder.path)/run/exits/'"$4" ]; do sleep 0.01; done
+            runc "$1" kill "$3" KILL
+            until [ -e '\(folder.path)/run/exits/'"$3" ]; do sleep 0.01; done
             echo 'no luck today' >&2; exit 1
             """)
         let node = try await TestNode.open(folder, runtime: runtime)

@@ -67,7 +67,7 @@ struct PauseTests {
         let runtime = try await ScriptedRuntime.install(
             in: folder, on: "pause",
             """
-            runc "$1" "$2" kill "$4" KILL
+            runc "$1" kill "$3" KILL
             sleep 0.3
             echo 'no such container' >&2; exit 1
             """)

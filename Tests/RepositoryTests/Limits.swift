@@ -13,10 +13,7 @@ enum Limits {
     static let longFiles: [String: String] = [:]
 
     /// Functions that may be longer than `functionLines`, as `path:name`, each with the reason.
-    static let longFunctions: [String: String] = [
-        "Sources/Overlay/Nftables/FilterEncoder+Expressions.swift:write":
-            "one case for each kind of expression, no nesting"
-    ]
+    static let longFunctions: [String: String] = [:]
 
     /// Public types and functions of the whole tree that may have no `///`.
     static let undocumented = 0

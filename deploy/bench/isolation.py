@@ -33,7 +33,7 @@ def starts(daemon: str, count: str, folder: str) -> None:
         sizes[mode] = int(subprocess.check_output(["du", "-skx", f"{folder}/{made['Id']}"]).split()[0])
         call(daemon, "DELETE", f"/containers/{made['Id']}?force=1")
     for mode, seconds in times.items():
-        print(f"  userns={mode}: create and start {statistics.median(seconds) * 1000:.1f} ms, {sizes[mode]} KiB on disk")
+        print(f"  userns={mode}: started in {statistics.median(seconds) * 1000:.1f} ms, {sizes[mode]} KiB on disk")
 
 
 def source(_folder: str) -> None:

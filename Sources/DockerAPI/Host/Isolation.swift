@@ -55,19 +55,6 @@ extension HostOptions {
 
     /// Refuses settings that would undo the user namespace or the sandbox, or that cannot work in them.
     public func checkIsolation(isOnHostNetwork: Bool) throws(OptionRefusal) {
-        let conflicts: [(isSet: Bool, name: String)] = [
-            (isPrivileged == true, "be privileged"), (isOnHostNetwork, "use the host's network"),
-            (pidMode?.isEmpty == false, "share a PID namespace"),
-            (ipcMode == "host" || ipcMode?.hasPrefix("container:") == true, "share an IPC namespace"),
-        ]
-        guard let conflict = conflicts.first(where: \.isSet)?.name else { return }
-        if Isolation(self).mapsUsers {
-            throw .invalid(
-                "a container in a user namespace cannot \(conflict). Set the label \(Isolation.userNamespaceLabel)=host"
-            )
-        }
-        if runtime == Isolation.sandboxRuntime {
-            throw .invalid("a container under runsc cannot \(conflict). Set the label \(Isolation.runtimeLabel)=runc")
-        }
+        if let problem = IsolationDemand(self, isOnHostNetwork: isOnHostNetwork).problem() { throw .invalid(problem) }
     }
 }

@@ -151,9 +151,9 @@ struct Conmon: Sendable {
         return pid
     }
 
-    /// The runtime's message out of its log line: `time=... level=error msg="..."`, or the line itself from crun.
+    /// The runtime's message out of its log line: `time=... level=error msg="..."`, JSON from runsc, or the line itself from crun.
     static func readable(_ message: String) -> String {
-        guard let text = message.cut(bytes: "msg=\"").after else {
+        guard let text = message.cut(bytes: "msg=\"").after ?? message.cut(bytes: #"{"msg":""#).after else {
             return StartFailure.inFamiliarWords(String(message.trimmed.prefix(1_000)))
         }
         var result = ""

@@ -54,6 +54,7 @@ struct ContainerBundle: Sendable {
             specification: specification, image: image, paths: paths, cgroupPath: cgroupPath,
             surroundings: surroundings, hasRecursiveReadOnly: runtime.hasRecursiveReadOnly,
             needsHooksToRead: runtime.needsHooksToRead, inheritsNetwork: runtime.inheritsNetwork(of: specification),
+            coversTemporaryFolder: !runtime.sharesKernel,
             users: users)
         try root.makeDirectory(builder.workingDirectory)
         if builder.sharesMemory {

@@ -112,8 +112,11 @@ extension ContainerEngine {
         defer { execStarts.leave() }
         // It may have ended while others were started.
         try refuseExec(id)
+        let runtime = runtimes.maker(of: id)
+        // This names a runtime that was uninstalled meanwhile.
+        if !runtime.hasMade(id) { _ = try runtimes.wanted(by: self.record(id).specification) }
         let started = try await conmon.exec(
-            process, by: runtimes.maker(of: id), in: paths, of: self.record(id), streams: specification.streams,
+            process, by: runtime, in: paths, of: self.record(id), streams: specification.streams,
             hasTerminal: specification.hasTerminal,
             mergesErrors: mergesErrors,
             files: ExecFiles(path: "\(directories.execs)/\(Identifier.randomHex(bytes: 6))"),

@@ -14,6 +14,10 @@ extension RuntimeConfigurationBuilder {
         }
         let taken = Set(wanted.map(\.destination))
         wanted = networkFiles.filter { !taken.contains($0.destination) } + wanted + fileMounts
+        if coversTemporaryFolder, !taken.contains("/tmp") {
+            // Files in that tmpfs would be lost to builds and `cp`. runsc omits it if /tmp is listed, and skips an unknown type.
+            wanted.append(Mount(destination: "/tmp", type: "unchanged", source: "none", options: []))
+        }
         let system = try systemMounts().filter { mount in
             !taken.contains(mount.destination) && !(taken.contains("/dev") && mount.destination.hasPrefix("/dev/"))
         }

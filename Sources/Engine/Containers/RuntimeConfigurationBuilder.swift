@@ -15,6 +15,8 @@ struct RuntimeConfigurationBuilder {
     var needsHooksToRead = false
     /// Whether the runtime is started in the container's network namespace.
     var inheritsNetwork = false
+    /// Whether the runtime covers an empty /tmp with a tmpfs, as runsc does.
+    var coversTemporaryFolder = false
     var users: UserResolver
 
     /// Entrypoint and command by Docker's rules: an entrypoint that users give drops the image's command.

@@ -283,13 +283,7 @@ struct ServiceRoutes: Sendable {
                 [spec.labels, spec.taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
                 CommandLevel.routes, "routes"
             ),
-            (
-                spec.isolation.mapsUsers
-                    || [spec.labels, spec.taskTemplate.containerSpec?.labels].contains {
-                        $0?.keys.contains(where: ServiceSpec.isConfiningLabel) == true
-                    },
-                CommandLevel.isolation, "network policies and labels of isolation"
-            ),
+            (spec.isConfined, CommandLevel.isolation, "network policies and labels of isolation"),
         ]
     }
 

@@ -46,6 +46,7 @@ struct ConnectionQuestion {
             }
             answer.check(client.party, .outgoing, server.party, port: port)
             answer.check(server.party, .incoming, client.party, port: port)
+            if client.party == server.party { answer.add("this concerns other replicas: a task always reaches itself") }
         }
         return answer
     }
@@ -84,9 +85,10 @@ struct ConnectionQuestion {
             $0.targetPort == port.numbers.lowerBound && $0.transport ?? .tcp == port.transport
         }
         if ports.isEmpty {
-            answer.add(
-                "\(server.party.peer) does not publish its port \(port). Visitors of routes count as 'proxy'",
-                allows: false)
+            let meant = service.endpoint.ports?.first { $0.publishedPort == UInt32(port.numbers.lowerBound) }
+            let hint =
+                meant.map { "Ask for the container's port \($0.targetPort)" } ?? "Visitors of routes count as 'proxy'"
+            answer.add("\(server.party.peer) does not publish its port \(port). \(hint)", allows: false)
         } else if let local = LocalPorts(of: service.spec), ports.allSatisfy(local.contains),
             !["127.0.0.1", "::1"].contains("\(visitor.peer)")
         {

@@ -85,7 +85,9 @@ struct PolicyValidation {
         }
         func isOutside(_ peer: PolicyPeer) -> Bool { if case .addresses = peer { true } else { peer == .any } }
         let (name, from, to) = (spec.name ?? "", PolicyDirection.incoming.label, PolicyDirection.outgoing.label)
-        var warnings: [String] = []
+        var warnings = PolicyDirection.allCases.filter { peers($0)?.contains(.service("all")) == true }.map {
+            "'all' in the label \($0.label) means a service. Write 'any' for all peers"
+        }
         if let peers = peers(.incoming) {
             if RouteLabels.areIn(spec.labels), !peers.contains(.proxy), !peers.contains(.any) {
                 warnings.append("the routes of \(name) will not answer. Add 'proxy' to the label \(from)")

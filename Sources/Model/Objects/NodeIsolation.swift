@@ -22,13 +22,19 @@ public struct NodeIsolation: Codable, Sendable, Equatable {
     }
 
     /// The reason why a container with this isolation cannot run on the node; nil if it can.
-    public func lack(for wanted: Isolation) -> String? {
+    public func lack(for demand: IsolationDemand) -> String? {
+        let wanted = demand.isolation
         if let name = wanted.runtime,
             !runtimes.contains(where: { name == $0 || name.hasSuffix("/\($0)") || name == "io.containerd.\($0).v2" })
         {
-            return "no runtime \(name.prefix(80)) (\(refusedRuntimes[name] ?? "install it and restart clusterd"))"
+            let advice =
+                name.lowercased() == "gvisor"
+                ? "its name is \(Isolation.sandboxRuntime)" : "install it and restart clusterd"
+            return "no runtime \(name.prefix(80)) (\(refusedRuntimes[name] ?? advice))"
         }
-        return wanted.mapsUsers ? userNamespaceProblem.map { "no user namespaces (\($0))" } : nil
+        if wanted.mapsUsers, let userNamespaceProblem { return "no user namespaces (\(userNamespaceProblem))" }
+        let defaults = Isolation(runtime: runtimes.first, userNamespace: requiresUserNamespace ? "auto" : nil)
+        return demand.problem(defaults: defaults).map { "required isolation (\($0))" }
     }
 
     enum CodingKeys: String, CodingKey {

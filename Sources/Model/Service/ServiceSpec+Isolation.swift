@@ -6,6 +6,14 @@ extension ServiceSpec {
         isPolicyLabel(key) || Isolation.labelNames.contains(key)
     }
 
+    /// Whether it asks for a confinement that managers below `CommandLevel.isolation` would ignore.
+    public var isConfined: Bool {
+        isolation.mapsUsers
+            || [labels, taskTemplate.containerSpec?.labels].contains {
+                $0?.keys.contains(where: Self.isConfiningLabel) == true
+            }
+    }
+
     /// The isolation that the labels ask for, or else the container's options.
     public var isolation: Isolation {
         Isolation(labels: labels).completed(by: Isolation(taskTemplate.containerSpec?.hostOptions))
@@ -17,5 +25,14 @@ extension ServiceSpec {
             labels = (labels ?? [:]).merging([key: value]) { own, _ in own }
             taskTemplate.containerSpec?.labels?[key] = nil
         }
+    }
+}
+
+extension TaskSpec {
+    /// What its container needs of a node's runtimes and user namespaces.
+    public var isolationDemand: IsolationDemand {
+        IsolationDemand(
+            containerSpec?.hostOptions,
+            isOnHostNetwork: networks?.contains { $0.target == NetworkAttachmentConfig.host } == true)
     }
 }

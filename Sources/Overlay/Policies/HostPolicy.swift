@@ -72,11 +72,10 @@ struct HostPolicy: PolicyRules {
             }
         }
         var servers = tasks.compactMap { address, service in
-            service.incoming.map { (key: address.bytes, verdict: verdict(forVisitors: $0, &table)) }
+            service.incoming.map { (key: address.bytes, verdict: verdict(forVisitors: $0, Self.delivered, &table)) }
         }
         if let router {
-            let rules = publishedPortRules(&table)
-            servers.append((router.bytes, .goto(table.chain("router", rules))))
+            servers.append((router.bytes, publishedPorts(Self.delivered, &table)))
         }
         let (source, destination) = (PacketField.source(.ipv4), PacketField.destination(.ipv4))
         let bridge = AddressRange(bytes: gateway.address.bytes, length: gateway.length)
@@ -117,11 +116,13 @@ struct HostPolicy: PolicyRules {
     private var ipv6Table: FilterTable {
         var table = PolicyTable(tableName, .ipv6)
         let common = table.exemptions + [blockingRule(&table)]
-        let rules = publishedPortRules(&table)
-        let published = table.chain("published", rules)
+        // These rules read the packet. After a firewall reload, the kernel may take the relay for the client of an open connection.
+        let (source, destination) = (PacketField.source(.ipv6), PacketField.destination(.ipv6))
+        let request = publishedPorts(.init(client: source, server: destination, port: .destinationPort), &table)
+        let reply = publishedPorts(.init(client: destination, server: source, port: .sourcePort), &table)
         table.hook(.forward, common)
-        table.hook(.input, common + [.when(.isRequest, then: .goto(published))])
-        table.hook(.output, table.exemptions + [.when(.isReply, then: .goto(published))])
+        table.hook(.input, common + [.when(then: request)])
+        table.hook(.output, table.exemptions + [.when(then: reply)])
         return table.table
     }
 
@@ -138,23 +139,25 @@ struct HostPolicy: PolicyRules {
         return .when(.input(in: .containerBridges), then: .jump(table.chain("blocked", rules)))
     }
 
-    /// The rules for connections that still have the published port: those to the ingress router and to the relay.
-    private func publishedPortRules(_ table: inout PolicyTable) -> [Rule] {
-        [TransportProtocol.tcp, .udp].map { transport in
+    /// Judges connections that still have the published port: those to the ingress router and to the relay.
+    private func publishedPorts(_ fields: ConnectionFields, _ table: inout PolicyTable) -> FilterTable.Verdict {
+        let rules: [Rule] = [TransportProtocol.tcp, .udp].map { transport in
             let entries = ports.compactMap { port -> (key: [UInt8], verdict: FilterTable.Verdict)? in
                 guard port.published.transport == transport, var restriction = port.service.incoming else { return nil }
                 restriction.rules = restriction.rules.filter { $0.covers(port.target) }.map { PolicyRule($0.peer) }
-                return (port.published.numbers.lowerBound.bytes, verdict(forVisitors: restriction, &table))
+                return (port.published.numbers.lowerBound.bytes, verdict(forVisitors: restriction, fields, &table))
             }
-            return .when(.transport(transport.number), then: .goto(table.search(Self.delivered.port, among: entries)))
+            return .when(.transport(transport.number), then: .goto(table.search(fields.port, among: entries)))
         }
+        return .goto(table.chain("published", rules))
     }
 
     /// A container of this node counts as the node's address, which it also has at the published ports of other nodes.
-    private func verdict(forVisitors restriction: ServicePolicy.Restriction, _ table: inout PolicyTable)
+    private func verdict(
+        forVisitors restriction: ServicePolicy.Restriction, _ fields: ConnectionFields, _ table: inout PolicyTable
+    )
         -> FilterTable.Verdict
     {
-        let fields = Self.delivered
         var ofNode = restriction
         ofNode.rules = restriction.rules.filter {
             if case .addresses(let range) = $0.peer { range.contains(node) } else { $0.peer == .any }

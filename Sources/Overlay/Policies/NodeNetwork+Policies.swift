@@ -30,9 +30,13 @@ extension NodeNetwork {
 
     /// Returns the number of repaired tables.
     func enforceHostPolicies(_ state: NetworkState, _ gateway: GatewayBridge, isRepair: Bool) throws -> Int {
-        guard try mayChangePolicies() else { return 0 }
+        // After a firewall reload, the policies have to return before the ports do.
+        let isMissing = try state.policies != nil && isHostPolicyMissing()
+        guard try mayChangePolicies() || isMissing || enforcer.hasHostRules else { return 0 }
         let rules = state.policies.map { hostPolicy($0, state.publishedPorts, gateway) }
-        return try noting(problemOn: nil) { try enforcer.enforce(rules, isRepair: isRepair, at: loop.time.wall) }
+        return try noting(problemOn: nil) {
+            try enforcer.enforce(rules, isRepair: isRepair || isMissing, at: loop.time.wall)
+        }
     }
 
     private func hostPolicy(_ policies: NetworkPolicies, _ ports: [PublishedPort], _ gateway: GatewayBridge)
@@ -43,8 +47,12 @@ extension NodeNetwork {
             nodeAddress: dataPathAddress,
             dataPathPort: configuration.dataPathPort, blocked: policies.blocked,
             router: gatewayAddresses[IngressRules.sandboxID])
-        // A sandbox that was not attached again has an unknown service, so its port stays closed.
-        for (id, address) in gatewayAddresses where sandboxes[id] != nil || id == IngressRules.sandboxID {
+        for (id, address) in gatewayAddresses {
+            guard sandboxes[id] != nil || id == IngressRules.sandboxID else {
+                // A sandbox that was not attached again has an unknown service, which has no connections.
+                rules.services[address] = policies[id]
+                continue
+            }
             rules.tenants[NodeNetworkConfiguration.gatewayPort(id)] = address
             rules.services[address] = sandboxes[id]?.serviceID.map { policies[$0] }
         }
@@ -56,15 +64,18 @@ extension NodeNetwork {
 
     private func mayChangePolicies() throws -> Bool {
         if takeover == .awaitingManagers {
-            let table = configuration.policyTable
             // A new sandbox needs its rules now, and so does a host whose firewall was reloaded.
             if try sandboxes.values.contains(where: \.isNew)
-                || !configuration.host.run({ try PacketFilter().has(table) })
+                || enforcer.hasHostRules || isHostPolicyMissing()
             {
                 takeover = .done
             }
         }
         return takeover == .done
+    }
+
+    private func isHostPolicyMissing() throws -> Bool {
+        try configuration.host.run { [table = configuration.policyTable] in try !PacketFilter().has(table) }
     }
 
     /// Keeps a failure for the managers, who show it as a warning about this node.

@@ -15,6 +15,9 @@ struct PolicyEnforcer {
         host = PolicyFilter(in: configuration.host, tableName: configuration.policyTable)
     }
 
+    /// Whether this process has installed rules on the host.
+    var hasHostRules: Bool { host.hasRules }
+
     /// Returns the number of repaired tables.
     mutating func enforce(_ rules: HostPolicy?, isRepair: Bool, at now: Timestamp) throws -> Int {
         if host.has(rules), !isRepair { return 0 }

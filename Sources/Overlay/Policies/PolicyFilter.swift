@@ -26,6 +26,8 @@ struct PolicyFilter<Rules: PolicyRules> {
 
     init(in place: Place, tableName: String) { (self.place, self.tableName) = (place, tableName) }
 
+    var hasRules: Bool { if case .rules = content { true } else { false } }
+
     /// Whether the kernel got these rules last. Nil stands for no tables.
     func has(_ wanted: Rules?) -> Bool {
         switch content {

@@ -57,11 +57,18 @@ public final class SQLiteDatabase {
         let open = { (settings: [String]) throws(SQLiteError) in
             try Self.connect(path, flags, busyTimeout, valueLimit, settings)
         }
-        do { connection = try open(settings) } catch {
+        // A single connection keeps the index of the WAL in memory, and needs no disk space for it.
+        let alone = ["PRAGMA locking_mode = EXCLUSIVE"] + settings
+        do { connection = try open(Self.hasSmallBlocks(path) ? alone : settings) } catch {
             guard error.isFull else { throw error }
-            // On a full disk there is no space for the index of the WAL that connections share. An only one keeps it in memory.
-            connection = try open(["PRAGMA locking_mode = EXCLUSIVE"] + settings)
+            connection = try open(alone)
         }
+    }
+
+    /// SQLite reserves one block in every 4,096 bytes of a mapped file. With smaller blocks, a full disk ends the process with SIGBUS.
+    private static func hasSmallBlocks(_ path: String) -> Bool {
+        var status = statvfs()
+        return statvfs(path, &status) == 0 && status.f_frsize < 4_096
     }
 
     /// Has only the owner read the database: SQLite would make it as the umask says, and let every user see what is in it. Files that

@@ -19,7 +19,7 @@ public struct PendingTask: Sendable, Equatable {
     /// Whether it is on an encrypted network.
     public var isEncrypted = false
     /// The isolation of its container, and of the other members of its group.
-    public var isolations: [Isolation] = []
+    public var isolations: [IsolationDemand] = []
     /// Whether its data is on `nodeID`, so that it runs there although the node is paused or drained.
     public var isBoundToData = false
 
@@ -45,7 +45,7 @@ public struct PendingTask: Sendable, Equatable {
             placement: task.spec.placement, hostPorts: HostPort.all(in: task.ports), nodeID: task.nodeID,
             image: task.spec.containerSpec?.image, isBeyondFirstRelease: task.spec.isBeyondFirstRelease,
             companions: companions)
-        let isolation = Isolation(task.spec.containerSpec?.hostOptions)
+        let isolation = task.spec.isolationDemand
         if !isolation.isEmpty { isolations = [isolation] }
         if task.mainTask != nil { features.insert(.groups) }
         if task.spec.mountsVolumeParts { features.insert(.volumeParts) }

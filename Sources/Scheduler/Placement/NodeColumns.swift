@@ -21,7 +21,7 @@ struct NodeColumns {
         let isBeyondFirstRelease: Bool
         let features: DispatchFeatures
         let isEncrypted: Bool
-        let isolations: [Isolation]
+        let isolations: [IsolationDemand]
         let isBoundToData: Bool
 
         init(_ task: PendingTask) {

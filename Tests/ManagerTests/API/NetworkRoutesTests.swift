@@ -37,7 +37,7 @@ import Testing
         (#"{"Name":"a","ConfigOnly":true}"#, 501), (#"{"Name":"a","ConfigFrom":{"Network":"b"}}"#, 501),
         (#"{"Name":"a","Ingress":true}"#, 409), (#"{"Name":"a","Ingress":true,"Attachable":true}"#, 400),
         (#"{"Name":"a","EnableIPv4":false}"#, 501), (#"{"Name":"a","Scope":"local"}"#, 400),
-        (#"{"Name":"a","Ingress":true,"Options":{"encrypted":""}}"#, 501),
+        (#"{"Name":"a","Ingress":true,"Options":{"encrypted":""}}"#, 409),
         (#"{"Name":"a","Options":{"com.docker.network.driver.mtu":"x"}}"#, 400),
         (#"{"Name":"a","Options":{"com.docker.network.driver.mtu":"99999999999"}}"#, 400),
         (#"{"Name":"a","IPAM":{"Driver":"weave"}}"#, 501),

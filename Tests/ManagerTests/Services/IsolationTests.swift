@@ -17,10 +17,10 @@ import Testing
         return "accepted"
     }
 
-    /// `node0` is of an earlier version. `node1` has runsc and user namespaces.
+    /// `node2` is of an earlier version. `node1` has runsc and user namespaces.
     private func mixedCluster() throws -> World {
         var world = try World(seed: 35, nodes: 2)
-        try world.change(Node.self, "node0") { $0.features = .current.subtracting(.policies) }
+        try world.change(Node.self, "node2") { $0.features = .current.subtracting(.policies) }
         try world.change(Node.self, "node1") { $0.description.isolation = NodeIsolation(runtimes: ["crun", "runsc"]) }
         let network = Network(id: "guarded", createdAt: world.now, name: "guarded")
         try world.commit { try $0.put(network) }
@@ -37,7 +37,7 @@ import Testing
         try world.settle()
         #expect(
             refusal { try world.write("db", as: nil, labels: Self.closed, change: onNetwork) }.contains(
-                "cannot be enforced on node0"))
+                "cannot be enforced on node2"))
         #expect(refusal { try world.write("alone", as: nil, labels: Self.closed) } == "accepted")
     }
 
@@ -76,6 +76,19 @@ import Testing
         try world.settle()
         #expect(world.running("web").map(\.nodeID) == ["node1", "node1"])
         #expect(world.running("web").allSatisfy { Isolation($0.spec.containerSpec?.hostOptions).labels == labels })
+    }
+
+    @Test func tasksOnTheHostsNetworkAvoidNodesThatRequireIsolation() throws {
+        var world = try mixedCluster()
+        try world.change(Node.self, "node1") { $0.description.isolation?.requiresUserNamespace = true }
+        for (name, labels) in [("plain", [:]), ("exempt", ["martlet.userns": "host"])] {
+            try world.write(name, as: nil, labels: labels) {
+                ($0.taskTemplate.networks, $0.mode) = ([NetworkAttachmentConfig(target: "host")], .replicated(2))
+            }
+        }
+        try world.settle()
+        #expect(world.running("plain").map(\.nodeID) == ["node2", "node2"])
+        #expect(world.running("exempt").contains { $0.nodeID == "node1" })
     }
 
     @Test func tokenGetsTheRequiredRuntimeAndCannotRollBackToAWeakerOne() throws {

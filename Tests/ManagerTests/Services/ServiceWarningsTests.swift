@@ -25,8 +25,16 @@ import Testing
     @Test func settingsThatWorkGetNoWarning() {
         var labels = Dictionary(uniqueKeysWithValues: ServiceWarnings.knownLabels.map { ($0, "1") })
         labels[UpdateLabel.strategy] = "blue-green"
+        labels["martlet.allow.from"] = "proxy"
         (labels["martlet.stack.replicas"], labels["team"]) = ("3", "shop")
         #expect(warnings(labels, spread: "node.labels.zone") == [])
+    }
+
+    @Test func peerCalledAllGetsAWarning() {
+        #expect(
+            warnings(["martlet.allow.from": "all"]) == [
+                "'all' in the label martlet.allow.from means a service. Write 'any' for all peers"
+            ])
     }
 
     @Test func settingsWithoutEffectAreNamed() {

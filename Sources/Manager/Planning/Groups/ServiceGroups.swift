@@ -77,7 +77,8 @@ struct ServiceGroups: Sendable {
         task.features.insert(.groups)
         for member in (before(task.serviceID) + beside(task.serviceID)).compactMap({ snapshot.get(Service.self, $0) }) {
             task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
-            if !member.spec.isolation.isEmpty { task.isolations.append(member.spec.isolation) }
+            let demand = member.spec.effectiveTaskSpec.isolationDemand
+            if !demand.isEmpty { task.isolations.append(demand) }
         }
         for id in besides[task.serviceID] ?? [] {
             guard let resources = snapshot.get(Service.self, id)?.spec.taskTemplate.resources else { continue }
