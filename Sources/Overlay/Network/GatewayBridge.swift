@@ -8,6 +8,8 @@ struct GatewayBridge: Sendable {
     /// The bridge's address within its subnet.
     let address: IPv4Prefix
     let mtu: UInt32
+    /// Whether its packets pass the IP hooks. The value is created in the host's namespace.
+    let isFiltered = NamespaceSetting.bridgedPacketsAreFiltered
 
     /// Makes the bridge, or finds the one that an earlier process made and keeps its subnet. Runs in the host's namespace.
     ///

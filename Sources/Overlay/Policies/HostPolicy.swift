@@ -34,6 +34,7 @@ struct HostPolicy: PolicyRules {
     var services: [IPv4Address: ServicePolicy] = [:]
     var router: IPv4Address?
     var ports: [Port] = []
+    var filtersBridges = false
 
     /// The connection as its client has opened it.
     private static let dialled = ConnectionFields(
@@ -65,6 +66,7 @@ struct HostPolicy: PolicyRules {
 
     private var ipv4Table: FilterTable {
         var table = PolicyTable(tableName, .ipv4)
+        table.filtersBridges = filtersBridges
         let tasks = services.sorted { $0.key < $1.key }
         let clients = tasks.compactMap { address, service in
             service.outgoing.map {

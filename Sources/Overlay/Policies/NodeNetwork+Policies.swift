@@ -46,7 +46,7 @@ extension NodeNetwork {
             tableName: configuration.policyTable, hasIPv6: Self.hasIPv6, gateway: gateway.address,
             nodeAddress: dataPathAddress,
             dataPathPort: configuration.dataPathPort, blocked: policies.blocked,
-            router: gatewayAddresses[IngressRules.sandboxID])
+            router: gatewayAddresses[IngressRules.sandboxID], filtersBridges: gateway.isFiltered)
         for (id, address) in gatewayAddresses {
             guard sandboxes[id] != nil || id == IngressRules.sandboxID else {
                 // A sandbox that was not attached again has an unknown service, which has no connections.

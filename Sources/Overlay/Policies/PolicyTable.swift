@@ -20,6 +20,8 @@ struct PolicyTable {
     private static let keysInARow = 8
 
     private(set) var table: FilterTable
+    /// Whether the hooks see packets that stay on a bridge of the host.
+    var filtersBridges = false
     private var chainNames: [[Rule]: String] = [:]
     private var setNames: [[[UInt8]]: String] = [:]
 
@@ -79,12 +81,14 @@ struct PolicyTable {
 
     /// Counts and refuses the connection.
     mutating func denial(_ fields: ConnectionFields) -> Verdict {
-        // The reset of a bridged packet would not be translated back to the published port.
+        // The reset of a bridged packet would not be translated back to the published port. A routed one needs the reset: the
+        // kernel spends its allowance of ICMP messages on a redirect.
         let isBridged: [FilterExpression] = .input(in: .containerBridges) + .output(in: .containerBridges)
-        let refusal = [
-            Rule(isBridged + [.reject(.portUnreachable)]),
-            Rule(.transport(TransportProtocol.tcp.number) + [.reject(.tcpReset)]), Rule([.reject(.portUnreachable)]),
-        ]
+        let refusal: [Rule] =
+            (filtersBridges ? [Rule(isBridged + [.reject(.portUnreachable)])] : []) + [
+                Rule(.transport(TransportProtocol.tcp.number) + [.reject(.tcpReset)]),
+                Rule([.reject(.portUnreachable)]),
+            ]
         return .goto(chain("deny", tally(fields, in: .denied) + refusal))
     }
 
