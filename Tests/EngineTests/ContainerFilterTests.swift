@@ -7,7 +7,7 @@ import Testing
 
 struct ContainerFilterTests {
     /// `docker run -p 8099:80 --expose 443`, and it has not been started.
-    @Test func portsAreThoseOfTheContainer() throws {
+    @Test func createdContainerExposesPortsAndPublishesNone() throws {
         var specification = ContainerSpecification(
             id: "c", name: "web", image: "web:1",
             network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: ""))
@@ -20,7 +20,7 @@ struct ContainerFilterTests {
             specification: specification,
             image: try #require(ContentDigest("sha256:" + String(repeating: "0", count: 64))),
             arguments: [], stopSignal: 15, createdAt: .zero)
-        #expect(try record.filteredPorts.published == Set(ContainerPort.list("80")))
+        #expect(record.filteredPorts.published.isEmpty)
         #expect(try record.filteredPorts.exposed == Set(ContainerPort.list("80") + ContainerPort.list("443")))
     }
 }

@@ -66,6 +66,11 @@ struct LogDriverTests {
         #expect(object["_team"] as? String == "red")
         #expect(object["_STAGE"] as? String == "test=1")
         #expect(object["_other"] == nil)
+        let destination = try #require(
+            try LogDestination(LogSettings(driver: "gelf", options: ["gelf-address": "udp://127.0.0.1:1"])))
+        var empty = Self.line
+        empty.bytes = []
+        #expect([Self.line, empty].map { destination.encode($0, from: Self.source).count } == [1, 0])
         #expect(Self.text(bytes).contains("\"timestamp\":1765000025.012"))
         let message = (0..<20_000).map { UInt8(truncatingIfNeeded: $0) }
         let chunks = GELFFormat.datagrams(message, id: Array(1...8))

@@ -45,6 +45,7 @@ extension Story {
         Story("placement", seconds: 15, needs: "docker"),
         Story("policies", seconds: 30, needs: "docker", "python3", "nft"),
         Story("power-loss", seconds: 15, needs: "strace", "python3"),
+        Story("engine-api", seconds: 8, needs: "docker", "python3"),
         Story("published-ports", seconds: 20, needs: "docker", "python3", "tcpdump", "wg", "wireguard-go"),
         Story("pushes", seconds: 10, needs: "docker"),
         Story("recovery", seconds: 50),

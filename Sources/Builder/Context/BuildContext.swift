@@ -34,9 +34,14 @@ struct BuildContext: Sendable {
     /// Reads the Dockerfile, and removes it from the context if it must not be copied. Nil if it does not exist.
     func takeDockerfile(_ name: String) async throws -> [UInt8]? {
         try await runOnThread(named: "build") {
-            let bytes = try RootDirectory(path: path).contents(of: name, limit: Self.fileLimit)
-            try removeUnwanted(name)
-            return bytes
+            for spelling in Dockerfile.spellings(of: name) {
+                guard let bytes = try RootDirectory(path: path).contents(of: spelling, limit: Self.fileLimit) else {
+                    continue
+                }
+                try removeUnwanted(spelling)
+                return bytes
+            }
+            return nil
         }
     }
 

@@ -20,6 +20,9 @@ struct Dockerfile: Equatable, Sendable {
     private(set) var arguments: [Line] = []
     private(set) var stages: [Stage] = []
 
+    /// The names under which a Dockerfile is searched, in this order.
+    static func spellings(of name: String) -> [String] { name == "Dockerfile" ? [name, "dockerfile"] : [name] }
+
     /// - Parameter file: what errors call it.
     init(_ bytes: [UInt8], file: String = "Dockerfile") throws(DockerfileError) {
         let source = try DockerfileLines(bytes, file: file)

@@ -5,6 +5,7 @@ import Engine
 import HTTP
 import Model
 import Platform
+import Store
 
 /// Engine API `/networks`: the networks of this node and, on a manager, those of the cluster.
 struct NetworkRoutes: Sendable {
@@ -121,9 +122,11 @@ struct NetworkRoutes: Sendable {
     }
 
     private struct Wish: Decodable {
+        var name: String?
         var driver: String?
         var scope: String?
         enum CodingKeys: String, CodingKey {
+            case name = "Name"
             case driver = "Driver"
             case scope = "Scope"
         }
@@ -141,9 +144,19 @@ struct NetworkRoutes: Sendable {
         if driver.isEmpty && (wish.scope ?? "") != "swarm" {
             isLocal = wish.scope == "local" || wish.driver != nil ? true : await !isManager
         }
+        if let name = wish.name, mayUseLocal(request, .write) {
+            try await refuseNameInOtherScope(name, isLocal: isLocal)
+        }
         guard isLocal else { return try await cluster.respond(to: request) }
         guard mayUseLocal(request, .write) else { throw Self.refusal }
         return try await localRouter.respond(to: request)
+    }
+
+    /// A network of this node would hide the cluster's network of the same name.
+    private func refuseNameInOtherScope(_ name: String, isLocal: Bool) async throws {
+        let ofCluster = await node.membership?.manager?.store.snapshot.named(Network.self, name) ?? []
+        let isTaken = isLocal ? !ofCluster.isEmpty : await local.has(name)
+        if isTaken { throw HTTPError(.conflict, "network with name \(name.prefix(200)) already exists") }
     }
 
     /// A name or whole ID of this node's, then the cluster's, then the beginning of an ID of this node's.

@@ -172,8 +172,9 @@ actor LocalNode {
     func initialize(_ request: SwarmInitRequest) async throws -> String {
         try await changing("init") {
             try refuseLocked()
-            guard membership == nil else { throw HTTPError.alreadyMember }
+            // First, because the advice to leave the cluster would destroy the state of its last manager.
             try Self.refuseUnsupported(request)
+            guard membership == nil else { throw HTTPError.alreadyMember }
             try ManagerFolder.refuseBesideFormerState(in: configuration.dataDirectory)
             let founded = try await Membership.found(request, in: try environment())
             membership = founded

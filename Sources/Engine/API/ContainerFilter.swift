@@ -48,7 +48,8 @@ struct ContainerFilter {
         before = try await Self.container("before", filters, node.containers)
         includesAll = filters["status"] != nil || exitCodes != nil || since != nil || before != nil
         for name in filters["ancestor"] ?? [] {
-            if let image = try? await node.images.image(named: name) { ancestors.insert(image.id) }
+            guard let base = try? await node.images.image(named: name) else { continue }
+            ancestors.formUnion(await node.images.list().filter { $0.isBased(on: base) }.map(\.id))
         }
     }
 
@@ -96,17 +97,30 @@ struct ContainerFilter {
 }
 
 extension ContainerRecord {
-    /// The ports by which `expose` and `publish` find a container, running or not. As in Docker Engine, both mean ports of the
-    /// container, not of the host, and those that `--publish-all` chose do not count as published.
+    /// The ports by which `expose` and `publish` find a container. Published ports are those of the host.
     var filteredPorts: (exposed: Set<ContainerPort>, published: Set<ContainerPort>) {
         let place = specification.network.place
+        let published = Set(
+            (place?.ports ?? []).map { ContainerPort(number: $0.hostPort, transport: $0.container.transport) })
         guard let options = specification.standalone?.network else {
-            return (Set(place?.exposedPorts ?? []), Set(place?.ports.map(\.container) ?? []))
+            return (Set(place?.exposedPorts ?? []), published)
         }
         func ports(_ texts: some Sequence<String>) -> Set<ContainerPort> {
             Set(texts.flatMap { (try? ContainerPort.list($0)) ?? [] })
         }
-        let published = ports(options.portBindings.keys)
-        return (published.union(ports(options.exposedPorts)).union(place?.exposedPorts ?? []), published)
+        return (
+            ports(options.portBindings.keys).union(ports(options.exposedPorts)).union(place?.exposedPorts ?? []),
+            published
+        )
+    }
+}
+
+extension Image {
+    /// Whether it is that image, or continues its layers and its history.
+    fileprivate func isBased(on base: Image) -> Bool {
+        let (steps, baseSteps) = (configuration.history ?? [], base.configuration.history ?? [])
+        return id == base.id
+            || layers.starts(with: base.layers) && steps.count > baseSteps.count
+                && zip(steps, baseSteps).allSatisfy { $0.created == $1.created && $0.createdBy == $1.createdBy }
     }
 }

@@ -63,6 +63,7 @@ extension ContainerRoutes {
     private func archive(_ request: HTTPRequest) async throws -> HTTPResponse {
         let path = try path(request)
         let (id, headers) = try await find(path, request)
+        await engine.tell("archive-path", id)
         return HTTPResponse(
             headers: headers,
             body: .stream { [engine] writer in
@@ -74,6 +75,7 @@ extension ContainerRoutes {
 
     private func export(_ request: HTTPRequest) async throws -> HTTPResponse {
         let container = try await find(request).specification
+        await engine.tell("export", container.id)
         return HTTPResponse(
             headers: ["Content-Type": "application/octet-stream"],
             body: .stream { [engine] writer in
@@ -124,6 +126,7 @@ extension ContainerRoutes {
             }
             throw error
         }
+        await engine.tell("extract-to-dir", record.id)
         return HTTPResponse(.ok)
     }
 

@@ -69,7 +69,8 @@ extension ContainerRoutes {
         }
         if let size = TerminalSize(body?.consoleSize) { try session.resize(size) }
         try session.claim()
-        let isFramed = !session.specification.hasTerminal
+        let hasTerminal = session.specification.hasTerminal
+        let isFramed = !(body?.isRaw ?? hasTerminal)
         return .hijack(request, contentType: Self.streamType(request, isFramed: isFramed)) { stream in
             let client = ClientConnection(stream, isFramed: isFramed, loop: engine.loop)
             let process: ExecProcess
@@ -77,7 +78,7 @@ extension ContainerRoutes {
                 return await client.output.write(.stdout, Array("\(error)\r\n".utf8))
             }
             let input = ClientInput(program: process.input, keys: session.keys) {
-                if isFramed { process.input?.close() }
+                if !hasTerminal { process.input?.close() }
             }
             let isDetached = await client.serve(input) { output in
                 async let errors: Void = process.errors?.copy(.stderr, to: output) ?? ()
@@ -131,15 +132,15 @@ struct ExecRequest: AcceptsWithoutEffect {
 }
 
 /// The body of `POST /exec/{id}/start`.
-struct ExecStartRequest: AcceptsWithoutEffect {
-    /// Said when it was created.
-    static let acceptedWithoutEffect: Set = ["Tty"]
-
+struct ExecStartRequest: Decodable {
     var isDetached: Bool?
+    /// Whether the client reads the output without frames. The command's terminal is chosen when it is created.
+    var isRaw: Bool?
     var consoleSize: [Int]?
 
     enum CodingKeys: String, CodingKey {
         case isDetached = "Detach"
+        case isRaw = "Tty"
         case consoleSize = "ConsoleSize"
     }
 }
@@ -206,7 +207,9 @@ struct EngineExec: Encodable {
         hasOutput = specification.streams.contains(.output)
         hasErrors = specification.streams.contains(.errors)
         switch session.phase {
-        case .created, .starting: break
+        case .created: break
+        // Clients ask as soon as the start is answered, and would take it for finished.
+        case .starting: isRunning = true
         case .running(let running): (isRunning, pid) = (true, running.identity?.pid ?? 0)
         case .ended(let code): exitCode = code
         }

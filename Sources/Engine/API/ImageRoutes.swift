@@ -11,7 +11,7 @@ public struct ImageRoutes: Sendable {
     /// Turns the Dockerfile instructions of `docker import --change` into the settings of an image; nil if there are none.
     package typealias ChangeParser = @Sendable ([String]) throws -> ImageConfiguration.Execution?
 
-    private static let filters: Set<String> = ["reference", "label", "dangling"]
+    private static let filters: Set<String> = ["reference", "dangling", "before", "since"]
 
     private let node: NodeEngine
     private let parseChanges: ChangeParser
@@ -40,16 +40,19 @@ public struct ImageRoutes: Sendable {
     }
 
     private func list(_ request: HTTPRequest) async throws -> HTTPResponse {
-        guard let filters = QueryFilters(request.query["filters"]) else {
-            throw HTTPError(.badRequest, "invalid filters: \(request.query["filters"]?.prefix(200) ?? "")")
-        }
-        if let unknown = filters.names(besides: Self.filters).first {
-            throw HTTPError(.badRequest, "invalid filter '\(unknown)'")
-        }
-        let dangling = filters["dangling"].map { $0.contains("true") || $0.contains("1") }
-        let found = await images.list().filter { image in
+        let selection = try PruneFilters(request, besides: Self.filters, now: node.containers.events.time.wall)
+        let (filters, dangling) = (selection.filters, try selection.filters.truth("dangling"))
+        var found = await images.list().filter { image in
             (dangling.map { $0 == image.tags.isEmpty } ?? true)
-                && filters.matchLabels(image.configuration.execution?.labels ?? [:])
+                && selection.match(createdAt: image.createdAt, labels: image.configuration.execution?.labels ?? [:])
+        }
+        for name in filters["before"] ?? [] {
+            let end = try await images.image(named: name).createdAt
+            found.removeAll { $0.createdAt >= end }
+        }
+        for name in filters["since"] ?? [] {
+            let start = try await images.image(named: name).createdAt
+            found.removeAll { $0.createdAt <= start }
         }
         let summaries = found.map(EngineImageSummary.init)
         guard let patterns = filters["reference"] else { return try .json(summaries) }

@@ -26,7 +26,11 @@ struct ContainerBundle: Sendable {
         do {
             try Files.write(paths.upper + ContainerPaths.mark, [], mode: 0o755)
             try OverlayMount.mount(layers, paths: paths, users: specification.users)
-            if withFiles { try writeFiles() }
+            if withFiles { return try writeFiles() }
+            // Files may be copied there before the start, which reports a path that cannot be a folder.
+            try specification.users?.ownNewFiles()
+            try? RootDirectory(path: paths.root).makeDirectory(
+                RuntimeConfigurationBuilder.workingDirectory(of: specification, image))
         } catch {
             try? Mounts.detach(paths.root)
             try? Mounts.detach(paths.sharedMemory)

@@ -103,7 +103,11 @@ extension ContainerEngine {
     ) async throws -> ExecProcess {
         try refuseExec(id)
         let (record, paths) = (try record(id), paths(id))
-        let process = try await runOnThread(named: "exec") {
+        var specification = specification
+        if await hasTermOnlyForItsTerminal(record), !specification.hasTerminal {
+            specification.environment.insert("TERM", at: 0)
+        }
+        let process = try await runOnThread(named: "exec") { [specification] in
             try specification.process(
                 configuration: Files.read(paths.bundle + "/config.json"), size: size,
                 user: specification.user.map { try Self.resolve($0, record, paths) })
@@ -123,6 +127,14 @@ extension ContainerEngine {
             cgroup: monitorCgroupPath(id))
         if let size { started.output?.resize(size) }
         return started
+    }
+
+    /// Whether neither the image nor the user has set the container's `TERM`.
+    private func hasTermOnlyForItsTerminal(_ record: ContainerRecord) async -> Bool {
+        guard record.specification.hasTerminal, let image = try? await images.image(named: record.image.description)
+        else { return false }
+        let given = (image.configuration.execution?.environment ?? []) + record.specification.environment
+        return !given.contains { $0.hasPrefix(bytes: "TERM=") }
     }
 
     /// Throws where a container takes no further process now.

@@ -48,7 +48,9 @@ struct RuntimeConfigurationBuilder {
         return String(specification.id.prefix(12))
     }
 
-    var workingDirectory: String {
+    var workingDirectory: String { Self.workingDirectory(of: specification, image) }
+
+    static func workingDirectory(of specification: ContainerSpecification, _ image: ImageConfiguration) -> String {
         let directory = specification.workingDirectory ?? image.execution?.workingDirectory ?? ""
         return directory.isEmpty ? "/" : directory.hasPrefix("/") ? directory : "/" + directory
     }

@@ -50,8 +50,8 @@ struct HealthChecks {
     ) async -> (code: Int32, output: String) {
         do {
             let result = try await subject.run(command, timeout)
-            if result.isTimedOut { return (result.exitCode, "Health check exceeded timeout (\(timeout.seconds)s)") }
-            return (result.exitCode, ContainerHealth.text(result.output))
+            let notice = "Health check exceeded timeout (\(timeout.seconds)s)" + (result.output.isEmpty ? "" : ": ")
+            return (result.exitCode, (result.isTimedOut ? notice : "") + ContainerHealth.text(result.output))
         } catch {
             return (-1, ContainerHealth.text(Array("\(error)".utf8)))
         }

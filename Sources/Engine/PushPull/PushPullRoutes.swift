@@ -39,7 +39,7 @@ public struct PushPullRoutes: Sendable {
 
     /// The login in the header `X-Registry-Auth`; nil without one.
     public static func credentials(_ request: HTTPRequest) throws -> RegistryCredentials? {
-        guard let text = request.headers["X-Registry-Auth"], !text.isEmpty else { return nil }
+        guard let text = request.headers["X-Registry-Auth"], !text.isEmpty, text != "{}" else { return nil }
         guard let credentials = RegistryCredentials(headerValue: text) else {
             throw HTTPError(.badRequest, "the header X-Registry-Auth is not JSON in base64")
         }

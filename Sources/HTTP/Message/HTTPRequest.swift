@@ -60,11 +60,11 @@ public struct HTTPRequest: Sendable {
         self.peer = peer
     }
 
-    /// The protocol of the `Upgrade` header, where `Connection` asks for it.
+    /// The protocol of the `Upgrade` header, where `Connection` asks for it. Some of Docker's clients omit that for its raw stream.
     public var upgradeProtocol: String? {
-        guard let name = headers["Upgrade"], !name.isEmpty, headers.tokens(of: "Connection").contains("upgrade") else {
-            return nil
-        }
+        guard let name = headers["Upgrade"], !name.isEmpty,
+            name == "tcp" || headers.tokens(of: "Connection").contains("upgrade")
+        else { return nil }
         return name
     }
 

@@ -60,12 +60,26 @@ final class ContainerExtractor {
         if keepsKinds { try checkKind(entry, name) }
         if entry.kind == .directory { return try placeDirectory(entry, name, components) }
         if entry.kind == .other { return }
+        try refuseMountPoint(name)
         if unlinkat(parent.rawValue, name, 0) != 0, errno != ENOENT {
             // Only an empty directory gives way: what is below may be mounted from elsewhere.
             try checked(unlinkat(parent.rawValue, name, Int32(AT_REMOVEDIR)), "cannot replace", text(name))
         }
         if entry.kind == .hardLink { return try placeHardLink(entry, name) }
         try writer.make(entry, name, in: parent.rawValue, &reader)
+    }
+
+    /// From another mount namespace, the kernel lets a mounted file be removed, and the container would lose the mount.
+    private func refuseMountPoint(_ name: [CChar]) throws {
+        let opened = cl_openat2(
+            parent.rawValue, name, UInt64(CL_O_PATH | O_NOFOLLOW | O_CLOEXEC), 0, UInt64(RESOLVE_NO_XDEV))
+        if opened >= 0 {
+            close(opened)
+        } else if errno == EXDEV {
+            throw ImageError(
+                .invalid,
+                "\(text(name)) is mounted into the container, and cannot be replaced. Change its source instead")
+        }
     }
 
     private func checkKind(_ entry: ArchiveEntry, _ name: [CChar]) throws {
@@ -91,6 +105,7 @@ final class ContainerExtractor {
         if let name {
             var status = stat()
             if fstatat(parent.rawValue, name, &status, AT_SYMLINK_NOFOLLOW) == 0, status.st_mode & S_IFMT != S_IFDIR {
+                try refuseMountPoint(name)
                 try checked(unlinkat(parent.rawValue, name, 0), "unlinkat", text(name))
             }
             directory = try makeDirectory(name, in: parent.rawValue)

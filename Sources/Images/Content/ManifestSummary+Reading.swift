@@ -73,7 +73,7 @@ extension ManifestSummary {
             image = config.digest.description
         }
         subject = document.subject?.digest.description
-        artifactType = document.artifactType ?? (image == nil ? document.config?.mediaType : nil)
+        artifactType = document.artifactType ?? (image == nil || subject != nil ? document.config?.mediaType : nil)
         annotations = document.annotations
     }
 }

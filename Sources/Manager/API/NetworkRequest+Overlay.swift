@@ -63,7 +63,10 @@ extension NetworkRequest {
         }
         var network = Network(
             id: id, createdAt: now, name: name, ipam: try addressing(in: view), isInternal: isInternal ?? false,
-            attachable: attachable ?? false, ingress: ingress ?? false, options: options ?? [:], labels: labels ?? [:])
+            // Without a driver, Docker creates a network that containers can join.
+            attachable: attachable ?? (driver == nil && ingress != true), ingress: ingress ?? false,
+            options: options ?? [:],
+            labels: labels ?? [:])
         network.enableIPv6 = hasIPv6
         return network
     }

@@ -11,7 +11,13 @@ public enum LifetimeLabel {
 }
 
 extension ServiceSpec {
-    public var isStopped: Bool { labels?[LifetimeLabel.stopped] == "true" }
+    public var isStopped: Bool {
+        get { labels?[LifetimeLabel.stopped] == "true" }
+        set {
+            if newValue, labels == nil { labels = [:] }
+            labels?[LifetimeLabel.stopped] = newValue ? "true" : nil
+        }
+    }
     /// Whether the service exists only for one run of a command.
     public var isOneTimeCommand: Bool { labels?[LifetimeLabel.command] != nil }
 }

@@ -94,6 +94,8 @@ enum NamespaceSetting {
     /// (RFC 6298). The repeated SYN chooses another backend, so that a host without power costs its clients a second.
     static func prepareTracking() {
         try? set("netfilter/nf_conntrack_tcp_timeout_syn_sent", "1")
+        // A client that has closed its sending side may wait long for its answer. The kernel would forget it after a minute.
+        try? set("netfilter/nf_conntrack_tcp_timeout_close_wait", "3600")
     }
 
     /// A segment: IPv6 off, because its searches for routers and neighbours are noise on an overlay.

@@ -98,11 +98,11 @@ struct SessionBuild: Sendable {
     /// The Dockerfile from the client's folder of that name.
     private func lentSource() async throws -> Source {
         let name = request.dockerfile
-        let own = "\(name).dockerignore"
+        let (spellings, own) = (Dockerfile.spellings(of: name), "\(name).dockerignore")
         let (found, step) = try await trace.step("[internal] load build definition from \(name)") { step in
-            (try await files.contents(of: [name, own], in: SessionFiles.dockerfile, step), step)
+            (try await files.contents(of: spellings + [own], in: SessionFiles.dockerfile, step), step)
         }
-        guard let file = found[name] else { throw missingDockerfile }
+        guard let file = spellings.compactMap({ found[$0] }).first else { throw missingDockerfile }
         // The list is about files that the client sends.
         guard unpack == nil else { return Source(file: file, step: step) }
         let ignored = try await trace.step("[internal] load .dockerignore") { step in

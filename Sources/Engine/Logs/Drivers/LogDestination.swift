@@ -122,6 +122,8 @@ struct LogDestination: Sendable, Equatable {
         case .fluentd(let format): return [format.encode(line, from: source)]
         case .journal: return [JournalFormat.encode(line, from: source)]
         case .gelf:
+            // GELF forbids an empty message.
+            if line.bytes.isEmpty { return [] }
             let message = GELFFormat.encode(line, from: source)
             if transport == .stream { return [message + [0]] }
             return GELFFormat.datagrams(message, id: (0..<8).map { _ in UInt8.random(in: .min ... .max) })

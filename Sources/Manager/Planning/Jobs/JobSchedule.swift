@@ -81,7 +81,10 @@ struct JobSchedule: Equatable {
             if span == "*" {
                 (from, to) = (range.lowerBound, range.upperBound)
             } else if ends.count == 2 {
-                (from, to) = (try number(ends[0]), try number(ends[1]))
+                from = try number(ends[0])
+                let end = try number(ends[1])
+                // Sunday is also day 7, as in `sat-sun`.
+                to = names == weekdayNames && end == 0 && from > 0 ? 7 : end
             } else {
                 from = try number(span)
                 to = parts.count == 2 ? range.upperBound : from

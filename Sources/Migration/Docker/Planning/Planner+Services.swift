@@ -28,7 +28,7 @@ extension Planner {
             plan.refuse("the job \(name) is running. Wait until it has ended")
         }
         if !isActive, spec.labels?["martlet.schedule"] == nil {
-            spec.labels = (spec.labels ?? [:]).merging([LifetimeLabel.stopped: "true"]) { $1 }
+            spec.isStopped = true
             plan.note("\(name) has ended, and is imported as a stopped service so that it does not run again")
         }
         let slots = inventory.slots(of: service)

@@ -118,7 +118,7 @@ extension DockerImport {
         }
         let existing = try await cluster.services(of: application.journal).map(\.spec.name)
         for var spec in try await specs(of: application) where !existing.contains(spec.name) {
-            spec.labels = (spec.labels ?? [:]).merging([LifetimeLabel.stopped: "true"]) { $1 }
+            spec.isStopped = true
             try await cluster.call(.post, ["services", "create"], json: spec)
         }
     }
@@ -222,8 +222,7 @@ extension EngineClient {
             let service = try await fetch(Service.self, ["services", name])
             guard service.spec.isStopped != stopped else { return service.id }
             var spec = service.spec
-            spec.labels = spec.labels ?? [:]
-            spec.labels?[LifetimeLabel.stopped] = stopped ? "true" : nil
+            spec.isStopped = stopped
             _ = try await update(service, to: spec, query: [], headers: HTTPHeaders())
             return service.id
         }

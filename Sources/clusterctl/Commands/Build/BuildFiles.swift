@@ -32,7 +32,8 @@ struct BuildFiles {
             return
         }
         guard Files.isDirectory(context) else { throw Failure("\(context) is not a folder") }
-        let inside = try file.map { try Self.place(of: $0, in: context) } ?? "Dockerfile"
+        let usual = ["Dockerfile", "dockerfile"].first { Files.exists("\(context)/\($0)") } ?? "Dockerfile"
+        let inside = try file.map { try Self.place(of: $0, in: context) } ?? usual
         var arguments = ["-C", context]
         var draft: String?
         if let inside {

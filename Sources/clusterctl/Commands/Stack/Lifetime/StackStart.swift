@@ -11,7 +11,7 @@ enum StackStart: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let ids = try await StackServiceEdit.run(arguments, session, verb: "started") {
-            $0.labels?[LifetimeLabel.stopped] = nil
+            $0.isStopped = false
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
     }

@@ -22,7 +22,7 @@ enum StackStop: Command {
         let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
         let ids = Set(
             try await StackServiceEdit.run(arguments, session, verb: "stopped") {
-                $0.labels?[LifetimeLabel.stopped] = "true"
+                $0.isStopped = true
             })
         while !arguments.flag("detach") {
             let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"])
