@@ -97,7 +97,8 @@ import Testing
         #expect(try database.prepare("SELECT v FROM t").firstRow { $0.integer(0) } == 7)
         let error = #expect(throws: SQLiteError.self) { try database.execute("INSERT INTO t VALUES (8)") }
         #expect(error?.isFull == true)
-        try Files.unlink(disk + "/ballast")
+        // A removed file would keep its space while the new child process of another test has its descriptor.
+        try checked(truncate(disk + "/ballast", 0), "truncate")
         try database.execute("INSERT INTO t VALUES (8)")
     }
 
