@@ -16,7 +16,7 @@ class ViewTests(PageTest):
         self.deploy("closed", "--label", "martlet.allow.to=none",
                     script=f"trap exit TERM; while sleep 1; do nc {gateway} 5432; done")
         self.open("services/closed", "closed")
-        expect(self.main.get_by_role("row").filter(has_text="5432")).to_contain_text("denied")
+        expect(self.main.get_by_role("row").filter(has_text="5432")).to_contain_text("Denied")
         self.inspect("denied-connections")
 
     def test_each_view_shows_the_shop(self):
