@@ -69,7 +69,7 @@ final class ContainerExtractor {
         try writer.make(entry, name, in: parent.rawValue, &reader)
     }
 
-    /// From another mount namespace, the kernel lets a mounted file be removed, and the container would lose the mount.
+    /// Refuses a mounted file. The kernel allows its removal from another mount namespace, which detaches the mount.
     private func refuseMountPoint(_ name: [CChar]) throws {
         let opened = cl_openat2(
             parent.rawValue, name, UInt64(CL_O_PATH | O_NOFOLLOW | O_CLOEXEC), 0, UInt64(RESOLVE_NO_XDEV))

@@ -25,7 +25,7 @@ import Testing
         var rules: [[String: [(peer: String, port: String)]]] = []
         var isRecording: [Bool] = []
         var nodes: [String] = []
-        /// Of the cluster, and of stack 0.
+        /// The denial of the cluster, followed by the denial of stack 0.
         let denials: [PolicySettings.Denial]
 
         init(_ random: inout Seeded) {
