@@ -93,8 +93,8 @@ final class AuditLog: Sendable {
 
     private func drain() {
         while true {
-            // Nobody waits: more will come in a moment, and one write does for all.
-            if state.withLock({ $0.waiting.isEmpty }) {
+            // Entries that nobody waits for are gathered. A pause without any would only delay the next request.
+            if state.withLock({ $0.waiting.isEmpty && !$0.pending.isEmpty }) {
                 usleep(limits.gatheringMicroseconds)
             }
             let (entries, waiting) = state.withLock { state in

@@ -37,6 +37,15 @@ import Testing
                 to: try #require(ClientIdentity(name: "rob", role: .readOnly)), of: "c1", validity: .seconds(3600)))
     }
 
+    @Test func requestsInARowDoNotWaitForTheGatheringPause() async throws {
+        let directory = try TemporaryDirectory("audit")
+        let path = directory.file("audit.log")
+        let audit = AuditLog(path: path, limits: .init(gatheringMicroseconds: .max), time: HandClock())
+        let handler = AccessGate.handler({ _ in HTTPResponse(.ok) }, audit)
+        for _ in 0..<20 { _ = try await handler(request(.delete, "/services/web")) }
+        #expect(try lines(path).count == 20)
+    }
+
     @Test func everyWriteIsWrittenDownWithWhatCameOfIt() async throws {
         let directory = try TemporaryDirectory("audit")
         let path = directory.file("audit.log")
