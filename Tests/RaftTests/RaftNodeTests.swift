@@ -2,6 +2,7 @@ import Foundation
 import Raft
 import RaftSimulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite(.timeLimit(.minutes(15))) struct RaftNodeTests: NodeGroupTests {
@@ -112,6 +113,27 @@ import Testing
         try await hanging.value
         try await propose([3], to: node)
         #expect(machine.commands == [[1], [3]])
+        await node.stop()
+    }
+
+    @Test func newLeaderCatchesUpAfterAStallOfItsDisk() async throws {
+        let (group, machine, clock) = (NodeGroup(), RecordingStateMachine(), HandClock())
+        let node = try await group.start(1, machine, founding: true, settings: .patient)
+        _ = try await leader(of: [node])
+        let term = node.status.term
+        machine.hangs.store(true, ordering: .relaxed)
+        defer { machine.hangs.store(false, ordering: .relaxed) }
+        let stalled = Task { try await propose([1], to: node) }
+        try await eventually("it shows as a follower") {
+            machine.isHanging.load(ordering: .relaxed) && node.status.role == .follower
+        }
+        async let leads = node.catchUp(asLeaderOf: term, on: clock)
+        try await eventually("it waits") { clock.sleeping > 0 }
+        machine.hangs.store(false, ordering: .relaxed)
+        try await stalled.value
+        try await propose([2], to: node)
+        clock.advance(by: .seconds(1))
+        #expect(await leads)
         await node.stop()
     }
 

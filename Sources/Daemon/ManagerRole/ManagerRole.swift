@@ -53,8 +53,6 @@ actor ManagerRole {
         static let descriptionBytes = 64 << 10
         /// Between two looks at all rows.
         static let scrub: Duration = .seconds(600)
-        /// Between two attempts of a new leader to learn what is committed.
-        static let readPause: Duration = .milliseconds(50)
     }
 
     /// Opens the state, joins the Raft group and listens. A founder's group begins with itself; another member waits to be
@@ -245,28 +243,16 @@ actor ManagerRole {
             // Their nodes find the next leader.
             channels.close { $0.purpose == .discovery }
         }
-        guard change.role == .leader, leadingTerm == nil, await isUpToDate(in: change.term), !isStopped else { return }
+        // With an older state, the planners would take a node that has just joined for one that was removed.
+        guard change.role == .leader, leadingTerm == nil, await raft.catchUp(asLeaderOf: change.term, on: time),
+            !isStopped
+        else { return }
         leadingTerm = change.term
         proposer.reconsider()
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
         manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
         await forgetFormerManagers(former)
-    }
-
-    /// Waits until the state shows all that earlier leaders committed: who planned over less would take a node that has just
-    /// joined for one that was removed. False if the term ends before.
-    private func isUpToDate(in term: Term) async -> Bool {
-        while raft.status.role == .leader, raft.status.term == term, !Task.isCancelled {
-            do {
-                _ = try await raft.readIndex()
-                return raft.status.role == .leader && raft.status.term == term
-            } catch {
-                log.debug("the commit position is not known yet", ["term": term, "reason": "\(error)"])
-                try? await time.pause(for: Limits.readPause)
-            }
-        }
-        return false
     }
 
     /// The Raft member's own word counts: it is ahead of `follow`.
