@@ -11,6 +11,8 @@ public struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertib
 
     /// Four decimal numbers between dots, without leading zeros; nil when it is something else.
     public init?(_ text: some StringProtocol) {
+        // Generic code is many times slower.
+        let text = Substring(text)
         var value: UInt32 = 0
         var part: UInt32?
         var parts = 1

@@ -14,6 +14,8 @@ public struct IPv4Prefix: Hashable, Comparable, Sendable, CustomStringConvertibl
 
     /// `a.b.c.d/n`; nil when it is something else.
     public init?(_ text: some StringProtocol) {
+        // Generic code is many times slower.
+        let text = Substring(text)
         guard let slash = text.utf8.firstIndex(of: UInt8(ascii: "/")), let address = IPv4Address(text[..<slash]) else {
             return nil
         }

@@ -1,6 +1,6 @@
 internal import COpenSSL
 
-/// SHA-256 digests and what is made of them; SHA-1 where a protocol demands it.
+/// SHA-256 digests and what is made of them; SHA-1 and SHA-512 where a protocol demands them.
 public enum Digest {
     /// The length of a SHA-256 digest in bytes.
     public static let length = 32
@@ -21,6 +21,18 @@ public enum Digest {
     /// The SHA-256 digest of the text's UTF-8.
     public static func sha256(_ text: String) -> [UInt8] {
         sha256([UInt8](text.utf8))
+    }
+
+    /// The SHA-512 digest, 64 bytes, of the pieces that `next` returns before an empty one.
+    public static func sha512(_ next: () throws -> [UInt8]) rethrows -> [UInt8] {
+        let context = EVP_MD_CTX_new()
+        defer { EVP_MD_CTX_free(context) }
+        let status = EVP_DigestInit_ex(context, EVP_sha512(), nil)
+        precondition(status == 1, "no SHA-512 in libcrypto")
+        while case let piece = try next(), !piece.isEmpty { EVP_DigestUpdate(context, piece, piece.count) }
+        var digest = [UInt8](repeating: 0, count: 64)
+        EVP_DigestFinal_ex(context, &digest, nil)
+        return digest
     }
 
     /// The SHA-1 digest, 20 bytes: protects nothing, and is part of the WebSocket handshake.

@@ -41,6 +41,18 @@ public struct Logger: Sendable {
     private static let minimum = Atomic<UInt8>(Level.info.rawValue)
     private static let form = Atomic<UInt8>(Format.text.rawValue)
 
+    private struct Follower {
+        let level: Level
+        let format: Format
+        let lines: AsyncStream<String>.Continuation
+    }
+
+    private static let followers = Mutex<[String: Follower]>([:])
+    /// The least level of the followers.
+    private static let followed = Atomic<UInt8>(Level.error.rawValue)
+    /// Lines that wait for a slow follower. Later ones are dropped.
+    private static let followedLines = 512
+
     /// The part of the program that speaks.
     public let component: String
 
@@ -58,19 +70,37 @@ public struct Logger: Sendable {
         set { form.store(newValue.rawValue, ordering: .relaxed) }
     }
 
+    private static var wanted: Level { min(level, Level(rawValue: followed.load(ordering: .relaxed)) ?? .error) }
+
+    /// The lines of the whole process from now on, whatever `level` is.
+    public static func follow(from level: Level, as format: Format) -> AsyncStream<String> {
+        AsyncStream(bufferingPolicy: .bufferingOldest(followedLines)) { lines in
+            let id = Identifier.random()
+            lines.onTermination = { _ in setFollower(nil, id) }
+            setFollower(Follower(level: level, format: format, lines: lines), id)
+        }
+    }
+
+    private static func setFollower(_ follower: Follower?, _ id: String) {
+        followers.withLock { all in
+            all[id] = follower
+            followed.store((all.values.map(\.level).min() ?? .error).rawValue, ordering: .relaxed)
+        }
+    }
+
     /// For those who look for a cause: what a loop decides.
     public func debug(_ message: @autoclosure () -> String, _ fields: @autoclosure () -> Fields = [:]) {
-        if Self.level <= .debug { write(.debug, message(), fields()) }
+        if Self.wanted <= .debug { write(.debug, message(), fields()) }
     }
 
     /// Events that an operator wants to read afterwards.
     public func info(_ message: @autoclosure () -> String, _ fields: @autoclosure () -> Fields = [:]) {
-        if Self.level <= .info { write(.info, message(), fields()) }
+        if Self.wanted <= .info { write(.info, message(), fields()) }
     }
 
     /// Problems that are worked around, or tried again.
     public func warning(_ message: @autoclosure () -> String, _ fields: @autoclosure () -> Fields = [:]) {
-        if Self.level <= .warning { write(.warning, message(), fields()) }
+        if Self.wanted <= .warning { write(.warning, message(), fields()) }
     }
 
     /// Problems that stay until somebody does something.
@@ -79,8 +109,13 @@ public struct Logger: Sendable {
     }
 
     private func write(_ level: Level, _ message: String, _ fields: Fields) {
-        var line = Self.line(
-            at: WallClock.now(), level, component: component, message, fields, format: Self.format)
+        let time = WallClock.now()
+        for follower in Self.followers.withLock({ $0 }).values where follower.level <= level {
+            follower.lines.yield(
+                Self.line(at: time, level, component: component, message, fields, format: follower.format))
+        }
+        guard Self.level <= level else { return }
+        var line = Self.line(at: time, level, component: component, message, fields, format: Self.format)
         // One write(2) a line, so that lines of several threads do not mix.
         line.withUTF8 { _ = Glibc.write(STDERR_FILENO, $0.baseAddress, $0.count) }
     }

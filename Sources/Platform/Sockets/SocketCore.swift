@@ -175,6 +175,14 @@ final class SocketCore: Sendable {
     /// Whether the end, or an error, can be read, as far as the loop has seen.
     var isHungUp: Bool { state.withLock { $0.isHungUp } }
 
+    /// Bytes that were sent and are still queued (SIOCOUTQ).
+    var queuedBytes: Int32 {
+        state.withLock { state in
+            var count: Int32 = 0
+            return ioctl(state.descriptor, UInt(TIOCOUTQ), &count) == 0 ? count : 0
+        }
+    }
+
     /// Whether nothing waits to be sent, and more may be.
     var isClear: Bool { state.withLock { $0.descriptor >= 0 && $0.writes.isEmpty } }
 

@@ -148,6 +148,9 @@ public final class SocketStream: ByteStream {
     /// Whether the other end has ended the connection, as far as the loop has seen; what came before can still be read.
     public var isHungUp: Bool { core.isHungUp }
 
+    /// Whether the peer has not read all that was written. Always false for TCP, where the kernel does not know.
+    public var hasUnreadOutput: Bool { remoteUser != nil && core.queuedBytes > 0 }
+
     /// See `ByteStream.isClear`.
     public var isClear: Bool { core.isClear }
 
