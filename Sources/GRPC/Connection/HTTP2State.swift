@@ -33,8 +33,8 @@ struct HTTP2State {
         /// Bytes that wait to be taken: of one stream, and of all.
         static let streamWindow = 1 << 20
         static let connectionWindow = 4 << 20
-        /// Streams that the other end may have at a time.
-        static let streams = 100
+        /// Streams that the other end may have at a time. `buildx bake` holds up to four for each target, and needs them all to go on.
+        static let streams = 2_048
         /// Bytes that wait to be sent. Then whoever wants to send data waits.
         static let output = 256 << 10
         /// Bytes of answers to a peer that asks without end, and reads nothing.

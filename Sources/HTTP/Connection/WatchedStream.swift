@@ -8,12 +8,14 @@ final class WatchedStream: ByteStream {
         var unread: [UInt8] = []
         var ahead: Task<[UInt8], any Error>?
         var isReading = false
+        var awaitsReader = false
         var report: (@Sendable (Bool) -> Void)?
     }
 
     private let base: any ByteStream
     private let loop: EventLoop
     private let state = Mutex(State())
+    private static let readerPatience: Duration = .seconds(1)
     private static let aheadBytes = 16 * 1024
 
     init(_ base: any ByteStream, on loop: EventLoop) {
@@ -72,7 +74,18 @@ final class WatchedStream: ByteStream {
         return head
     }
 
-    nonisolated(nonsending) func write(_ bytes: [UInt8]) async throws { try await base.write(bytes) }
+    nonisolated(nonsending) func write(_ bytes: [UInt8]) async throws {
+        if state.withLock({ $0.awaitsReader }), let socket = base as? SocketStream {
+            _ = try await loop.time.poll(every: .milliseconds(1), within: Self.readerPatience) {
+                !socket.hasUnreadOutput
+            }
+            state.withLock { $0.awaitsReader = false }
+        }
+        try await base.write(bytes)
+    }
+
+    /// Makes the next write wait until the peer has read the earlier ones, where the kernel can tell.
+    func separateNextWrite() { state.withLock { $0.awaitsReader = true } }
     nonisolated(nonsending) func shutdownWrite() async throws { try await base.shutdownWrite() }
     func close() { base.close() }
 

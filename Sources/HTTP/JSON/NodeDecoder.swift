@@ -14,6 +14,8 @@ struct NodeDecoder: Decoder {
         if let tolerant = type as? any AcceptsWithoutEffect.Type {
             for name in tolerant.acceptedWithoutEffect { node.member(name)?.markAllRead() }
         }
+        // Clients send a string where a list of one is meant.
+        if type == [String].self, case .text(let text) = node.content, let list = [text] as? Value { return list }
         return try type.init(from: self)
     }
 

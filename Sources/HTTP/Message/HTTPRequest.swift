@@ -1,3 +1,5 @@
+import Platform
+
 /// A request, as a handler gets it and as a client sends it.
 public struct HTTPRequest: Sendable {
     public var method: HTTPMethod
@@ -76,5 +78,12 @@ public struct HTTPRequest: Sendable {
             throw HTTPError(.internalServerError, "route of \(path) captures no '\(name)'")
         }
         return value
+    }
+}
+
+extension HTTPRequest {
+    /// The same request for another path, which is percent-encoded.
+    public func moved(to other: String) -> HTTPRequest {
+        HTTPRequest(method, other + (target.after(bytes: path) ?? ""), other, query, version, headers, body, peer)
     }
 }

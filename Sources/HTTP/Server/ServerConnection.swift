@@ -350,6 +350,8 @@ final class ServerConnection: Sendable {
         }
         stream.unwatch()
         stream.unread(remainder)
+        // Python's client loses the bytes that it reads together with the head.
+        stream.separateNextWrite()
         try await body(stream)
     }
 
