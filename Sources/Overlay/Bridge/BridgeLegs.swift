@@ -87,11 +87,19 @@ struct BridgeLegs: Sendable {
                     throw OverlayError(.kernelRefused, "interface \(leg.endpoint.interface) of a container is gone")
                 }
                 changes += try Segment.ensure(
-                    link, has: leg.endpoint.address, mtu: mtus[leg.bridge] ?? link.mtu, route)
+                    link, has: leg.endpoint.address, and: leg.endpoint.options?.ipv4 ?? [],
+                    mtu: mtus[leg.bridge] ?? link.mtu, route)
                 if let address = leg.endpoint.ipv6 {
                     try NamespaceSetting.allowIPv6(on: link.name)
                     changes += try route.ensure(link, has: address)
                     if let gateway = leg.ipv6Gateway { changes += try route.ensure(link, leadsTo: gateway) }
+                }
+                if let options = leg.endpoint.options {
+                    if !options.ipv6.isEmpty { try NamespaceSetting.allowIPv6(on: link.name) }
+                    try route.perform(options.ipv6.map { RouteSession.addAddress($0, to: link.index) })
+                    for (path, value) in try options.sysctls(of: link.name) {
+                        try Files.writeControl("/proc/sys/net/" + path, value)
+                    }
                 }
                 guard let gateway = leg.gateway else { continue }
                 let wanted = Route(

@@ -46,11 +46,14 @@ public struct BridgeEndpoint: Codable, Sendable, Equatable {
     public var address: IPv4Prefix
     public var ipv6: IPv6Prefix?
     public var mac: MACAddress
+    public var options: InterfaceOptions?
 
     /// - Parameter mac: nil derives it from the address.
     public init(
-        networkID: String, interface: String, address: IPv4Prefix, ipv6: IPv6Prefix? = nil, mac: MACAddress? = nil
+        networkID: String, interface: String, address: IPv4Prefix, ipv6: IPv6Prefix? = nil, mac: MACAddress? = nil,
+        options: InterfaceOptions? = nil
     ) {
+        self.options = options
         self.networkID = networkID
         self.interface = interface
         self.address = address

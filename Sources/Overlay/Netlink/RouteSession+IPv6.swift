@@ -41,7 +41,7 @@ extension RouteSession {
         }
     }
 
-    private static func addAddress(_ prefix: IPv6Prefix, to link: Int32) -> Request {
+    static func addAddress(_ prefix: IPv6Prefix, to link: Int32) -> Request {
         Request(RTM_NEWADDR, flags: NLM_F_CREATE | NLM_F_REPLACE, "add address \(prefix)") {
             addressHeader(&$0, prefix, link: link)
             $0.content(IFA_LOCAL, prefix.address.bytes)

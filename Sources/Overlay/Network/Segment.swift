@@ -127,14 +127,17 @@ struct Segment: Sendable {
     }
 
     /// Gives an interface exactly one address, its MTU, and sets it up. Returns how much had to change.
-    static func ensure(_ link: Link, has prefix: IPv4Prefix, mtu: UInt32, _ route: RouteSession) throws -> Int {
+    static func ensure(
+        _ link: Link, has prefix: IPv4Prefix, and others: [IPv4Prefix] = [], mtu: UInt32, _ route: RouteSession
+    ) throws -> Int {
         let addresses = try route.addresses().filter { $0.link == link.index }
         var requests: [RouteSession.Request] = []
         if link.mtu != mtu { requests.append(RouteSession.setMTU(link.index, mtu)) }
-        if !addresses.contains(where: { $0.prefix == prefix }) {
+        let wanted = [prefix] + others
+        for prefix in wanted where !addresses.contains(where: { $0.prefix == prefix }) {
             requests.append(RouteSession.addAddress(prefix, to: link.index))
         }
-        requests += addresses.filter { $0.prefix != prefix }.map(RouteSession.removeAddress)
+        requests += addresses.filter { !wanted.contains($0.prefix) }.map(RouteSession.removeAddress)
         if !link.isUp { requests.append(RouteSession.setUp(link.index)) }
         try route.perform(requests)
         return requests.count

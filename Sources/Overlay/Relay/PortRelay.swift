@@ -62,10 +62,10 @@ struct PortRelay {
         (command.isSessionLeader, command.networkNamespace) = (true, host.namespace?.path)
         command.cgroups = try Cgroups.system.makeAccountingGroups(launch.cgroup)
         let child = try ChildProcess.spawn(command, loop: loop)
-        let deadline = ContinuousClock.now + .seconds(Self.answerSeconds)
+        let deadline = loop.time.monotonic + .seconds(Self.answerSeconds)
         while true {
             do { return try tell(ports) } catch {
-                if ContinuousClock.now < deadline {
+                if loop.time.monotonic < deadline {
                     usleep(2_000)
                     continue
                 }
