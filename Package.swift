@@ -16,6 +16,7 @@ let waiting: Set = [
     "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
     "Images", "Overlay",
     "Transfers", "Routes", "Proxy", "Volumes", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration",
+    "Templates",
 ]
 
 func settings(of name: String) -> [SwiftSetting] {
@@ -54,7 +55,7 @@ let package = Package(
             on: [
                 "Dashboard", "Migration", "Provisioning", "Diagnosis", "SSH", "Stacks", "APIClient", "Compose",
                 "Policies", "Routes", "Model",
-                "DockerAPI", "HTTP", "Channels", "Platform",
+                "DockerAPI", "HTTP", "Templates", "Channels", "Platform",
             ]),
 
         // One node: roles at run time, access control, both halves of the Engine API.
@@ -131,8 +132,10 @@ let package = Package(
         // HTTP/1.1; calls over HTTP/2; the cluster's objects; what both halves of the Engine API share.
         floor("HTTP", on: ["Channels", "Platform"]),
         floor("GRPC", on: ["Platform"]),
-        floor("Model", on: ["DockerAPI", "Platform"]),
-        floor("DockerAPI", on: ["Platform"]),
+        floor("Model", on: ["DockerAPI", "Templates", "Platform"]),
+        floor("DockerAPI", on: ["Templates", "Platform"]),
+        // Go's text templates.
+        floor("Templates", on: ["Platform"]),
 
         // Certificates, TLS, and the connections between nodes; requests to other people's servers; YAML files.
         floor("Channels", on: ["Platform", "COpenSSL"]),
@@ -160,6 +163,7 @@ let package = Package(
         tests("PlatformTests", of: ["Platform", "CLinux"]),
         tests("ChannelsTests", of: ["Channels", "Platform"]),
         tests("DockerAPITests", of: ["DockerAPI", "Platform"]),
+        tests("TemplatesTests", of: ["Templates"]),
         tests("YAMLTests", of: ["YAML"]),
         tests("ModelTests", of: ["Model", "DockerAPI", "Platform"]),
         tests("HTTPTests", of: ["HTTP", "DockerAPI", "Channels", "Platform"]),
@@ -242,7 +246,8 @@ let package = Package(
         tests(
             "ClusterctlTests",
             of: [
-                "clusterctl", "Stacks", "APIClient", "Compose", "Discovery", "Store", "Model", "DockerAPI", "HTTP",
+                "clusterctl", "Stacks", "APIClient", "Compose", "Discovery", "Templates", "Store", "Model", "DockerAPI",
+                "HTTP",
                 "Channels", "Platform",
             ]),
         // Nodes without hosts, for `make bench-scale`.

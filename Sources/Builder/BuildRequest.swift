@@ -12,6 +12,8 @@ package struct BuildRequest: Sendable {
     /// The tags of the new image.
     var names: [ImageReference]
     var usesCache = true
+    /// The images whose layers may stand in for steps: `--cache-from`.
+    var cacheImages: [String] = []
     /// Whether base images are pulled even if the node has them.
     var pulls = false
     var isQuiet = false

@@ -124,13 +124,18 @@ public struct NodeEngine: Sendable {
 
     /// Removes an image by name or ID, unless a container uses it.
     ///
-    /// - Parameter collects: see `ImageStore.remove`.
-    public func removeImage(_ name: String, force: Bool, collects: Bool = true) async throws -> ImageStore.Removal {
+    /// - Parameters:
+    ///   - collects: see `ImageStore.remove`.
+    ///   - untagsIfStopped: whether an image that only stopped containers use loses its names.
+    public func removeImage(_ name: String, force: Bool, collects: Bool = true, untagsIfStopped: Bool = false)
+        async throws -> ImageStore.Removal
+    {
         // No new container takes it from now on.
         let image = try await containers.claimImage(name)
         defer { containers.imageUses.leave(image.id.description) }
         let records = await containers.list()
-        let removal = try await images.remove(name, force: force, collects: collects) { image in
+        let keepsUsed = untagsIfStopped && !records.contains { $0.isAlive && $0.usedImages.contains(image.id) }
+        let removal = try await images.remove(name, force: force, collects: collects, keepsUsed: keepsUsed) { image in
             records.filter { $0.usedImages.contains(image) }.map(\.id)
         }
         for _ in removal.untagged { tell("untag", image) }

@@ -63,11 +63,14 @@ public struct ImageConfiguration: Codable, Sendable {
         public var createdBy: String?
         public var comment: String?
         public var emptyLayer: Bool?
+        /// The key of the step in the build cache, by which `--cache-from` finds the layer. Martlet's extension.
+        public var cacheKey: String?
 
         enum CodingKeys: String, CodingKey {
             case created, comment
             case createdBy = "created_by"
             case emptyLayer = "empty_layer"
+            case cacheKey = "martlet_cache_key"
         }
     }
 

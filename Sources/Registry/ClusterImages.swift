@@ -31,6 +31,8 @@ package final class ClusterImages: Sendable {
     /// Pushed manifests have a queue of their own: a push waits for its copies.
     private let queues = Mutex<(services: KeptCopies, pushed: KeptCopies)?>(nil)
     let upkeep: ImageUpkeep
+    /// The uploads to the cluster's registry that have begun on this node.
+    let uploads: BlobUploads
     let log = Logger("images.cluster")
 
     var time: any TimeSource { engine.time }
@@ -40,6 +42,7 @@ package final class ClusterImages: Sendable {
     ///   - shrinkCache: removes about so many bytes of build cache when the disk is nearly full, and returns the bytes freed.
     package init(engine: NodeEngine, loop: EventLoop, shrinkCache: @escaping @Sendable (Int64) async -> Int64) {
         self.engine = engine
+        uploads = BlobUploads(engine.images, time: engine.time)
         let nodes = ImageLinks(loop: loop)
         self.nodes = nodes
         answer = OwnImages(DistributionRoutes(images: engine.images), nodes: nodes, time: engine.time).respond

@@ -32,7 +32,9 @@ public struct Schema: Sendable {
         TableSchema(
             of: Node.self, uniqueNames: false,
             indexes: [NodeIndex.manager: { $0.spec.role == .manager || $0.role != nil ? [NodeIndex.manager] : [] }]),
-        TableSchema(of: Service.self, indexes: [ServiceTrait.index: ServiceTrait.keys]),
+        TableSchema(
+            of: Service.self,
+            indexes: [ServiceTrait.index: ServiceTrait.keys, ServiceTrait.imageIndex: ServiceTrait.imageKeys]),
         TableSchema(
             of: ClusterTask.self,
             indexes: [

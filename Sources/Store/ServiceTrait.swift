@@ -1,4 +1,5 @@
 public import Model
+import Platform
 
 /// A property that few services have. The store indexes them, so that the change of one service does not read all others.
 public enum ServiceTrait: String, CaseIterable, Sendable {
@@ -8,8 +9,20 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     /// It runs beside or before another service.
     case groupMember
     case networkPolicy
+    /// Some of its tasks are on standby.
+    case standby
+    /// It has mounts, and no records of its volumes yet.
+    case unrecordedMounts
 
     static let index = "trait"
+    static let imageIndex = "image"
+
+    /// The image with its digest, and whether a stack builds it.
+    static func imageKeys(of service: Service) -> [String] {
+        [
+            "\(service.spec.taskTemplate.containerSpec?.image ?? "") \(service.spec.labels?[PinnedImage.builtLabel] != nil)"
+        ]
+    }
 
     static func keys(of service: Service) -> [String] { allCases.filter { $0.applies(to: service) }.map(\.rawValue) }
 
@@ -19,6 +32,9 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .dottedName: service.name?.utf8.contains(UInt8(ascii: ".")) == true
         case .groupMember: service.spec.group != nil
         case .networkPolicy: service.spec.hasPolicyLabels
+        case .standby: service.serving != nil
+        case .unrecordedMounts:
+            service.hasVolumeRecords != true && service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
         }
     }
 }
@@ -27,5 +43,25 @@ extension Snapshot {
     /// The services that have the trait, sorted by ID.
     public func services(with trait: ServiceTrait) -> [Service] {
         indexed(Service.self, by: ServiceTrait.index, trait.rawValue)
+    }
+
+    /// For each digest of an image name, the two services that were updated last. One may be the service that asks.
+    public func latestServices(withImage name: String) -> [Service] {
+        let groups = table(Service.self).groups(in: ServiceTrait.imageIndex).filter {
+            $0.key.utf8.starts(with: name.utf8)
+        }
+        return groups.flatMap { group -> [Service] in
+            var (last, second): (Row<Service>?, Row<Service>?)
+            for entry in group.rows {
+                let row = TableSchema.typed(entry.row, Service.self)
+                if let second, row.object.updatedAt <= second.object.updatedAt { continue }
+                if let last, row.object.updatedAt <= last.object.updatedAt {
+                    second = row
+                } else {
+                    (last, second) = (row, last)
+                }
+            }
+            return [last, second].compactMap { $0?.object }
+        }.filter { PinnedImage($0.spec.taskTemplate.containerSpec?.image ?? "").name == name }
     }
 }

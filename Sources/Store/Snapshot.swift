@@ -150,7 +150,7 @@ public struct Snapshot: Sendable {
     /// The rows of the table, for what follows them from state to state.
     func rows<Object: ClusterObject>(of type: Object.Type) -> SortedMap<Table.Entry> { table(type).rows }
 
-    private func table<Object: ClusterObject>(_ type: Object.Type) -> Table { tables[position(of: type)] }
+    func table<Object: ClusterObject>(_ type: Object.Type) -> Table { tables[position(of: type)] }
 
     /// Where the table of that type is among `tables`; programmer error where it is not registered.
     func position<Object: ClusterObject>(of type: Object.Type) -> Int {

@@ -6,6 +6,10 @@ import Testing
 @testable import Agent
 
 @Suite struct HeldFilesTests {
+    private func contents(_ held: HeldFiles, of task: ClusterTask) -> [String: [UInt8]] {
+        Dictionary(uniqueKeysWithValues: held.files(of: task).map { ($0.id, $0.content.bytes) })
+    }
+
     private func task(secrets: [String] = [], configs: [String] = []) -> ClusterTask {
         var task = makeTask("true")
         task.spec.containerSpec?.secrets = secrets.map {
@@ -28,13 +32,13 @@ import Testing
         #expect(held.supply(of: task) == .awaited)
         held.take([file("c1"), file("other")])
         #expect(held.supply(of: task) == .complete)
-        #expect(held.contents(of: task) == ["s1": Array("s1".utf8), "c1": Array("c1".utf8)], "and nothing else")
+        #expect(contents(held, of: task) == ["s1": Array("s1".utf8), "c1": Array("c1".utf8)], "and nothing else")
         held.keep(["s1"])
         #expect(held.supply(of: task) == .missing("config not found: name-c1"))
         held.take([file("c1")])
         held.drop(["s1", "unknown"])
         #expect(held.supply(of: task) == .missing("secret not found: name-s1"))
-        #expect(held.contents(of: task) == ["c1": Array("c1".utf8)])
+        #expect(contents(held, of: task) == ["c1": Array("c1".utf8)])
     }
 
     @Test func theNewestLoginOfAServiceCounts() {

@@ -19,8 +19,8 @@ struct DetachScannerTests {
         var ends: [Int32] = [-1, -1]
         try checked(cl_pipe2(&ends, O_CLOEXEC), "pipe2")
         let program = try PipeEnd(owning: Descriptor(owning: ends[0]), for: .readable, loop: loop)
-        let scanner = DetachScanner(
-            .standard, to: try PipeEnd(owning: Descriptor(owning: ends[1]), for: .writable, loop: loop), loop: loop)
+        let input = try PipeEnd(owning: Descriptor(owning: ends[1]), for: .writable, loop: loop)
+        let scanner = DetachScanner(.standard, to: input, loop: loop)
         #expect(try await !scanner.write([16]))
         clock.advance(by: DetachScanner.patience)
         #expect(try await program.read() == [16])
@@ -28,5 +28,11 @@ struct DetachScannerTests {
         #expect(try await !scanner.write([65, 16]))
         #expect(try await scanner.write([17]))
         #expect(try await program.read() == [65])
+
+        let slow = DetachScanner(.standard, to: input, loop: loop)
+        #expect(try await !slow.write([16]))
+        clock.advance(by: .milliseconds(500))
+        #expect(try await program.read() == [16])
+        #expect(try await slow.write([17]))
     }
 }

@@ -55,7 +55,7 @@ struct LocalNetworkTests {
     @Test(arguments: [
         #"[{"Subnet":"fd00::/130"}]"#, #"[{"Subnet":"fd00::1/64"}]"#,
         #"[{"Subnet":"fd00::/64"},{"Subnet":"fd01::/64"}]"#,
-        #"[{"Subnet":"fd00::/64","Gateway":"fd01::1"}]"#, #"[{"Subnet":"fd00::/64","IPRange":"fd00::/80"}]"#,
+        #"[{"Subnet":"fd00::/64","Gateway":"fd01::1"}]"#, #"[{"Subnet":"fd00::/64","IPRange":"fd01::/80"}]"#,
         #"[{"Subnet":":"}]"#,
     ])
     func unfitIPv6SubnetsAreRefused(pools: String) {

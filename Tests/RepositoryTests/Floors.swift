@@ -3,6 +3,7 @@ enum Floors {
     static let levels: [[String]] = [
         ["CLinux", "CSQLite", "COpenSSL", "CArchive", "CYAML", "CCurl"],
         ["Platform"],
+        ["Templates"],
         ["Channels", "Transfers", "DockerAPI", "YAML"],
         ["HTTP", "GRPC", "Model"],
         ["Policies"],

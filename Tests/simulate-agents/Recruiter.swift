@@ -64,7 +64,7 @@ final class Recruiter: Sendable {
             credentials: credentials,
             registration: Registration(
                 description: description, dataPathAddress: address, clusterAddress: "\(address):2377", statuses: [],
-                features: [.networkChanges, .hostShutdown, .groups]),
+                features: [.networkChanges, .hostShutdown, .groups, .packedEndpoints]),
             managers: answer.managers)
     }
 }

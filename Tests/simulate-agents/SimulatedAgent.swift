@@ -26,6 +26,9 @@ actor SimulatedAgent {
     private let board: TaskBoard
     private var managers: [ManagerEndpoint]
     private var tasks = SimulatedTasks()
+    private var networks = NetworkState()
+    /// Applied at the next registration, because a real node does that with its own processors.
+    private var networkChanges: [NetworkStateChanges] = []
     private var heartbeat = DispatchLimits.heartbeatPeriod
     private var isSilent = false
     /// To the manager that has the node registered.
@@ -74,6 +77,9 @@ actor SimulatedAgent {
         defer { channel.close() }
         var registration = member.registration
         registration.statuses = tasks.statuses
+        networks = networkChanges.reduce(networks) { $0.applying($1) ?? NetworkState() }
+        networkChanges = []
+        registration.endpoints = networks.endpointDigests
         try await channel.send(json: AgentMessage.register(registration))
         var beats: Task<Void, Never>?
         defer {
@@ -95,8 +101,11 @@ actor SimulatedAgent {
                 throw Redirected()
             case .heartbeat(let period): heartbeat = .nanoseconds(period)
             case .managers(let endpoints): take(endpoints)
-            case .assignments(let set): try await report(tasks.replace(set, at: WallClock.now()), channel)
+            case .assignments(let set):
+                networks = set.completed(from: networks).networkState
+                try await report(tasks.replace(set, at: WallClock.now()), channel)
             case .assignmentChanges(let changes):
+                if let news = changes.unpacked.networkChanges { networkChanges.append(news) }
                 try await report(
                     tasks.update(changes.updatedTasks, removing: changes.removedTasks, at: WallClock.now()), channel)
             default: break

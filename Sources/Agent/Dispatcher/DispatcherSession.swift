@@ -49,6 +49,8 @@ public actor DispatcherSession {
     public private(set) var features: DispatchFeatures = []
     /// Revision of the network state that the manager was told of last.
     private var acknowledged: UInt64?
+    /// The networks at the registration, until the first assignments have come.
+    private var registeredNetworks: NetworkState?
     private var heartbeatPeriod: Duration = DispatchLimits.heartbeatPeriod
     private var lastHeard: Duration
     /// A message is being carried out; what came after it waits in the socket.
@@ -137,13 +139,14 @@ public actor DispatcherSession {
         await onConnection(changes)
         var words = await describe()
         words.statuses = await worker.statuses()
+        let held = await worker.networkState
+        words.endpoints = held.endpointDigests
         words.volumes = await volumes?.report()
         let proxyReports = await ProxyReporter(of: proxy)
         words.runsProxy = await proxy?.isInUse == true ? true : nil
         try await connection.send(.register(words))
         lastHeard = time.monotonic
-        sequence = nil
-        acknowledged = nil
+        (sequence, acknowledged, registeredNetworks) = (nil, nil, held)
         let session = try await register(connection)
         onRegistered()
         isConnected = true
@@ -239,14 +242,14 @@ public actor DispatcherSession {
         case .files(let files): await worker.take(files)
         case .assignments(let set):
             sequence = set.sequence
-            await worker.apply(set)
+            await worker.apply(registeredNetworks.take().map(set.completed) ?? set)
             try await acknowledgeNetworks(connection)
         case .assignmentChanges(let changes):
             guard let sequence, changes.sequence == sequence &+ 1 else {
                 throw End.gap(expected: (sequence ?? 0) &+ 1, got: changes.sequence)
             }
             self.sequence = changes.sequence
-            guard await worker.apply(changes) else { throw End.otherNetworks }
+            guard await worker.apply(changes.unpacked) else { throw End.otherNetworks }
             try await acknowledgeNetworks(connection)
         case .managers(let endpoints): await remember(endpoints)
         case .logSubscribe(let subscription):

@@ -3,12 +3,12 @@ import Model
 
 /// The secrets and configs that the node's tasks use, and logins at the registries of their images, in memory alone: a daemon that starts has none until a manager sends them.
 struct HeldFiles: Sendable {
-    private var contents: [String: [UInt8]] = [:]
+    private var contents: [String: AssignedFile] = [:]
     /// Whether a manager has said all that the node needs, since the daemon began.
     private var isComplete = false
 
     mutating func take(_ files: [AssignedFile]) {
-        for file in files { contents[file.id] = file.content.bytes }
+        for file in files { contents[file.id] = file }
     }
 
     /// These are all there are for this node.
@@ -29,12 +29,7 @@ struct HeldFiles: Sendable {
         return .missing("\(first.secretID != nil ? "secret" : "config") not found: \(first.name ?? "")")
     }
 
-    /// By id.
-    func contents(of task: ClusterTask) -> [String: [UInt8]] {
-        var found: [String: [UInt8]] = [:]
-        for case let id? in references(of: task).map(\.id) { found[id] = contents[id] }
-        return found
-    }
+    func files(of task: ClusterTask) -> [AssignedFile] { references(of: task).compactMap { contents[$0.id ?? ""] } }
 
     /// The login at the registry of the service's image.
     func login(of serviceID: String) -> RegistryCredentials? {
@@ -43,7 +38,9 @@ struct HeldFiles: Sendable {
         let newest = contents.filter { $0.key.hasPrefix(prefix) }.max {
             ($0.key.utf8.count, $0.key) < ($1.key.utf8.count, $1.key)
         }
-        return newest.flatMap { RegistryCredentials(headerValue: String(decoding: $0.value, as: UTF8.self)) }
+        return newest.flatMap {
+            RegistryCredentials(headerValue: String(decoding: $0.value.content.bytes, as: UTF8.self))
+        }
     }
 
     private func references(of task: ClusterTask) -> [FileReference] { task.spec.containerSpec?.files ?? [] }

@@ -50,15 +50,32 @@ struct TaskContainers: Sendable {
         return record
     }
 
-    /// - Parameter contents: of its secrets and configs, by their IDs.
+    /// - Parameter files: its secrets and configs.
     nonisolated(nonsending) func start(
-        _ task: ClusterTask, contents: [String: [UInt8]]
+        _ task: ClusterTask, files: [AssignedFile]
     ) async throws -> TaskStateMachine.Event {
         if task.spec.attachment != nil { return .started(pid: 0) }
         let id = Worker.containerID(task.id)
-        let pid = try await engine.start(id, contents: contents)
+        let pid = try await engine.start(id, contents: contents(of: files, for: task))
         let record = try await engine.record(id)
         return .started(pid: pid, isChecked: record.health != nil, exposedPorts: record.exposedPorts)
+    }
+
+    /// The data of the files by their IDs, with templates rendered.
+    private nonisolated(nonsending) func contents(of files: [AssignedFile], for task: ClusterTask) async throws
+        -> [String: [UInt8]]
+    {
+        let stored = Dictionary(files.map { ($0.id, $0.content.bytes) }) { first, _ in first }
+        guard let container = task.spec.containerSpec else { return stored }
+        var result = stored
+        for file in files where file.isTemplate == true {
+            let name = container.files.first { $0.id == file.id }?.name ?? file.id
+            let placeholders = TaskPlaceholders(task, nodeID: nodeID, node: description)
+            result[file.id] = try await runOnThread(named: "template") {
+                try FileTemplate(file.content.bytes, name: name).render(for: container, placeholders, contents: stored)
+            }
+        }
+        return result
     }
 
     /// The exit itself is the answer, so there is none if the container still runs.

@@ -303,7 +303,7 @@ public actor Worker {
     }
 
     private func start(_ task: ClusterTask) async throws -> TaskStateMachine.Event {
-        let event = try await containers.start(task, contents: files.contents(of: task))
+        let event = try await containers.start(task, files: files.files(of: task))
         if task.spec.attachment == nil { watch(task.id) }
         return event
     }

@@ -24,6 +24,9 @@ extension BuildRequest {
         // The other two are BuildKit's ways to send the files.
         if let place = query["remote"], !["", "client-session", "upload-request"].contains(place) { remote = place }
         usesCache = !query.flag("nocache")
+        if let text = query["cachefrom"], !text.isEmpty {
+            cacheImages = try HTTPJSON.decode([String]?.self, from: Array(text.utf8)) ?? []
+        }
         isQuiet = query.flag("q")
         pulls = query.flag("pull")
         options.target = query["target"]

@@ -20,8 +20,7 @@ extension BuildRoutes {
         image.execution = try Self.execution(of: record, base.configuration.execution, body)
         image.execution = try ConfigurationChanges.apply(query.values(of: "changes"), to: image)
         if let author = query["author"], !author.isEmpty { image.author = author }
-        let pauses = query.flag("pause", default: true) && record.state == .running
-        if pauses { try await node.containers.pause(record.id) }
+        let pauses = query.flag("pause", default: true) ? try await node.containers.pauseIfRunning(record.id) : false
         let made: Image
         do {
             made = try await store(image, record, base, comment: query["comment"], as: names)

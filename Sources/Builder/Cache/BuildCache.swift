@@ -18,6 +18,8 @@ final class BuildCache: Sendable {
         var created: String
         /// The instruction.
         var text: String
+        /// The key that images record for the step; nil in entries of earlier versions.
+        var key: String?
     }
 
     /// One entry, or one folder, as users see it.

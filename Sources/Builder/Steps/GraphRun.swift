@@ -24,6 +24,8 @@ final class GraphRun: Sendable {
         /// Nil if the client can lend none.
         var agents: (any BuildAgents)?
         var usesCache = true
+        /// The steps of the images of `--cache-from`, by their keys. Other builds do not trust them, so they stay out of `cache`.
+        var imported: [String: BuildCache.Entry] = [:]
     }
 
     /// The result of a step.
@@ -34,6 +36,7 @@ final class GraphRun: Sendable {
         var created: String
         /// Identifies the result in the keys of later steps.
         var identity: BuildKey
+        var cacheKey: String?
     }
 
     /// Steps that run at the same time.
@@ -136,7 +139,8 @@ final class GraphRun: Sendable {
         let layer = try await make(step, base, inputs, folder, remote)
         let created = node.time.wall.description
         let entry = BuildCache.Entry(
-            layer: layer, created: created, text: String(graph.instructions[step.instruction].text.prefix(200)))
+            layer: layer, created: created, text: String(graph.instructions[step.instruction].text.prefix(200)),
+            key: keys.last?.text)
         let (cache, content, settled) = (surroundings.cache, node.images.content, keys)
         try await runOnThread(named: "build") { cache.store(entry, as: settled, from: content) }
         return Self.outcome(of: step, entry, on: base, previous, keys)
@@ -150,7 +154,7 @@ final class GraphRun: Sendable {
         if case .run = step.action { parts += keys.map(\.text) }
         return Outcome(
             layers: base + (entry.layer.map { [$0] } ?? []), hasLayer: entry.layer != nil, created: entry.created,
-            identity: BuildKey(parts))
+            identity: BuildKey(parts), cacheKey: entry.key)
     }
 
     private func make(
@@ -194,6 +198,7 @@ final class GraphRun: Sendable {
 
     private func find(_ key: BuildKey) async throws -> BuildCache.Entry? {
         guard surroundings.usesCache else { return nil }
+        if let entry = surroundings.imported[key.text] { return entry }
         let (cache, content) = (surroundings.cache, node.images.content)
         return try await runOnThread(named: "build") { cache.find(key, in: content) }
     }

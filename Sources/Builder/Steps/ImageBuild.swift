@@ -17,6 +17,7 @@ struct ImageBuild: Sendable {
     struct Plan: Sendable {
         var graph: BuildGraph
         var images: [String: BuildBase]
+        var cacheImages: [Image] = []
     }
 
     /// Plans the steps. `base` resolves each image name of the Dockerfile.
@@ -24,7 +25,7 @@ struct ImageBuild: Sendable {
         var images: [String: BuildBase] = [:]
         while true {
             switch try BuildPlanner.plan(file, request.options, images: images.mapValues(\.configuration)) {
-            case .ready(let graph): return Plan(graph: graph, images: images)
+            case .ready(let graph): return await findingCacheImages(for: Plan(graph: graph, images: images))
             case .needs(let names): for name in names.sorted() { images[name] = try await base(name) }
             }
         }
@@ -69,10 +70,10 @@ struct ImageBuild: Sendable {
             let surroundings = GraphRun.Surroundings(
                 node: node, cache: builder.cache, context: context.path, scratchDirectory: builder.scratchDirectory,
                 images: images, settings: request.settings, secrets: request.secrets, agents: request.agents,
-                usesCache: request.usesCache)
+                usesCache: request.usesCache, imported: try await importedSteps(of: plan.cacheImages))
             let run = GraphRun(plan.graph, file: file.file, surroundings, listener)
             let (layers, steps) = try await run.run()
-            let configuration = try await configuration(plan.graph, layers, steps)
+            let configuration = try await configuration(plan, layers, steps)
             guard let names = try await names(BuildBase(configuration, .layers(layers))) else { return nil }
             let image = try await node.images.recording(.built) {
                 try await node.images.make(configuration, layers: layers.map(\.blob), as: names)
@@ -85,8 +86,9 @@ struct ImageBuild: Sendable {
 
     /// The image's configuration. Cached steps give the same one, times included, so that the image keeps its ID.
     private func configuration(
-        _ graph: BuildGraph, _ layers: GraphRun.Layers, _ steps: [GraphRun.Outcome]
+        _ plan: Plan, _ layers: GraphRun.Layers, _ steps: [GraphRun.Outcome]
     ) async throws -> ImageConfiguration {
+        let graph = plan.graph
         var image = graph.image
         image.rootFileSystem.diffIDs = layers.map(\.diffID)
         image.created = nil
@@ -95,11 +97,23 @@ struct ImageBuild: Sendable {
         for (place, step) in graph.historySteps.enumerated() {
             guard let step else { continue }
             history[first + place].created = steps[step].created
+            history[first + place].cacheKey = steps[step].cacheKey
             history[first + place].emptyLayer = steps[step].hasLayer ? nil : true
         }
         image.history = history
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys]
+        func dated(_ created: String?) -> ImageConfiguration {
+            var result = image
+            result.created = created
+            for place in history.indices.dropFirst(first) where history[place].created == nil {
+                result.history?[place].created = created
+            }
+            return result
+        }
+        for earlier in plan.cacheImages.map(\.configuration) {
+            if try encoder.encode(dated(earlier.created)) == encoder.encode(earlier) { return earlier }
+        }
         let text = String(decoding: try encoder.encode(image), as: UTF8.self)
         let (key, cache, content, usesCache) = (
             BuildKey(["image", text]), builder.cache, node.images.content, request.usesCache
@@ -110,11 +124,6 @@ struct ImageBuild: Sendable {
             cache.store(.init(layer: nil, created: now, text: "image"), as: [key], from: content)
             return now
         }
-        image.created = created
-        for place in history.indices.dropFirst(first) where history[place].created == nil {
-            history[place].created = created
-        }
-        image.history = history
-        return image
+        return dated(created)
     }
 }

@@ -206,6 +206,7 @@ struct ServiceConversion {
         build.arguments = try taker.pairs("args") ?? [:]
         build.labels = try taker.pairs("labels") ?? [:]
         build.network = taker.text("network")
+        build.cacheImages = taker.texts("cache_from")
         build.isWithoutCache = try taker.flag("no_cache") ?? false
         build.pulls = try taker.flag("pull") ?? false
         build.tags = taker.texts("tags")

@@ -178,5 +178,7 @@ public struct StackBuild: Sendable, Equatable {
     /// `id=NAME,src=FILE` or `id=NAME,env=VARIABLE`.
     public var secrets: [String] = []
     public var isWithoutCache = false
+    /// The images of `cache_from`.
+    public var cacheImages: [String] = []
     public var pulls = false
 }

@@ -64,10 +64,21 @@ struct StackFiles {
         var taker = SettingTaker(setting, "\(kind)s.\(key)", at: setting.place)
         _ = taker.take("external")
         let data = try content(&taker, kind, key)
+        let driver = taker.text("template_driver")
+        if let driver {
+            guard driver == FileTemplate.driver else {
+                throw ComposeError("template_driver must be \(FileTemplate.driver)", at: taker.place)
+            }
+            do { _ = try FileTemplate(data, name: key) } catch {
+                throw ComposeError(error.description, at: taker.place)
+            }
+        }
+        // The same data is another file as a template.
+        let version = data + (driver.map { [0] + Array($0.utf8) } ?? [])
         let own = taker.text("name")
         let base = names.scoped(key)
         // The digest of a secret can be seen by everybody who may list secrets.
-        let digest = kind == .secret ? Digest.stretched(data, salt: Array(base.utf8)) : Digest.sha256(data)
+        let digest = kind == .secret ? Digest.stretched(version, salt: Array(base.utf8)) : Digest.sha256(version)
         let mark = Digest.hex(digest.prefix(6))
         let longest = FileLimits.nameBytes - mark.utf8.count - 1
         var labels = try names.labels(taker.pairs("labels"))
@@ -77,7 +88,8 @@ struct StackFiles {
         }
         let name = own ?? String(decoding: base.utf8.prefix(longest), as: UTF8.self) + "-" + mark
         return StackFile(
-            kind: kind, spec: FileSpec(name: name, labels: labels, data: data), hasOwnName: own != nil)
+            kind: kind, spec: FileSpec(name: name, labels: labels, data: data, templateDriver: driver),
+            hasOwnName: own != nil)
     }
 
     private func content(

@@ -7,8 +7,6 @@ import Store
 
 /// Keeps services with policies or isolation from a leader of an earlier version, which would store their labels and ignore them.
 struct ConfinementCheck: Sendable {
-    private static let specBytes = 2 << 20
-
     let node: LocalNode
 
     func intercept(in routes: inout RouteList) {
@@ -22,9 +20,11 @@ struct ConfinementCheck: Sendable {
         guard let managers = await node.membership?.manager?.members.level(), managers.level < CommandLevel.isolation
         else { return request }
         var copy = request
-        copy.body = HTTPBody(try await request.body.collect(upTo: Self.specBytes))
+        copy.body = HTTPBody(try await request.body.collect(upTo: ServiceSpec.byteLimit))
         // The leader reports a body that is no service.
-        guard (try? await copy.decode(ServiceSpec.self, upTo: Self.specBytes))?.isConfined == true else { return copy }
+        guard (try? await copy.decode(ServiceSpec.self, upTo: ServiceSpec.byteLimit))?.isConfined == true else {
+            return copy
+        }
         throw HTTPError(
             .serviceUnavailable,
             "not all managers support network policies and labels of isolation yet. Upgrade clusterd on "

@@ -137,6 +137,11 @@ enum EngineAPIRoutes {
     private static func route(of request: HTTPRequest, in table: RouteTable<APIRoute>) -> AccessGate.Route {
         let match: RouteTable<APIRoute>.Match
         do { match = try table.match(request) } catch {
+            if request.path.hasSuffix("/"), !request.path.hasSuffix("//"), request.path != "/" {
+                let path = String(request.path.dropLast())
+                let found = route(of: request.moved(to: path), in: table)
+                return AccessGate.Route(rights: found.rights) { try await found.handler($0.moved(to: path)) }
+            }
             let (rights, refusal) = (RouteRights.admin(.cluster, .all), error)
             return AccessGate.Route(rights: request.method.isSafe ? rights.unaudited : rights) { request in
                 try checkVersion(request.path)

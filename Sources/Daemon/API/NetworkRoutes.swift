@@ -121,7 +121,7 @@ struct NetworkRoutes: Sendable {
         return network[..<place] + member + containers + network[(place + none.count)...]
     }
 
-    private struct Wish: Decodable {
+    private struct Creation: Decodable {
         var name: String?
         var driver: String?
         var scope: String?
@@ -138,13 +138,13 @@ struct NetworkRoutes: Sendable {
         let body = try await request.body.collect(upTo: HTTPJSON.defaultLimit)
         var request = request
         request.body = HTTPBody(body)
-        let wish = try RequestJSON.peek(Wish.self, into: body)
-        let driver = wish.driver ?? ""
-        var isLocal = !driver.isEmpty && driver != "overlay" && wish.scope != "swarm"
-        if driver.isEmpty && (wish.scope ?? "") != "swarm" {
-            isLocal = wish.scope == "local" || wish.driver != nil ? true : await !isManager
+        let creation = try RequestJSON.peek(Creation.self, into: body)
+        let driver = creation.driver ?? ""
+        var isLocal = !driver.isEmpty && driver != "overlay" && creation.scope != "swarm"
+        if driver.isEmpty && (creation.scope ?? "") != "swarm" {
+            isLocal = creation.scope == "local" || creation.driver != nil ? true : await !isManager
         }
-        if let name = wish.name, mayUseLocal(request, .write) {
+        if let name = creation.name, mayUseLocal(request, .write) {
             try await refuseNameInOtherScope(name, isLocal: isLocal)
         }
         guard isLocal else { return try await cluster.respond(to: request) }
@@ -165,7 +165,7 @@ struct NetworkRoutes: Sendable {
         let scope = request.query["scope"] ?? ""
         let isLocal = scope != "swarm" && mayUseLocal(request, access)
         if isLocal, await local.has(name) { return try await localRouter.respond(to: request) }
-        let hasOthers = isLocal ? await isManager : true
+        let hasOthers = mayUseLocal(request, access) ? await isManager : true
         if scope != "local" && hasOthers {
             do {
                 let response = try await cluster.respond(to: request)

@@ -9,17 +9,17 @@ struct SwarmRoutes: Sendable {
 
     func register(in routes: inout APIRoutes) {
         routes.node.change(.post, "/swarm/init", .admin(.cluster, .all)) { request in
-            let wish = try await request.decode(SwarmInitRequest.self)
-            return try .json(await node.initialize(wish))
+            let body = try await request.decode(SwarmInitRequest.self)
+            return try .json(await node.initialize(body))
         }
         routes.node.change(.post, "/swarm/join", .admin(.cluster, .all)) { request in
-            let wish = try await request.decode(SwarmJoinRequest.self)
-            try await node.join(wish)
+            let body = try await request.decode(SwarmJoinRequest.self)
+            try await node.join(body)
             return HTTPResponse(.ok)
         }
         routes.node.post("/swarm/reconnect", .admin(.cluster, .all)) { request in
-            let wish = try await request.decode(SwarmReconnectRequest.self)
-            try await node.reconnect(to: wish.remoteAddresses)
+            let body = try await request.decode(SwarmReconnectRequest.self)
+            try await node.reconnect(to: body.remoteAddresses)
             return HTTPResponse(.ok)
         }
         routes.node.change(.post, "/swarm/leave", .admin(.cluster, .all)) { request in

@@ -56,6 +56,7 @@ struct SystemRoutes: Sendable {
         for other in runtimes.dropFirst() { info.runtimes[other.name] = .init(path: other.description) }
         info.containersPaused = containers.filter { $0.state == .paused }.count
         info.containersStopped -= info.containersPaused
+        info.indexServer = "https://index.docker.io/v1/"
         info.debug = Logger.level == .debug
         info.swapLimit = node.agent.engine.containers.limitsSwap
         (info.cpuPeriodLimit, info.cpuQuotaLimit, info.cpuShares, info.cpuSet) = (true, true, true, true)

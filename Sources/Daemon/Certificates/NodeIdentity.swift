@@ -27,6 +27,8 @@ public struct NodeIdentity: Codable, Sendable, Equatable {
     var interfaces: [String: String]?
     /// The daemon's address flags when they were last noted; nil if they never were.
     var addressFlags: String?
+    /// The `--listen-addr` of `init` or `join`; nil for that of the daemon.
+    var listenAddress: String?
     /// The managers last heard of, this node among them if it is one.
     public var managers: [ManagerEndpoint]
     /// Encryption keys for log, snapshots and state of a manager.

@@ -13,11 +13,11 @@ struct CatalogDirectory: ServiceDirectory {
     var node = ""
 
     /// The largest number stands for a catalog that is closed.
-    var revision: UInt64 { isOpen() ? catalog.current.revision : .max }
+    var revision: UInt64 { isOpen() ? catalog.shown.revision : .max }
 
     func instances(of service: String, tag: String?) -> [DirectoryEntry]? {
         guard isOpen() else { return nil }
-        let catalog = catalog.current
+        let catalog = catalog.shown
         var instances = catalog.instances(of: service)
         if let tag {
             let tag = tag.lowercased()
@@ -29,7 +29,7 @@ struct CatalogDirectory: ServiceDirectory {
 
     func choice(ofQuery name: String, for client: HostAddress?) -> DirectoryChoice? {
         let origin = QueryOrigin(node: node, address: client.map { "\($0)" })
-        let result = try? catalog.current.run(query: name, from: origin, at: time.wall, isOpen: isOpen())
+        let result = try? catalog.shown.run(query: name, from: origin, at: time.wall, isOpen: isOpen())
         return result.map { found in
             DirectoryChoice(
                 entries: found.instances.map(DirectoryEntry.init), nearest: found.nearest, timeToLive: found.timeToLive)
@@ -37,14 +37,14 @@ struct CatalogDirectory: ServiceDirectory {
     }
 
     func node(named name: String) -> DirectoryEntry? {
-        guard isOpen(), let node = catalog.current.node(named: name) else { return nil }
+        guard isOpen(), let node = catalog.shown.node(named: name) else { return nil }
         return DirectoryEntry(
             node: node.name, nodeAddress: node.address, meta: node.meta, otherAddress: node.otherAddress)
     }
 
     func names(of address: HostAddress) -> [String] {
         guard isOpen() else { return [] }
-        let catalog = catalog.current
+        let catalog = catalog.shown
         let nodes = catalog.nodes(at: "\(address)").map { "\($0.name).node.\(datacenter)" }
         let services = Set(catalog.instances(at: "\(address)").map { "\($0.service.name).service.\(datacenter)" })
         return nodes + services.sorted()

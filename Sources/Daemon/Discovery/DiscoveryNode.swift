@@ -103,8 +103,8 @@ final class DiscoveryNode: Sendable {
     /// Says where changes are noted that come in on the port, or at a worker.
     func audits(to log: AuditLog?) { port.withLock { $0.audit = log } }
 
-    /// Ends the time after a start in which the node's former state is restored.
-    func hasStarted() { isStarting.store(false, ordering: .relaxed) }
+    /// True while the node resumes its part in the cluster.
+    func setStarting(_ isStarting: Bool) { self.isStarting.store(isStarting, ordering: .relaxed) }
 
     func setLocked(_ isLocked: Bool) { self.isLocked.store(isLocked, ordering: .relaxed) }
 

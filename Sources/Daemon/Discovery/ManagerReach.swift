@@ -26,7 +26,7 @@ final class ManagerReach: Sendable {
     }
 
     private let links: ClusterLinks
-    private let leader: Leader
+    let leader: Leader
     private let clients = Mutex<Clients?>(nil)
 
     init(links: ClusterLinks, leader: @escaping Leader) {

@@ -54,11 +54,16 @@ struct NodeAddresses: Sendable, Equatable {
         }
     }
 
-    /// `IP`, `IP:PORT`, or the name of an interface.
-    private static func address(_ text: String, port: UInt16, what: String) throws -> SocketAddress {
+    /// An IP address or the name of an interface, with or without `:PORT`.
+    static func address(_ text: String, port: UInt16, what: String) throws -> SocketAddress {
         if let address = SocketAddress.parse(text) { return address }
         if let ip = IPv4Address(text) { return .ipv4(ip, port) }
         if let ip = interfaceAddresses().first(where: { $0.interface == text })?.address { return .ipv4(ip, port) }
+        if case (let name, let number?) = text.cut(byte: ":"), let port = UInt16(number),
+            let ip = name.isEmpty ? .any : interfaceAddresses().first(where: { $0.interface == name })?.address
+        {
+            return .ipv4(ip, port)
+        }
         throw HTTPError(
             .badRequest,
             "invalid \(what) '\(text)': it must be an IPv4 address, IP:PORT or the name of a network interface")

@@ -62,7 +62,8 @@ final class NodeDoctor: Sendable {
     }
 
     private func report(of node: LocalNode) async -> NodeReport {
-        let (configuration, host, membership) = (node.configuration, HostFacts.current, await node.membership)
+        let (host, membership) = (HostFacts.current, await node.membership)
+        let configuration = membership?.environment.configuration ?? node.configuration
         var report = NodeReport(
             name: configuration.name ?? host.hostname, version: EngineAPI.product,
             system: "\(host.operatingSystem), Linux \(host.kernelVersion), \(host.machine)",

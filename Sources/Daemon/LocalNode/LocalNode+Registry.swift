@@ -13,7 +13,7 @@ extension LocalNode {
     nonisolated var repositories: ClusterRepositories {
         ClusterRepositories(images: images) { [self] in
             guard let role = try? await managerRole() else { return nil }
-            return (role.store, await role.isLeading)
+            return (role.store, await role.isLeading, role.identity.nodeID)
         }
     }
 }

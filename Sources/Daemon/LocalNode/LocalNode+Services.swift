@@ -1,6 +1,7 @@
 import Agent
 import Discovery
 import Engine
+import Model
 import Names
 import Platform
 
@@ -10,12 +11,17 @@ extension LocalNode {
     /// Takes up what was registered here, and begins to answer queries. What fails leaves the node without it.
     nonisolated func startServices() async {
         do {
-            let settings = LocalServicesSettings(
+            var settings = LocalServicesSettings(
                 allowsScripts: configuration.allowsScriptChecks, datacenter: configuration.names.datacenter,
                 dnsAddress: configuration.servesNames ? "\(configuration.names.address)" : nil,
                 servers: { [discovery] in await discovery.managerIDs })
+            settings.leader = { [discovery] in await discovery.worker.reach?.leader()?.endpoint }
+            settings.isTaskHealthy = { [containers = agent.engine.containers] taskID in
+                let record = try? await containers.record(Worker.containerID(taskID))
+                return record?.isAlive == true && record?.health?.status != .unhealthy
+            }
             let runner = NodeCheckRunner(containers: agent.engine.containers)
-            let services = try await runOnThread(named: "services") { [configuration, discovery] in
+            let services = try await runOnThread(named: "services") { [configuration, discovery, settings] in
                 try LocalServices(
                     directory: configuration.dataDirectory + "/services", node: { discovery.ownNode },
                     catalog: discovery.catalog, writer: discovery.writer, runner: runner, loop: discovery.loop,

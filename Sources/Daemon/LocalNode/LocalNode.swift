@@ -105,7 +105,7 @@ actor LocalNode {
         volumeUpkeep = Task { [volumes] in await volumes?.run() }
         defer {
             hasStarted = true
-            discovery.hasStarted()
+            discovery.setStarting(false)
         }
         let known: NodeIdentity?
         do { known = try identityFile.load() } catch let error as IdentityFile.Locked {
@@ -172,15 +172,34 @@ actor LocalNode {
     func initialize(_ request: SwarmInitRequest) async throws -> String {
         try await changing("init") {
             try refuseLocked()
-            // First, because the advice to leave the cluster would destroy the state of its last manager.
-            try Self.refuseUnsupported(request)
+            if request.forceNewCluster == true, let membership {
+                return try await forceNewCluster(of: membership, request)
+            }
             guard membership == nil else { throw HTTPError.alreadyMember }
             try ManagerFolder.refuseBesideFormerState(in: configuration.dataDirectory)
-            let founded = try await Membership.found(request, in: try environment())
+            let founded = try await Membership.found(
+                request, in: environment().listening(asRequested: request.listenAddress))
             membership = founded
             await founded.waitUntilReady()
             return await founded.identity.nodeID
         }
+    }
+
+    /// Restarts this manager as the only one of its cluster. Its state and its containers stay.
+    private func forceNewCluster(of former: Membership, _ request: SwarmInitRequest) async throws -> String {
+        try await former.checkForcing(request)
+        discovery.setStarting(true)
+        defer { discovery.setStarting(false) }
+        membership = nil
+        await former.stop()
+        let (identity, environment) = (await former.identity, try environment())
+        do { membership = try await Membership.resumeAlone(identity, in: environment) } catch {
+            // Without a membership the node would look as if it were in no cluster. Its next start resumes it.
+            failures.continuation.yield("cannot create the new cluster: \(error)")
+            throw HTTPError(.internalServerError, "\(error). clusterd stops now. Start it and repeat the command")
+        }
+        await membership?.waitUntilReady()
+        return identity.nodeID
     }
 
     /// Makes this node a member of the cluster of `request.remoteAddresses` (Engine API `POST /swarm/join`). A node that its cluster has
@@ -195,7 +214,8 @@ actor LocalNode {
                 await volumes?.leave()
                 membership = nil
             }
-            let joined = try await Membership.join(request, in: try environment())
+            let joined = try await Membership.join(
+                request, in: environment().listening(asRequested: request.listenAddress))
             membership = joined
             await joined.waitUntilReady()
         }
@@ -357,14 +377,5 @@ actor LocalNode {
             dashboard: dashboard, containers: containers, images: images,
             planWithImage: configuration.sharesImages ? plan : nil, volumes: volumes, discovery: discovery,
             onFailure: { [failures] in failures.continuation.yield($0) })
-    }
-
-    private static func refuseUnsupported(_ request: SwarmInitRequest) throws {
-        if request.forceNewCluster == true {
-            throw HTTPError(
-                .notImplemented,
-                "ForceNewCluster is not supported by this call. Start clusterd with --force-new-cluster on the manager "
-                    + "that is left")
-        }
     }
 }

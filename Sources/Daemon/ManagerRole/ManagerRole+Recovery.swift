@@ -176,7 +176,7 @@ extension ManagerRole {
         let configuration = try await folder.opening {
             try await runOnThread(named: "force") { try RaftNode.configuration(options) }
         }
-        try await refuseWithQuorum(configuration, identity, environment)
+        try await refuseWithQuorum(configuration, identity, environment, advice: "Start clusterd without it")
         let dropped = try await folder.opening {
             try await runOnThread(named: "force") {
                 try RaftNode.forceNewGroup(options, at: identity.advertiseAddress) { dropped in
@@ -206,8 +206,9 @@ extension ManagerRole {
         try former.save(in: directory)
     }
 
-    private static func refuseWithQuorum(
-        _ configuration: Raft.Configuration, _ identity: NodeIdentity, _ environment: MembershipEnvironment
+    static func refuseWithQuorum(
+        _ configuration: Raft.Configuration, _ identity: NodeIdentity, _ environment: MembershipEnvironment,
+        advice: String
     ) async throws {
         let own = identity.place
         let others = Set(configuration.voters + configuration.outgoing).filter { $0.id != own }
@@ -233,7 +234,7 @@ extension ManagerRole {
         let list = answering.map(\.address).sorted().joined(separator: ", ")
         throw ConfigurationError(
             "--force-new-cluster is not needed: \(answering.count + 1) of \(configuration.voters.count) "
-                + "managers are reachable (\(list)), which is a majority. Start clusterd without it")
+                + "managers are reachable (\(list)), which is a majority. \(advice)")
     }
 
     /// After `--force-new-cluster`: gives the cluster a new root where the former has ended. Nobody else could hear this manager, nor

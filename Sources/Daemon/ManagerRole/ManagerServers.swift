@@ -30,7 +30,11 @@ struct ManagerServers: Sendable {
         let relay = ImageRelay(manager: manager, own: own, ownID: ownID, time: loop.time) { [nodes] in
             nodes.client(of: $0, name: $0)
         }
-        images = HTTPServer(loop: loop, handler: relay.respond)
+        let registry = RepositoryRoutes(ClusterRepositories(images: environment.images) { (store, false, ownID) })
+        images = HTTPServer(loop: loop) { request in
+            if let response = try await registry.respond(toManager: request) { return response }
+            return try await relay.respond(to: request)
+        }
         var limits = HTTPLimits()
         limits.connections = Self.discoveryConnections
         discovery = HTTPServer(

@@ -102,6 +102,7 @@ extension Membership {
 
     /// The cluster that the node was in when it stopped.
     static func resume(_ identity: NodeIdentity, in environment: MembershipEnvironment) async throws -> Membership {
+        let environment = environment.listening(on: identity.listenAddress.flatMap { SocketAddress.parse($0) })
         // A crash may have come right after the identity was written down.
         if identity.role == .manager { try environment.managerFolder(of: identity).claim() }
         let membership = try Membership(identity, environment)

@@ -39,7 +39,11 @@ actor Membership {
         credentials = try identity.openCredentials()
         follower = AddressFollower(
             advertise: environment.configuration.advertiseAddress, dataPath: environment.configuration.dataPathAddress)
-        if isNew { identity.addressFlags = follower.flags }
+        if isNew {
+            (identity.addressFlags, identity.listenAddress) = (
+                follower.flags, environment.chosenListenAddress?.description
+            )
+        }
         let place = try identity.location()
         self.identity = identity
         environment.whereabouts.place(identity.nodeID, at: place, problem: nil)

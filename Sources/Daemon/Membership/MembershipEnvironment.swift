@@ -6,7 +6,7 @@ import Volumes
 
 /// The daemon around a membership.
 struct MembershipEnvironment: Sendable {
-    let configuration: DaemonConfiguration
+    var configuration: DaemonConfiguration
     let agent: NodeAgent
     let loops: Loops
     let identityFile: IdentityFile
@@ -28,6 +28,8 @@ struct MembershipEnvironment: Sendable {
     let onFailure: @Sendable (String) -> Void
     /// Where this node is, and where managers were found.
     var whereabouts = Whereabouts()
+    /// See `NodeIdentity.listenAddress`.
+    var chosenListenAddress: SocketAddress?
 
     var time: any TimeSource { loops.time }
 

@@ -17,7 +17,7 @@ enum AllowedMethods {
                 "/v1/catalog/services", "/v1/config/", "/v1/connect/intentions", "/v1/coordinate/datacenters",
                 "/v1/coordinate/nodes", "/v1/event/list", "/v1/health/checks/", "/v1/health/connect/",
                 "/v1/health/ingress/", "/v1/health/node/", "/v1/health/service/", "/v1/health/state/",
-                "/v1/health/targets", "/v1/health/targets/", "/v1/operator/autopilot/configuration",
+                "/v1/health/targets", "/v1/health/targets/", "/v1/operator/usage",
                 "/v1/operator/autopilot/health", "/v1/operator/raft/configuration", "/v1/session/info/",
                 "/v1/session/list", "/v1/session/node/", "/v1/status/leader", "/v1/status/peers",
             ]
@@ -34,7 +34,7 @@ enum AllowedMethods {
                 "/v1/session/destroy/", "/v1/session/renew/", "/v1/txn",
             ]
         ),
-        ("GET,PUT", ["/v1/snapshot"]),
+        ("GET,PUT", ["/v1/operator/autopilot/configuration", "/v1/snapshot"]),
         ("GET,POST", ["/v1/query"]),
         (
             "GET,PUT,DELETE",

@@ -213,9 +213,15 @@ public struct DiscoveryAPI: Sendable {
         case "/v1/operator/autopilot/health":
             try Self.checkReading(request)
             return try await onLeader(request) { routes.health() }
+        case "/v1/operator/autopilot/configuration" where request.method == .put:
+            return try await onLeader(request) { try await routes.changeAutopilot(request) }
         case "/v1/operator/autopilot/configuration":
             try Self.checkReading(request)
-            return response(OperatorRoutes.autopilot)
+            try await freshen(readOptions(request))
+            return response(try routes.autopilot())
+        case "/v1/operator/usage":
+            try Self.checkReading(request)
+            return response(try routes.usage())
         default:
             throw HTTPError(
                 .notImplemented, "this is not supported. 'clusterctl manager' and 'clusterctl node' manage the servers")

@@ -1,4 +1,5 @@
 import HTTP
+public import Model
 public import Platform
 
 /// The services that are registered at this node, and their health: Consul's agent. It keeps registrations on disk,
@@ -174,11 +175,13 @@ public actor LocalServices {
         }
     }
 
-    /// Which node this is, and what is on others, is looked at from time to time.
+    /// Looks periodically at this node's name, at its failures that the catalog lacks, and at the targets of aliases.
     private func followAliases() async {
         var revision: UInt64?
+        var unreported: Set<String> = []
         repeat {
             await lookAtNode()
+            await correctCatalog(unreported: &unreported)
             let current = catalog.current.revision
             if !registry.aliases.isEmpty, revision != current {
                 revision = current
@@ -303,6 +306,10 @@ public struct LocalServicesSettings: Sendable {
     public var dnsAddress: String?
     /// The IDs of the cluster's managers, for who asks.
     public var servers: @Sendable () async -> Set<String>
+    /// The leader that has this node registered; nil while there is none.
+    public var leader: @Sendable () async -> ManagerEndpoint? = { nil }
+    /// Whether the container of a task of this node runs, and is not unhealthy.
+    public var isTaskHealthy: @Sendable (_ taskID: String) async -> Bool = { _ in true }
 
     public init(
         allowsScripts: Bool = false, datacenter: String = "dc1", dnsAddress: String? = nil,

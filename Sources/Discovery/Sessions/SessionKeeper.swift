@@ -16,7 +16,7 @@ public final class SessionKeeper: Sendable {
     private let store: Store
     private let proposer: any Proposer
     private let catalog: CatalogKeeper?
-    private let time: any TimeSource
+    let time: any TimeSource
     private let deadlines = Mutex<SessionDeadlines?>(nil)
     private let loop = Mutex<Task<Void, Never>?>(nil)
     /// The stamps of the nodes and sessions of which no session was found to have lost its node.

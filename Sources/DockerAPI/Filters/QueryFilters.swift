@@ -42,6 +42,12 @@ public struct QueryFilters: Sendable, Equatable {
         self = filters
     }
 
+    /// Refuses other values of a filter than these. A typing error would otherwise give an empty list.
+    public func check(_ name: String, among allowed: [String]) throws(OptionRefusal) {
+        guard let wrong = self[name]?.first(where: { !allowed.contains($0) }) else { return }
+        throw .invalid("invalid filter '\(name)=\(wrong.prefix(100))': use \(allowed.joined(separator: ", "))")
+    }
+
     /// The values of a filter; nil if it is not given.
     public subscript(_ name: String) -> [String]? { values[name].flatMap { $0.isEmpty ? nil : $0 } }
 

@@ -188,6 +188,7 @@ extension HostOptions {
 extension HostOptions {
     /// Shows the fields that are always refused as Docker shows them unset.
     public mutating func fillInRefused() {
-        isolation = ""
+        isolation = isolation ?? ""
+        (kernelMemory, kernelTCPMemory, ioMaximumOperations, ioMaximumBandwidth) = (0, 0, 0, 0)
     }
 }

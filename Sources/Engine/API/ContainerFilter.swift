@@ -9,10 +9,6 @@ struct ContainerFilter {
         "ancestor", "before", "exited", "expose", "health", "id", "is-task", "isolation", "label", "name", "network",
         "publish", "since", "status", "volume",
     ]
-    private static let states: Set<String> = [
-        "created", "running", "paused", "restarting", "removing", "exited", "dead",
-    ]
-
     private let filters: QueryFilters
     private let names: [NamePattern]?
     private let exitCodes: Set<Int32>?
@@ -30,12 +26,12 @@ struct ContainerFilter {
         do { filters = try QueryFilters(text, known: Self.names) } catch { throw EngineError(error) }
         self.filters = filters
         names = filters.patterns("name")
-        for (name, known) in [
-            ("status", Self.states), ("health", ["starting", "healthy", "unhealthy", "none"]),
-            ("is-task", ["true", "false", "1", "0"]),
-        ] {
-            if let wrong = filters[name]?.first(where: { !known.contains($0) }) { throw Self.invalid(name, wrong) }
-        }
+        do {
+            try filters.check(
+                "status", among: ["created", "running", "paused", "restarting", "removing", "exited", "dead"])
+            try filters.check("health", among: ["starting", "healthy", "unhealthy", "none"])
+            try filters.check("is-task", among: ["true", "false", "1", "0"])
+        } catch { throw EngineError(error) }
         exitCodes = try filters["exited"].map { words in
             Set(try words.map { if let code = Int32($0) { code } else { throw Self.invalid("exited", $0) } })
         }
@@ -46,7 +42,7 @@ struct ContainerFilter {
         published = try ports("publish")
         since = try await Self.container("since", filters, node.containers)
         before = try await Self.container("before", filters, node.containers)
-        includesAll = filters["status"] != nil || exitCodes != nil || since != nil || before != nil
+        includesAll = filters["status"] != nil
         for name in filters["ancestor"] ?? [] {
             guard let base = try? await node.images.image(named: name) else { continue }
             ancestors.formUnion(await node.images.list().filter { $0.isBased(on: base) }.map(\.id))
@@ -79,7 +75,9 @@ struct ContainerFilter {
                 specification.mounts.contains { $0.target == name || $0.source == name || $0.volumeName == name }
             }
             && has("network") { name in
-                EngineNetworkSettings.networks(of: record).contains { $0.key == name || $0.value.networkID == name }
+                EngineNetworkSettings.networks(of: record).contains {
+                    $0.key == name || !name.isEmpty && $0.value.networkID.hasPrefix(name)
+                }
             }
             && hasPorts(record)
             && (filters["ancestor"] == nil || ancestors.contains(record.image))

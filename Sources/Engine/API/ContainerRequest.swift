@@ -21,11 +21,11 @@ struct ContainerRequest: AcceptsWithoutEffect, Sendable {
     var isStdinOpen: Bool?
     var closesStdinAfterFirst: Bool?
     var environment: [String]?
-    var command: Words?
+    var command: [String]?
     var image: String?
     var volumes: [String: Nothing]?
     var workingDirectory: String?
-    var entrypoint: Words?
+    var entrypoint: [String]?
     var hasNoNetwork: Bool?
     var macAddress: String?
     var labels: [String: String]?
@@ -63,20 +63,6 @@ struct ContainerRequest: AcceptsWithoutEffect, Sendable {
         case networking = "NetworkingConfig"
     }
 
-    /// A command as a list, or as a string that is one word.
-    struct Words: Decodable, Sendable, Equatable {
-        var words: [String]
-
-        init(from decoder: any Decoder) throws {
-            let container = try decoder.singleValueContainer()
-            if let word = try? container.decode(String.self) {
-                words = [word]
-            } else {
-                words = try container.decode([String].self)
-            }
-        }
-    }
-
     /// The container that is asked for.
     func specification(id: String, name: String) throws(EngineError) -> ContainerSpecification {
         guard let image, !image.isEmpty else { throw EngineError(.invalid, "no image was given") }
@@ -84,15 +70,18 @@ struct ContainerRequest: AcceptsWithoutEffect, Sendable {
             id: id, name: name, image: image,
             network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "", isIsolated: true))
         result.standalone = StandaloneOptions()
+        result.standalone?.given = .init(
+            volumeDriver: host?.configuration.volumeDriver, containerIDFile: host?.configuration.containerIDFile,
+            stopTimeout: stopTimeout)
         result.labels = labels ?? [:]
-        result.entrypoint = entrypoint?.words ?? []
+        result.entrypoint = entrypoint ?? []
         // An empty entrypoint takes the image's away, and its command: `--entrypoint ""`.
         if result.entrypoint == [""] {
-            guard command?.words.isEmpty == false else { throw EngineError(.invalid, "No command specified") }
+            guard command?.isEmpty == false else { throw EngineError(.invalid, "No command specified") }
             result.entrypoint = []
         }
         if entrypoint != nil && result.entrypoint.isEmpty { result.ignoresImageEntrypoint = true }
-        result.command = command?.words ?? []
+        result.command = command ?? []
         result.environment = environment ?? []
         result.workingDirectory = workingDirectory.flatMap { $0.isEmpty ? nil : $0 }
         if let path = result.workingDirectory, !path.hasPrefix("/") {
@@ -105,7 +94,7 @@ struct ContainerRequest: AcceptsWithoutEffect, Sendable {
         if closesStdinAfterFirst == true { result.closesStdinAfterFirst = true }
         result.terminalSize = TerminalSize(host?.configuration.consoleSize)
         result.stopSignal = stopSignal.flatMap { $0.isEmpty ? nil : $0 }
-        if let stopTimeout { result.stopGrace = .seconds(min(max(0, stopTimeout), 86_400)) }
+        if let stopTimeout { result.stopGrace = .seconds(stopTimeout < 0 ? 86_400 : min(stopTimeout, 86_400)) }
         result.healthCheck = healthCheck
         result.hostname = hostname.flatMap { $0.isEmpty ? nil : $0 }
         result.domainName = domainName.flatMap { $0.isEmpty ? nil : $0 }
@@ -119,6 +108,10 @@ struct ContainerRequest: AcceptsWithoutEffect, Sendable {
         for target in (volumes ?? [:]).keys.sorted() {
             var mount = ContainerMount(type: "volume", target: try MountText.target(target))
             mount.origin = .anonymous
+            if let driver = host?.configuration.volumeDriver, !driver.isEmpty {
+                mount.volume = VolumeUse()
+                mount.volume?.driver = driver
+            }
             result.mounts.append(mount)
         }
         if hasNoNetwork == true { result.standalone?.networkMode = "none" }

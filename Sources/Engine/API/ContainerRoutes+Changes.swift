@@ -36,6 +36,13 @@ extension ContainerRoutes {
         routes.container.change(.delete, "/containers/{id}", .write(.container, .all, reach: .never)) {
             try await remove($0)
         }
+        routes.node.change(.delete, "/containers/{id}/{alias}", .write(.container, .all, reach: .never)) { request in
+            guard request.query.flag("link") else {
+                throw HTTPError(.notFound, "No such container. Use --link to remove a link")
+            }
+            try await engine.removeLink(request.capture("alias"), of: find(request).id)
+            return HTTPResponse(.noContent)
+        }
     }
 
     private func start(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -104,6 +111,9 @@ extension ContainerRoutes {
 
     private func remove(_ request: HTTPRequest) async throws -> HTTPResponse {
         let record = try await find(request)
+        if request.query.flag("link") {
+            throw HTTPError(.badRequest, "\(record.name) is a container. A link is written CONTAINER/ALIAS")
+        }
         try await engine.remove(
             record.id, force: request.query.flag("force"), withVolumes: request.query.flag("v"))
         return HTTPResponse(.noContent)

@@ -135,5 +135,11 @@ extension ContainerRoutes {
 /// The answer to `POST /containers/{id}/wait`.
 struct EngineExit: Encodable {
     var statusCode: Int32
-    enum CodingKeys: String, CodingKey { case statusCode = "StatusCode" }
+    /// Always null.
+    var error: String?? = .some(nil)
+
+    enum CodingKeys: String, CodingKey {
+        case statusCode = "StatusCode"
+        case error = "Error"
+    }
 }

@@ -67,14 +67,14 @@ public struct ContainerRoutes: Sendable {
     }
 
     private func create(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let wish = try await request.decode(ContainerRequest.self)
-        try await node.refreshCopy(named: wish.image)
-        try await checkPlatform(wish.image, request.query["platform"])
+        let body = try await request.decode(ContainerRequest.self)
+        try await node.refreshCopy(named: body.image)
+        try await checkPlatform(body.image, request.query["platform"])
         let taken = Set(await engine.list().map(\.name))
         var name = request.query["name"] ?? ""
         if name.hasPrefix("/") { name.removeFirst() }
         if name.isEmpty { name = RandomName.make { !taken.contains($0) } } else { try ContainerName.check(name) }
-        var specification = try wish.specification(id: Identifier.randomHex(bytes: 32), name: name)
+        var specification = try body.specification(id: Identifier.randomHex(bytes: 32), name: name)
         if !Self.isVersion(request.captures["version"], atLeast: 44) { specification.keepSubmountsWritable() }
         if let name = specification.standalone?.joinedContainer, let other = try? await engine.find(name) {
             // Whoever reads the list of containers looks for the ID.

@@ -37,6 +37,7 @@ struct EngineContainerConfiguration: Encodable {
         case labels = "Labels"
         case stopSignal = "StopSignal"
         case stopTimeout = "StopTimeout"
+        case mac = "MacAddress"
         case healthCheck = "Healthcheck"
     }
 
@@ -66,7 +67,12 @@ struct EngineContainerConfiguration: Encodable {
         try fields.encode(specification.labels, forKey: .labels)
         if let signal = specification.stopSignal ?? image.stopSignal { try fields.encode(signal, forKey: .stopSignal) }
         let grace = specification.stopGrace.components.seconds
-        if grace != 10 { try fields.encode(grace, forKey: .stopTimeout) }
+        let standalone = specification.standalone
+        try fields.encodeIfPresent(
+            standalone?.given?.stopTimeout ?? (grace == 10 ? nil : Int(grace)), forKey: .stopTimeout)
+        if let standalone, let mac = standalone.network?.endpoints[standalone.networkMode]?.mac {
+            try fields.encode("\(mac)", forKey: .mac)
+        }
         let health = (specification.healthCheck ?? HealthCheck()).completed(by: image.healthCheck)
         if health.test?.isEmpty == false { try fields.encode(health, forKey: .healthCheck) }
     }

@@ -51,6 +51,28 @@ struct EngineImageDetails: Encodable {
         }
     }
 
+    /// The defaults for containers. Clients in dynamic languages expect the members that are not set, too.
+    struct Configuration: Encodable {
+        var execution: ImageConfiguration.Execution
+
+        private enum Member: String, CodingKey, CaseIterable {
+            case environment = "Env"
+            case command = "Cmd"
+            case entrypoint = "Entrypoint"
+            case volumes = "Volumes"
+            case labels = "Labels"
+            case onBuild = "OnBuild"
+        }
+
+        func encode(to encoder: any Encoder) throws {
+            var members = encoder.container(keyedBy: Member.self)
+            for member in Member.allCases { try members.encodeNil(forKey: member) }
+            var shown = execution
+            (shown.user, shown.workingDirectory) = (execution.user ?? "", execution.workingDirectory ?? "")
+            try shown.encode(to: encoder)
+        }
+    }
+
     struct Metadata: Encodable {
         /// When it came to this node.
         var lastTagTime: Timestamp
@@ -65,9 +87,9 @@ struct EngineImageDetails: Encodable {
     var comment: String
     var created: Timestamp
     var author: String
-    var configuration: ImageConfiguration.Execution
+    var configuration: Configuration
     /// The same once more. Docker left it out with API 1.45, and docker-compose 1.29 has failed to replace containers since.
-    var builderConfiguration: ImageConfiguration.Execution
+    var builderConfiguration: Configuration
     var architecture: String
     var os: String
     var size: Int64
@@ -100,7 +122,7 @@ struct EngineImageDetails: Encodable {
         comment = image.configuration.history?.last?.comment ?? ""
         created = image.createdAt
         author = image.configuration.author ?? ""
-        configuration = image.configuration.execution ?? .init()
+        configuration = Configuration(execution: image.configuration.execution ?? .init())
         builderConfiguration = configuration
         architecture = image.configuration.architecture
         os = image.configuration.os

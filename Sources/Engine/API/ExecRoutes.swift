@@ -30,7 +30,7 @@ extension ContainerRoutes {
     private func createExec(_ request: HTTPRequest) async throws -> HTTPResponse {
         let body = try await request.decode(ExecRequest.self)
         let record = try await enter(request, isPrivilegedCommand: body.isPrivileged == true)
-        let command = body.command?.words ?? []
+        let command = body.command ?? []
         guard let program = command.first, !program.isEmpty else {
             throw HTTPError(.badRequest, "No exec command specified")
         }
@@ -110,7 +110,7 @@ struct ExecRequest: AcceptsWithoutEffect {
     var detachKeys: String?
     var hasTerminal: Bool?
     var environment: [String]?
-    var command: ContainerRequest.Words?
+    var command: [String]?
     var isPrivileged: Bool?
     var user: String?
     var workingDirectory: String?
@@ -172,8 +172,8 @@ struct EngineExec: Encodable {
     var id: String
     var containerID: String
     var isRunning = false
-    /// Absent until it has ended.
-    var exitCode: Int32?
+    /// Null until it has ended. The outer optional keeps the member from being left out.
+    var exitCode: Int32?? = .some(nil)
     var process: Process
     var hasInput: Bool
     var hasOutput: Bool

@@ -33,5 +33,7 @@ extension HostConfiguration {
             name: policy.condition.rawValue, maximumRetryCount: policy.maximumRetries)
         removesItself = specification.standalone?.removesItself ?? false
         log = LogConfiguration(of: specification)
+        containerIDFile = specification.standalone?.given?.containerIDFile ?? ""
+        consoleSize = specification.terminalSize.map { [Int($0.rows), Int($0.columns)] } ?? [0, 0]
     }
 }

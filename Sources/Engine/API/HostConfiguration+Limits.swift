@@ -10,7 +10,7 @@ extension HostConfiguration {
     mutating func showLimits(of specification: ContainerSpecification) {
         memory = specification.limits.memoryBytes ?? 0
         nanoCPUs = specification.limits.nanoCPUs ?? 0
-        pidsLimit = specification.limits.processes
+        pidsLimit = specification.limits.processes.flatMap { $0 > 0 ? $0 : nil }
         ulimits = specification.resourceLimits.map { Ulimit(name: $0.name, soft: $0.soft, hard: $0.hard) }
     }
 }

@@ -108,6 +108,7 @@ extension HostConfiguration {
             : Dictionary(
                 temporary.map { ($0.target, ($0.tmpfsOptions ?? []).joined(separator: ",")) }, uniquingKeysWith: { $1 })
         volumesFrom = specification.volumesFrom
+        volumeDriver = specification.standalone?.given?.volumeDriver ?? ""
     }
 }
 

@@ -42,6 +42,7 @@ package struct HostSettings: Codable, Sendable, Equatable {
             options.memorySwap = options.memorySwap(of: memory)
         }
         let isPrivileged = options.isPrivileged ?? false
+        if options.memorySwappiness == -1 { options.memorySwappiness = nil }
         options.fillIn(\.memorySwap, 0)
         options.fillIn(\.memoryReservation, 0)
         options.fillIn(\.outOfMemoryScore, 0)

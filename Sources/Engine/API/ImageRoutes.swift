@@ -102,7 +102,8 @@ public struct ImageRoutes: Sendable {
     }
 
     private func remove(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let removal = try await node.removeImage(request.capture("name"), force: request.query.flag("force"))
+        let force = request.query.flag("force")
+        let removal = try await node.removeImage(request.capture("name"), force: force, untagsIfStopped: force)
         return try .json(removal.untagged.map { ["Untagged": $0] } + removal.deleted.map { ["Deleted": $0] })
     }
 

@@ -12,16 +12,21 @@ extension Conmon {
     ///   - mergesErrors: has the process write errors to its output.
     ///   - files: are there only while it starts.
     func exec(
-        _ process: [UInt8], by runtime: OCIRuntime, in paths: ContainerPaths, of record: ContainerRecord,
-        streams: ExecSpecification.Streams, hasTerminal: Bool, mergesErrors: Bool, files: ExecFiles, cgroup: String
+        _ process: RuntimeConfiguration.Process, by runtime: OCIRuntime, in paths: ContainerPaths,
+        of record: ContainerRecord,
+        streams: ExecSpecification.Streams, mergesErrors: Bool, files: ExecFiles, cgroup: String
     ) async throws -> ExecProcess {
         defer { files.remove() }
+        let hasTerminal = process.terminal == true
         let wanted = hasTerminal ? [] : streams
         let (console, child) = try await runOnThread(named: "exec") {
-            try Files.write(files.process, process, mode: 0o600)
+            try Files.write(files.process, CanonicalJSON.encode(process), mode: 0o600)
             let console = hasTerminal ? try ConsoleSocket(path: files.console) : nil
             return (console, try spawnExec(record, runtime, paths, wanted, mergesErrors, files, cgroup))
         }
+        let owner = record.specification.users?.outside(process.user.uid) ?? process.user.uid
+        async let terminal = terminal(from: console, for: runtime.kind == .crun && process.user.uid != 0 ? owner : nil)
+        defer { console?.close() }
         let beginning = loop.time.monotonic
         let timer = loop.schedule(after: Self.creationTimeout) { try? child.monitor.signal(SIGKILL) }
         defer { timer.cancel() }
@@ -32,13 +37,9 @@ extension Conmon {
             let reason = isLate ? "the process did not start within \(Self.creationTimeout)" : files.failure
             throw EngineError(.runtime, "OCI runtime exec failed: \(reason)")
         }
-        var (input, output) = (child.input, child.output)
-        if let console {
-            let terminal = try console.receive()
-            let copy = Descriptor(owning: try checked(fcntl(terminal.rawValue, F_DUPFD_CLOEXEC, 3), "fcntl"))
-            output = try PipeEnd(owning: terminal, for: .readable, loop: loop)
-            input = try PipeEnd(owning: copy, for: .writable, loop: loop)
-        }
+        console?.close()
+        let ends = try await terminal
+        let (input, output) = (ends?.input ?? child.input, ends?.output ?? child.output)
         let inside =
             runtime.sharesKernel
             ? nil : (try? Files.readText(files.sandboxPid, limit: 64)).flatMap { Int32($0.trimmed) }
@@ -47,6 +48,20 @@ extension Conmon {
             reports: child.reports
         ) {
             if let inside { try? await runtime.kill(process: inside, in: record.id) }
+        }
+    }
+
+    private func terminal(from console: ConsoleSocket?, for owner: uid_t?) async throws -> (
+        input: PipeEnd, output: PipeEnd
+    )? {
+        guard let console else { return nil }
+        return try await runOnThread(named: "terminal") {
+            let terminal = try console.receive(for: owner)
+            let copy = Descriptor(owning: try checked(fcntl(terminal.rawValue, F_DUPFD_CLOEXEC, 3), "fcntl"))
+            return (
+                try PipeEnd(owning: copy, for: .writable, loop: loop),
+                try PipeEnd(owning: terminal, for: .readable, loop: loop)
+            )
         }
     }
 

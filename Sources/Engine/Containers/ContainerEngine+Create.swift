@@ -61,6 +61,7 @@ extension ContainerEngine {
             stopSignal: try RuntimeConfigurationBuilder.stopSignal(specification, image.configuration.execution),
             createdAt: time.wall)
         record.healthCheck = try healthCheck(of: specification, image.configuration.execution)
+        try record.prepareLog(imageEnvironment: image.configuration.execution?.environment ?? [])
         try table.insert(record)
         containerVolumes.register(specification)
         containerVolumes.reportUse(by: specification)

@@ -121,7 +121,6 @@ extension ContainerEngine {
         if !runtime.hasMade(id) { _ = try runtimes.wanted(by: self.record(id).specification) }
         let started = try await conmon.exec(
             process, by: runtime, in: paths, of: self.record(id), streams: specification.streams,
-            hasTerminal: specification.hasTerminal,
             mergesErrors: mergesErrors,
             files: ExecFiles(path: "\(directories.execs)/\(Identifier.randomHex(bytes: 6))"),
             cgroup: monitorCgroupPath(id))

@@ -25,6 +25,7 @@ extension ContainerEngine {
         switch action {
         case .announce(let name, let attributes): tell(name, id, attributes)
         case .watch(let run):
+            exits.watchMemory(of: id) { [weak self] in self?.assumeIsolated { $0.send(.outOfMemory, to: id) } }
             exits.watch(run, of: id) { [weak self] code, error in
                 self?.assumeIsolated { $0.send(.ended($0.exit(of: record, code: code, error: error)), to: id) }
             }

@@ -13,6 +13,15 @@ extension ContainerEngine {
         send(.paused, to: id)
     }
 
+    /// Pauses a container unless it is paused already, has ended or ends meanwhile. Returns whether it did.
+    package func pauseIfRunning(_ id: String) async throws -> Bool {
+        do { try await pause(id) } catch {
+            if table[id]?.state == .running { throw error }
+            return false
+        }
+        return true
+    }
+
     /// In a control group of version 1, the kernel may not catch up with processes that start others. runc then gives up after a
     /// fraction of a second and lets all go on; on a busy machine, the next attempt or the one after it succeeds. An attempt may take
     /// seconds there: ten are made in any case.

@@ -4,6 +4,8 @@ import Platform
 extension ContainerEngine {
     /// A process that is still there this long after SIGKILL hangs in the kernel.
     private static let killTimeout: Duration = .seconds(15)
+    /// The time within which a program is expected to install its signal handlers.
+    private static let startupTime: Duration = .seconds(60)
 
     /// Sends a signal to a container's first process. SIGKILL and the container's stop signal also suspend its restart policy.
     public func kill(_ id: String, signal: Int32) async throws {
@@ -43,13 +45,29 @@ extension ContainerEngine {
         send(.stopRequested(by: stopper), to: id)
         let record = try record(id)
         guard record.isAlive else { return record.exit }
-        try? await deliver(signal ?? record.stopSignal, to: id, thaws: true)
+        let signal = signal ?? record.stopSignal
+        let repetition = repeatIfEarly(signal, for: record)
+        defer { repetition?.cancel() }
+        try? await deliver(signal, to: id, thaws: true)
         var exit = await waitForExit(id, atMost: grace ?? record.specification.stopGrace)
         if exit == nil { exit = try await forceEnd(id) }
         // The next container may need the same port.
         if record.isStandalone { await released(id) }
         tell("stop", id)
         return exit
+    }
+
+    /// A program that has just started has no handler yet, and would be killed after its grace period. The returned task sends the
+    /// signal again when it has one.
+    private func repeatIfEarly(_ signal: Int32, for record: ContainerRecord) -> Task<Void, any Error>? {
+        guard let run = record.life.run, let process = run.process, time.wall - run.startedAt < Self.startupTime,
+            runtimes.maker(of: record.id).sharesKernel, !process.expects(signal)
+        else { return nil }
+        // The stop cancels it.
+        return Task { [time] in
+            repeat { try await time.sleep(for: .milliseconds(50)) } while !process.expects(signal)
+            process.signal(signal)
+        }
     }
 
     /// Stops all containers because their host shuts down, or because the engine is removed from it. Each gets its own stop signal,

@@ -19,7 +19,10 @@ enum OverlayMount {
         // Linux 6.1 cannot map an overlay, so its layers are mapped. That includes the upper one, which thus holds an ordinary layer.
         let (lower, own) = (paths.mapped + "/layers", paths.mapped + "/own")
         try Files.createDirectories(paths.mapped, mode: 0o700)
-        defer { for path in [lower, own] { try? Mounts.detach(path) } }
+        defer {
+            for path in [lower, own] { try? Mounts.detach(path) }
+            for path in [lower, own, paths.mapped] { rmdir(path) }
+        }
         try Mounts.attach(users.mappedMount(of: layers.base), at: lower)
         try Mounts.attach(users.mappedMount(of: paths.bundle), at: own)
         // The overlay writes to the upper layer as the user who has mounted it.

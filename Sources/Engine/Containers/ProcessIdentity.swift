@@ -42,6 +42,17 @@ public struct ProcessIdentity: Codable, Sendable, Equatable {
         return cl_pidfd_send_signal(descriptor.rawValue, number) == 0
     }
 
+    /// Whether its program handles, blocks or awaits the signal. The kernel drops other signals to the first process of a container.
+    func expects(_ signal: Int32) -> Bool {
+        let read = { (file: String) in (try? Files.readText("/proc/\(pid)/\(file)", limit: 1 << 20)) ?? "" }
+        // With PF_FORKNOEXEC it is still the runtime, whose handlers do not count.
+        let flags = read("stat").split(byte: ")").last?.split(byte: " ").dropFirst(6).first.flatMap { UInt32($0) } ?? 0
+        guard flags & 0x40 == 0 else { return false }
+        let masks = read("status").split(byte: "\n").filter { $0.hasPrefix("SigCgt:") || $0.hasPrefix("SigBlk:") }
+        return masks.contains { (UInt64($0.suffix(16), radix: 16) ?? 0) >> (signal - 1) & 1 == 1 }
+            || read("wchan").cut(bytes: "sigtimedwait").after != nil
+    }
+
     /// State and start time; the command in between may hold anything, parentheses too.
     static func parse(_ text: String) -> (state: String, startTicks: UInt64)? {
         guard let close = text.lastIndex(byte: ")") else { return nil }

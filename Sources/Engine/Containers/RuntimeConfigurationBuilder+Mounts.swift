@@ -8,9 +8,11 @@ extension RuntimeConfigurationBuilder {
     func mounts() throws(EngineError) -> [Mount] {
         var wanted: [Mount] = []
         for (place, mount) in specification.mounts.enumerated() {
-            var wish = try self.mount(mount)
-            if mount.volume?.subpath != nil || specification.mapsOwners(of: mount) { wish.source = paths.part(place) }
-            wanted.append(wish)
+            var requested = try self.mount(mount)
+            if mount.volume?.subpath != nil || specification.mapsOwners(of: mount) {
+                requested.source = paths.part(place)
+            }
+            wanted.append(requested)
         }
         let taken = Set(wanted.map(\.destination))
         wanted = networkFiles.filter { !taken.contains($0.destination) } + wanted + fileMounts

@@ -14,9 +14,17 @@ public struct StandaloneOptions: Codable, Sendable, Equatable {
 
     /// True if only the daemon that created the container has a use for it. The next daemon removes it.
     package var isTemporary: Bool?
+    /// Members of the request that `inspect` returns, and that the other settings do not tell.
+    var given: Given?
+
+    struct Given: Codable, Sendable, Equatable {
+        var volumeDriver: String?
+        var containerIDFile: String?
+        var stopTimeout: Int?
+    }
 
     private enum CodingKeys: String, CodingKey {
-        case networkMode, restart, removesItself, network
+        case networkMode, restart, removesItself, network, given
         // The name in stored records.
         case isTemporary = "isBuildStep"
     }

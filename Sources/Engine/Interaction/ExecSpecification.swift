@@ -32,7 +32,7 @@ public struct ExecSpecification: Sendable, Equatable {
     /// The process for `runtime exec --process`: the container's own, as its `config.json` has it, with what is different here.
     func process(
         configuration: [UInt8], size: TerminalSize?, user: RuntimeConfiguration.Process.User?
-    ) throws -> [UInt8] {
+    ) throws -> RuntimeConfiguration.Process {
         struct Configuration: Decodable { var process: RuntimeConfiguration.Process }
         var process = try JSONDecoder().decode(Configuration.self, from: Data(configuration)).process
         process.args = arguments
@@ -46,9 +46,7 @@ public struct ExecSpecification: Sendable, Equatable {
             process.capabilities = .init(bounding: all, effective: all, permitted: all, inheritable: all)
             if process.apparmorProfile != nil { process.apparmorProfile = "unconfined" }
         }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .withoutEscapingSlashes
-        return [UInt8](try encoder.encode(process))
+        return process
     }
 
     private func environment(besides container: [String]) -> [String] {

@@ -36,6 +36,19 @@ extension ContainerEngine {
         return result
     }
 
+    /// Removes a link. Its name stops resolving at once, and its variables go with the next start.
+    func removeLink(_ alias: String, of id: String) async throws {
+        _ = try await enterNetworkChange(of: id)
+        defer { networkChanges.leave(id) }
+        var record = try record(id)
+        guard var options = record.specification.standalone?.network,
+            let place = options.links.firstIndex(where: { ContainerLink($0).alias == alias })
+        else { throw EngineError(.notFound, "container \(record.name) has no link \(alias.prefix(200))") }
+        options.links.remove(at: place)
+        record.specification.standalone?.network = options
+        try await change(record, options.endpoints)
+    }
+
     private static func links(of specification: ContainerSpecification) -> [ContainerLink] {
         guard let standalone = specification.standalone, standalone.networkMode == LocalNetwork.defaultName else {
             return []

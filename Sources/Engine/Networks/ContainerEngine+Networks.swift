@@ -96,10 +96,11 @@ extension ContainerEngine {
         defer { networkChanges.leave(id) }
         let record = try networkable(id)
         var endpoints = Self.endpoints(of: record)
-        guard !endpoints.keys.contains(where: isOn) else {
+        // A container that does not run gets the new settings.
+        guard !record.isAlive || !endpoints.keys.contains(where: isOn) else {
             throw HTTPError(.forbidden, "endpoint with name \(record.name) already exists in network \(network)")
         }
-        endpoints[network] = options
+        endpoints[endpoints.keys.first(where: isOn) ?? network] = options
         try await change(record, endpoints)
     }
 
@@ -116,7 +117,7 @@ extension ContainerEngine {
     }
 
     /// Waits until nothing else changes the container's networks. Give `networkChanges` back.
-    private func enterNetworkChange(of name: String) async throws -> String {
+    func enterNetworkChange(of name: String) async throws -> String {
         let id = try networkable(name).id
         await startIsOver(id)
         await networkChanges.enter(id)
@@ -144,7 +145,7 @@ extension ContainerEngine {
         record.specification.standalone?.networkOptions.endpoints ?? [:]
     }
 
-    private func change(_ record: ContainerRecord, _ endpoints: [String: EndpointOptions]) async throws {
+    func change(_ record: ContainerRecord, _ endpoints: [String: EndpointOptions]) async throws {
         var options = record.specification.standalone?.networkOptions ?? ContainerNetworkOptions()
         options.endpoints = endpoints
         guard record.isAlive else {

@@ -31,6 +31,7 @@ struct EndpointOptions: Codable, Sendable, Equatable {
     var links: [String] = []
     /// The network with the highest has the default route.
     var priority = 0
+    var interface: InterfaceOptions?
 }
 
 /// A container's place on the networks of this node, while it runs. Part of `ContainerNetwork`.
@@ -52,6 +53,7 @@ struct ContainerPlace: Codable, Sendable, Equatable {
         var aliases: [String]
         /// Whether other containers find it by name.
         var hasNames: Bool
+        var options: InterfaceOptions?
     }
 
     /// A published port.

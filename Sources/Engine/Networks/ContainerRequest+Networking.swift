@@ -1,5 +1,6 @@
 import DockerAPI
 import HTTP
+import Overlay
 import Platform
 
 /// Where a container is to be connected, as `POST /containers/create` says it beside `HostConfig`.
@@ -19,9 +20,11 @@ struct EndpointRequest: AcceptsWithoutEffect, Sendable {
     struct Addresses: Decodable, Sendable {
         var ipv4: String?
         var ipv6: String?
+        var linkLocal: [String]?
         enum CodingKeys: String, CodingKey {
             case ipv4 = "IPv4Address"
             case ipv6 = "IPv6Address"
+            case linkLocal = "LinkLocalIPs"
         }
     }
 
@@ -30,6 +33,7 @@ struct EndpointRequest: AcceptsWithoutEffect, Sendable {
     var aliases: [String]?
     var mac: String?
     var priority: Int?
+    var driverOptions: [String: String]?
 
     enum CodingKeys: String, CodingKey {
         case addresses = "IPAMConfig"
@@ -37,6 +41,7 @@ struct EndpointRequest: AcceptsWithoutEffect, Sendable {
         case aliases = "Aliases"
         case mac = "MacAddress"
         case priority = "GwPriority"
+        case driverOptions = "DriverOpts"
     }
 
     func options() throws(EngineError) -> EndpointOptions {
@@ -55,6 +60,12 @@ struct EndpointRequest: AcceptsWithoutEffect, Sendable {
             options.ipv6Address = address
         }
         options.mac = try Self.mac(mac)
+        do {
+            options.interface = try InterfaceOptions(
+                linkLocal: addresses?.linkLocal ?? [], driverOptions: driverOptions ?? [:])
+        } catch {
+            throw EngineError(.invalid, error.reason)
+        }
         return options
     }
 

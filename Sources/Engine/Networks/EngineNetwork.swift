@@ -124,7 +124,9 @@ public struct EngineNetwork: Encodable, Sendable {
                 reserved: network.reserved.isEmpty ? nil : network.reserved.mapValues { "\($0)" })
         }
         let ipv6Pool = network.ipv6Subnet.map { subnet in
-            Pool(subnet: "\(subnet)", gateway: network.ipv6Gateway.map { "\($0)" })
+            Pool(
+                subnet: "\(subnet)", gateway: network.ipv6Gateway.map { "\($0)" },
+                range: network.ipv6Range.map { "\($0)" }, reserved: network.ipv6Reserved?.mapValues { "\($0)" })
         }
         addressing = Addressing(config: [pool, ipv6Pool].compactMap { $0 })
         isInternal = network.isInternal
@@ -146,6 +148,7 @@ extension EngineNetwork {
 
     /// Those that a request for a list asks for.
     static func matching(_ filters: QueryFilters, _ networks: [EngineNetwork]) throws -> [EngineNetwork] {
+        do { try filters.check("type", among: ["builtin", "custom"]) } catch { throw EngineError(error) }
         let (names, isDangling) = (filters.patterns("name"), try filters.truth("dangling"))
         return networks.filter { network in
             (filters["id"]?.contains { network.id.hasPrefix($0) } ?? true)

@@ -6,9 +6,11 @@ struct EngineEndpoint: Encodable {
     struct Addresses: Encodable {
         var ipv4: String?
         var ipv6: String?
+        var linkLocal: [String]?
         enum CodingKeys: String, CodingKey {
             case ipv4 = "IPv4Address"
             case ipv6 = "IPv6Address"
+            case linkLocal = "LinkLocalIPs"
         }
     }
 
@@ -26,6 +28,7 @@ struct EngineEndpoint: Encodable {
     var ipv6PrefixLength = 0
     var names: [String]?
     var priority = 0
+    var driverOptions: [String: String]?
 
     enum CodingKeys: String, CodingKey {
         case addresses = "IPAMConfig"
@@ -39,6 +42,7 @@ struct EngineEndpoint: Encodable {
         case prefixLength = "IPPrefixLen"
         case names = "DNSNames"
         case priority = "GwPriority"
+        case driverOptions = "DriverOpts"
         case ipv6Gateway = "IPv6Gateway"
         case ipv6Address = "GlobalIPv6Address"
         case ipv6PrefixLength = "GlobalIPv6PrefixLen"
@@ -47,9 +51,12 @@ struct EngineEndpoint: Encodable {
     init() {}
 
     init(_ options: EndpointOptions) {
-        if options.address != nil || options.ipv6Address != nil {
+        let linkLocal = options.interface.flatMap { $0.linkLocal.isEmpty ? nil : $0.linkLocal }
+        driverOptions = options.interface?.driverOptions
+        mac = options.mac.map { "\($0)" } ?? ""
+        if options.address != nil || options.ipv6Address != nil || linkLocal != nil {
             addresses = Addresses(
-                ipv4: options.address.map { "\($0)" }, ipv6: options.ipv6Address.map { "\($0)" })
+                ipv4: options.address.map { "\($0)" }, ipv6: options.ipv6Address.map { "\($0)" }, linkLocal: linkLocal)
         }
         links = options.links.isEmpty ? nil : options.links
         aliases = options.aliases.isEmpty ? nil : options.aliases
@@ -85,6 +92,7 @@ struct EngineEndpoint: Encodable {
         try container.encode(prefixLength, forKey: .prefixLength)
         try container.encode(names, forKey: .names)
         try container.encode(priority, forKey: .priority)
+        try container.encode(driverOptions, forKey: .driverOptions)
         try container.encode(ipv6Gateway, forKey: .ipv6Gateway)
         try container.encode(ipv6Address, forKey: .ipv6Address)
         try container.encode(ipv6PrefixLength, forKey: .ipv6PrefixLength)
@@ -121,6 +129,7 @@ struct EngineNetworkSettings: Encodable {
     var networks: [String: EngineEndpoint] = [:]
     /// By the container's port; nil for one that is not published.
     var ports: [String: [Binding]?] = [:]
+    var sandboxID = ""
     var sandboxKey = ""
     /// On the default network.
     var main: EngineEndpoint
@@ -137,12 +146,16 @@ struct EngineNetworkSettings: Encodable {
         case prefixLength = "IPPrefixLen"
         case mac = "MacAddress"
         case networks = "Networks"
+        case ipv6Gateway = "IPv6Gateway"
+        case ipv6Address = "GlobalIPv6Address"
+        case ipv6PrefixLength = "GlobalIPv6PrefixLen"
     }
 
     init(_ record: ContainerRecord) {
         networks = Self.networks(of: record)
         main = networks[LocalNetwork.defaultName] ?? EngineEndpoint()
         guard record.isAlive else { return }
+        sandboxID = record.id
         sandboxKey = record.specification.network.namespacePath ?? ""
         let place = record.specification.network.place ?? ContainerPlace()
         for port in place.exposedPorts { ports[port.description] = .some(nil) }
@@ -203,7 +216,7 @@ struct EngineNetworkSettings: Encodable {
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode("", forKey: .bridge)
-        try container.encode("", forKey: .sandboxID)
+        try container.encode(sandboxID, forKey: .sandboxID)
         try container.encode(sandboxKey, forKey: .sandboxKey)
         try container.encode(ports, forKey: .ports)
         try container.encode(false, forKey: .isHairpin)
@@ -212,6 +225,9 @@ struct EngineNetworkSettings: Encodable {
         try container.encode(main.address, forKey: .address)
         try container.encode(main.prefixLength, forKey: .prefixLength)
         try container.encode(main.mac, forKey: .mac)
+        try container.encode(main.ipv6Gateway, forKey: .ipv6Gateway)
+        try container.encode(main.ipv6Address, forKey: .ipv6Address)
+        try container.encode(main.ipv6PrefixLength, forKey: .ipv6PrefixLength)
         try container.encode(networks, forKey: .networks)
     }
 }

@@ -22,10 +22,12 @@ struct LocalNetwork: Codable, Sendable, Equatable, Identifiable {
     var ipv6Gateway: IPv6Address?
     /// The part of the subnet that containers get addresses from.
     var range: IPv4Prefix?
+    var ipv6Range: IPv6Prefix?
     /// Its user chose the subnet, and may choose addresses.
     var hasChosenSubnet = false
     /// Addresses that no container gets, by what has them.
     var reserved: [String: IPv4Address] = [:]
+    var ipv6Reserved: [String: IPv6Address]?
     var options: [String: String] = [:]
     var labels: [String: String] = [:]
 
@@ -88,12 +90,12 @@ struct LocalNetwork: Codable, Sendable, Equatable, Identifiable {
 
     /// The IPv6 address that is to its subnet what the IPv4 address is to its own, or the next free one. Nil where there is none.
     func ipv6Address(like address: IPv4Address, besides taken: Set<IPv6Address>) -> IPv6Address? {
-        guard let subnet, let ipv6Subnet else { return nil }
-        let size = ipv6Subnet.length > 64 ? UInt64(1) << UInt64(128 - ipv6Subnet.length) : .max
+        guard let subnet, let range = ipv6Range ?? ipv6Subnet else { return nil }
+        let size = range.length > 64 ? UInt64(1) << UInt64(128 - range.length) : .max
         let start = UInt64(address.value &- subnet.first.value)
         // Beside those that are taken there are the gateway's and the first, which means any router.
-        for distance in 0..<UInt64(taken.count + 3) {
-            let candidate = ipv6Subnet.network.address.advanced(by: (start + distance) % size)
+        for distance in 0..<UInt64(taken.count + (ipv6Reserved?.count ?? 0) + 3) {
+            let candidate = range.network.address.advanced(by: (start + distance) % size)
             if mayGive(candidate), !taken.contains(candidate) { return candidate }
         }
         return nil
@@ -103,6 +105,7 @@ struct LocalNetwork: Codable, Sendable, Equatable, Identifiable {
     func mayGive(_ address: IPv6Address) -> Bool {
         guard let ipv6Subnet else { return false }
         return ipv6Subnet.contains(address) && address != ipv6Subnet.network.address && address != ipv6Gateway
+            && ipv6Reserved?.values.contains(address) != true
     }
 
     /// A subnet for this network alone, by its random ID (RFC 4193).

@@ -165,6 +165,7 @@ extension LocalNetworks {
         }
         place.exit = ordered.first.flatMap { $0.network.isInternal ? nil : $0.network.id }
         var interfaces = Set((former?.endpoints ?? []).map(\.interface))
+        let chosen = ordered.compactMap(\.options.interface?.name)
         for (network, options) in ordered {
             if var known = former?.endpoints.first(where: { $0.networkID == network.id }) {
                 known.aliases = options.aliases
@@ -172,19 +173,22 @@ extension LocalNetworks {
                 continue
             }
             var number = 0
-            while interfaces.contains("eth\(number)") { number += 1 }
-            interfaces.insert("eth\(number)")
+            while interfaces.contains("eth\(number)") || chosen.contains("eth\(number)") { number += 1 }
+            let interface = options.interface?.name ?? "eth\(number)"
+            guard interfaces.insert(interface).inserted else {
+                throw EngineError(.conflict, "the container already has an interface \(interface)")
+            }
             let address = try address(on: network, options)
             let ipv6 = try ipv6Address(on: network, options, like: address)
             place.endpoints.append(
                 .init(
                     id: Identifier.randomHex(bytes: 32), networkID: network.id, networkName: network.name,
-                    interface: "eth\(number)",
+                    interface: interface,
                     address: IPv4Prefix(address: address, length: network.subnet?.length ?? 32), ipv6: ipv6,
                     mac: options.mac ?? MACAddress(derivedFrom: address),
                     gateway: network.isInternal ? nil : network.gateway,
                     ipv6Gateway: network.isInternal ? nil : network.ipv6Gateway, aliases: options.aliases,
-                    hasNames: network.hasNames))
+                    hasNames: network.hasNames, options: options.interface))
         }
         return place
     }
@@ -264,7 +268,8 @@ extension LocalNetworks {
             id: id,
             endpoints: place.endpoints.filter { networks[$0.networkID] != nil }.map {
                 BridgeEndpoint(
-                    networkID: $0.networkID, interface: $0.interface, address: $0.address, ipv6: $0.ipv6, mac: $0.mac)
+                    networkID: $0.networkID, interface: $0.interface, address: $0.address, ipv6: $0.ipv6, mac: $0.mac,
+                    options: $0.options)
             }, exit: place.exit, ports: requests, address: hostAddress)
     }
 

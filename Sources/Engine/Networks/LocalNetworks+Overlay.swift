@@ -26,12 +26,13 @@ extension LocalNetworks {
         }
         let wanted = record.specification.standalone?.networkOptions.endpoints ?? [:]
         if names.contains(where: { name in
-            wanted[name].map { $0.ipv6Address != nil || $0.mac != nil || !$0.links.isEmpty } ?? false
+            wanted[name].map { $0.ipv6Address != nil || $0.mac != nil || $0.interface != nil || !$0.links.isEmpty }
+                ?? false
         }) {
             throw EngineError(
                 .unsupported,
-                "chosen IPv6 and MAC addresses, and links, are not supported on overlay networks yet. An IPv6 address follows the "
-                    + "IPv4 address (--ip)")
+                "chosen IPv6, link-local and MAC addresses, driver options and links are not supported on overlay networks yet. "
+                    + "An IPv6 address follows the IPv4 address (--ip)")
         }
         return try await overlay.connect(
             OverlayMember(

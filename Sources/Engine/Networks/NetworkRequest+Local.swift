@@ -97,18 +97,24 @@ extension NetworkRequest {
                 .invalid,
                 "invalid subnet \(text.prefix(60)): it must be an IPv6 network with a prefix length of 8 to 126")
         }
-        guard pool.ipRange?.isEmpty ?? true, pool.auxiliaryAddresses?.isEmpty ?? true else {
-            throw EngineError(
-                .unsupported, "address ranges and auxiliary addresses of IPv6 subnets are not supported yet")
+        func address(_ text: String, _ what: String) throws(EngineError) -> IPv6Address {
+            guard let address = IPv6Address(text), subnet.contains(address), address != subnet.address else {
+                throw EngineError(.invalid, "no matching subnet for \(what) \(text.prefix(60))")
+            }
+            return address
         }
         network.ipv6Subnet = subnet
         network.ipv6Gateway = subnet.address.advanced(by: 1)
-        if let text = pool.gateway, !text.isEmpty {
-            guard let gateway = IPv6Address(text), subnet.contains(gateway), gateway != subnet.address else {
-                throw EngineError(.invalid, "no matching subnet for gateway \(text.prefix(60))")
+        if let text = pool.gateway, !text.isEmpty { network.ipv6Gateway = try address(text, "gateway") }
+        if let text = pool.ipRange, !text.isEmpty {
+            guard let range = IPv6Prefix(text), range.length >= subnet.length, subnet.contains(range.address) else {
+                throw EngineError(.invalid, "invalid ip-range \(text.prefix(60)): it must lie in the subnet \(subnet)")
             }
-            network.ipv6Gateway = gateway
+            network.ipv6Range = range.network
         }
+        var reserved: [String: IPv6Address] = [:]
+        for (name, text) in pool.auxiliaryAddresses ?? [:] { reserved[name] = try address(text, "auxiliary address") }
+        network.ipv6Reserved = reserved.isEmpty ? nil : reserved
     }
 
     private static func address(

@@ -56,12 +56,14 @@ public final class BlobWriter: Sendable {
     }
 
     /// Ends the blob; nothing can be written any more.
-    public func finish() throws -> FinishedBlob {
+    public func finish(as algorithm: ContentDigest.Algorithm = .sha256) throws -> FinishedBlob {
         try state.withLock { state in
+            // An upload names its algorithm only at its end.
+            let other = algorithm == .sha256 ? nil : try ContentDigest(ofFile: path, by: algorithm)
             guard let hasher = state.hasher.take(), let digest = ContentDigest(hex: Digest.hex(hasher.finish())) else {
                 throw ImageError(.corrupt, "\(subject) has no digest")
             }
-            return FinishedBlob(path: path, digest: digest, byteCount: state.byteCount)
+            return FinishedBlob(path: path, digest: other ?? digest, byteCount: state.byteCount)
         }
     }
 }

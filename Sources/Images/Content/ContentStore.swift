@@ -2,7 +2,7 @@ import CLinux
 import Glibc
 import Platform
 
-/// Blobs named by their digest: `blobs/sha256/<hex>`, complete and durable as soon as they have their name.
+/// Blobs named by their digest: `blobs/<algorithm>/<hex>`, complete and durable as soon as they have their name.
 ///
 /// What no image names is collected, unless it came in within `ImageStore.receiving`. Calls block: run them on a thread of their own.
 public struct ContentStore: Sendable {
@@ -22,7 +22,9 @@ public struct ContentStore: Sendable {
     }
 
     /// The file of a blob.
-    public func path(_ digest: ContentDigest) -> String { "\(directory)/blobs/sha256/\(digest.hex)" }
+    public func path(_ digest: ContentDigest) -> String {
+        "\(directory)/blobs/\(digest.algorithm.rawValue)/\(digest.hex)"
+    }
 
     /// Whether the blob is here.
     public func contains(_ digest: ContentDigest) -> Bool {
@@ -57,18 +59,14 @@ public struct ContentStore: Sendable {
 
     /// Whether the blob is there and what its digest says. Reads all of it.
     func isWhole(_ digest: ContentDigest) -> Bool {
-        guard contains(digest), let file = try? Files.open(path(digest), O_RDONLY) else { return false }
-        var hasher = Digest.SHA256Hasher()
-        while true {
-            guard let bytes = try? Files.read(file.rawValue, upTo: 1 << 20) else { return false }
-            if bytes.isEmpty { return Digest.hex(hasher.finish()) == digest.hex }
-            hasher.update(bytes)
-        }
+        contains(digest) && (try? ContentDigest(ofFile: path(digest), by: digest.algorithm)) == digest
     }
 
     /// Gives a finished blob its name; takes the place of a damaged one. It is durable when this returns.
     public func commit(_ blob: FinishedBlob) throws {
         if isWhole(blob.digest) { return }
+        let folder = Files.parent(of: path(blob.digest))
+        if !Files.isDirectory(folder) { try Files.createDurableDirectories(folder) }
         let descriptor = try Files.open(blob.path, O_RDONLY)
         try checked(fsync(descriptor.rawValue), "fsync", blob.path)
         // One that was committed before under this name has no other any more.
@@ -76,21 +74,22 @@ public struct ContentStore: Sendable {
             try Files.rename(blob.path, to: path(blob.digest))
             return true
         }
-        try Files.syncDirectory(directory + "/blobs/sha256")
+        try Files.syncDirectory(folder)
     }
 
     /// Stores bytes; answers their digest.
-    public func write(_ bytes: [UInt8]) throws -> ContentDigest {
+    public func write(_ bytes: [UInt8], as algorithm: ContentDigest.Algorithm = .sha256) throws -> ContentDigest {
         let writer = try makeWriter(limit: Int64(bytes.count), subject: "a blob of \(bytes.count) bytes")
         try bytes.withUnsafeBytes { try writer.write($0) }
-        let blob = try writer.finish()
+        let blob = try writer.finish(as: algorithm)
         try commit(blob)
         return blob.digest
     }
 
     /// The digests of all blobs.
     func list() throws -> [ContentDigest] {
-        try Files.list(directory + "/blobs/sha256").compactMap { ContentDigest(hex: $0) }
+        try ContentDigest.Algorithm.allCases.map { "\(directory)/blobs/\($0.rawValue)" }.filter(Files.isDirectory)
+            .flatMap { try Files.list($0) }.compactMap { ContentDigest(hex: $0) }
     }
 
     /// Removes a blob, unless somebody needs it.

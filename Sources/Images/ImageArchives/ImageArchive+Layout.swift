@@ -16,7 +16,7 @@ extension ImageArchive {
     /// Its tag, or its whole name.
     static let referenceAnnotation = "org.opencontainers.image.ref.name"
 
-    static func blob(_ digest: ContentDigest) -> String { "blobs/sha256/\(digest.hex)" }
+    static func blob(_ digest: ContentDigest) -> String { "blobs/\(digest.algorithm.rawValue)/\(digest.hex)" }
 
     func layoutImages() throws -> [Found] {
         let index = try document("index.json", as: ImageLayoutIndex.self)

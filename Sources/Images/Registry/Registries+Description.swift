@@ -76,7 +76,7 @@ extension Registries {
             try collected.append($0, upTo: configuration.size)
         }
         let bytes = collected.bytes
-        guard ContentDigest(of: bytes) == configuration.digest else {
+        guard configuration.digest.names(bytes) else {
             throw ImageError(.corrupt, "the configuration \(configuration.digest) arrived damaged")
         }
         let read = try ImageConfiguration(bytes, of: configuration.digest)

@@ -89,6 +89,10 @@ extension ImageStore {
                     if bytes.isEmpty { break }
                     try bytes.withUnsafeBytes { try writer.write($0) }
                 }
+                // A tar without members is two blocks of zeros.
+                if writer.byteCount == 0 {
+                    try [UInt8](repeating: 0, count: 1024).withUnsafeBytes { try writer.write($0) }
+                }
                 let blob = try writer.finish()
                 try content.commit(blob)
                 return blob.digest

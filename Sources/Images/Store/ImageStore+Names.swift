@@ -20,9 +20,11 @@ extension ImageStore {
     ///
     /// - Parameters:
     ///   - collects: false for one of many removals, after which `removeUnnamedContent` is called.
+    ///   - keepsUsed: whether an image in use loses its names and stays, instead of an error.
     ///   - users: names of the containers that use an image; such an image stays.
     public func remove(
-        _ name: String, force: Bool, collects: Bool = true, users: @Sendable (ContentDigest) -> [String]
+        _ name: String, force: Bool, collects: Bool = true, keepsUsed: Bool = false,
+        users: @Sendable (ContentDigest) -> [String]
     ) async throws -> Removal {
         var removal = Removal()
         var removed: ImageRecord?
@@ -38,6 +40,7 @@ extension ImageStore {
             removal.untagged = gone.compactMap { try? ImageReference($0).description }
             guard gone.count == tags.count + origins.count else { return }
             if let user = users(id).first {
+                if keepsUsed { return }
                 throw ImageError(
                     .conflict,
                     "unable to remove \"\(name)\": container \(user.prefix(12)) is using image \(id.hex.prefix(12))")

@@ -49,6 +49,12 @@ extension ImageStore {
     }
 
     private func unpack(_ layers: [StepLayer]) async throws {
+        guard layers.count <= limits.layers else {
+            throw ImageError(
+                .unsupported,
+                "the build has \(layers.count) layers, and Linux mounts at most \(limits.layers). Join some RUN or COPY instructions"
+            )
+        }
         let (store, chain) = (self.layers, LayerChain(layers.map(\.diffID)))
         let missing = try await Self.onThread("the layers cannot be read") {
             chain.ids.indices.filter { !store.contains(chain.ids[$0]) }

@@ -51,7 +51,8 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
         }.map(\.shown)
     }
 
-    private func create(_ spec: FileSpec, for request: HTTPRequest) async throws -> String {
+    private func create(_ given: FileSpec, for request: HTTPRequest) async throws -> String {
+        let spec = try await checkingTemplate(of: given)
         try Self.checkName(spec.name)
         let count = spec.data?.bytes.count ?? 0
         guard count > 0, count < FileLimits.dataBytes else {
@@ -68,6 +69,24 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
             try transaction.put(Object(id: id, createdAt: transaction.now, spec: spec))
         }
         return id
+    }
+
+    private func checkingTemplate(of given: FileSpec) async throws -> FileSpec {
+        guard let driver = given.templating?.name, !driver.isEmpty else {
+            return FileSpec(name: given.name, labels: given.labels, data: given.data?.bytes)
+        }
+        guard driver == FileTemplate.driver else {
+            throw ServiceValidation.invalid(
+                "unknown template driver '\(driver.prefix(80))'. Use \(FileTemplate.driver)")
+        }
+        guard await api.operations.commandLevel() >= CommandLevel.templates else {
+            throw HTTPError(
+                .serviceUnavailable, "not all managers support templates yet. Upgrade clusterd on all managers first")
+        }
+        do { _ = try FileTemplate(given.data?.bytes ?? [], name: given.name) } catch {
+            throw ServiceValidation.invalid(error.description)
+        }
+        return given
     }
 
     static func checkName(_ name: String) throws {
@@ -94,7 +113,9 @@ struct FileRoutes<Kind: FileObjectKind>: Sendable {
             try api.check(object, isAt: seen)
             try view.check(.write, Object.accessKind, with: spec.labels)
             // Clients that deploy stacks send the data once more.
-            guard spec.name == object.spec.name, spec.data == nil || spec.data == object.spec.data else {
+            let isSame =
+                spec.data == object.spec.data && spec.templating?.name ?? "" == object.spec.templating?.name ?? ""
+            guard spec.name == object.spec.name, spec.data == nil || isSame else {
                 throw ServiceValidation.invalid("only updates to Labels are allowed")
             }
             object.spec.labels = spec.labels

@@ -1,4 +1,4 @@
-import DockerAPI
+internal import DockerAPI
 internal import HTTP
 internal import Model
 internal import Platform
@@ -38,10 +38,10 @@ struct LogAnswer: Sendable {
             isTTY || minor < Self.multiplexedSince ? RawStreamFrame.rawContentType : RawStreamFrame.contentType
     }
 
-    func response(from operations: any ClusterOperations) -> HTTPResponse {
+    func response(from api: ClusterAPI) -> HTTPResponse {
         let body = HTTPBody.stream { writer in
-            for try await entries in operations.logs(of: subject, options, while: isShown) {
-                try await writer.write(framed(entries))
+            for try await entries in api.operations.logs(of: subject, options, while: isShown) {
+                try await writer.write(framed(entries, api.store.snapshot))
             }
         }
         return HTTPResponse(.ok, headers: ["Content-Type": contentType], body: body)
@@ -56,7 +56,7 @@ struct LogAnswer: Sendable {
         return view.shows(service)
     }
 
-    private func framed(_ entries: [LogEntry]) -> [UInt8] {
+    private func framed(_ entries: [LogEntry], _ snapshot: Snapshot) -> [UInt8] {
         var frames: [UInt8] = []
         frames.reserveCapacity(entries.reduce(0) { $0 + $1.bytes.count + Self.headBytes })
         // Most entries come from the same task as the one before.
@@ -64,7 +64,7 @@ struct LogAnswer: Sendable {
         for entry in entries {
             let time = withTimestamps ? Array("\(entry.timestamp.fixedWidth) ".utf8) : []
             if withDetails, details.taskID != entry.taskID {
-                details = (entry.taskID, Array(self.details(of: entry).utf8))
+                details = (entry.taskID, Array(self.details(of: entry, snapshot).utf8))
             }
             if !isTTY {
                 RawStreamFrame.appendHeader(
@@ -77,9 +77,20 @@ struct LogAnswer: Sendable {
         return frames
     }
 
-    private func details(of entry: LogEntry) -> String {
-        "com.docker.swarm.node.id=\(entry.nodeID),com.docker.swarm.service.id=\(subject.serviceID),"
-            + "com.docker.swarm.task.id=\(entry.taskID) "
+    private func details(of entry: LogEntry, _ snapshot: Snapshot) -> String {
+        var attributes: [String: String] = [:]
+        if let task = snapshot.get(ClusterTask.self, entry.taskID), let options = task.spec.logDriver?.options {
+            let placeholders = TaskPlaceholders(
+                task, nodeID: entry.nodeID, node: snapshot.read(Node.self, entry.nodeID, \.description))
+            attributes = LogSettings.attributes(
+                options, labels: TaskLabels.all(of: task, nodeID: entry.nodeID),
+                environment: (task.spec.containerSpec?.env ?? []).map { placeholders.expand(variable: $0) })
+        }
+        for (object, id) in ["node": entry.nodeID, "service": subject.serviceID, "task": entry.taskID] {
+            attributes["com.docker.swarm.\(object).id"] = id
+        }
+        return attributes.map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.sorted().joined(
+            separator: ",") + " "
     }
 
     /// A number of lines; `all` and nothing mean every one.

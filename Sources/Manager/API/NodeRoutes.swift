@@ -26,6 +26,10 @@ struct NodeRoutes: Sendable {
 
     private func list(_ request: HTTPRequest) async throws -> [Node] {
         let filters = try QueryFilters(request, known: ["id", "name", "label", "node.label", "role", "membership"])
+        do {
+            try filters.check("role", among: ["manager", "worker"])
+            try filters.check("membership", among: ["accepted", "pending"])
+        } catch { throw HTTPError(.badRequest, "\(error)") }
         let nodes = try api.view(for: request).all(Node.self).filter { node in
             filters.allowID(node.id)
                 && filters.allow("name") { node.description.hostname.hasPrefix($0) || node.spec.name == $0 }

@@ -68,13 +68,13 @@ struct ServiceRoutes: Sendable {
             let service = try Self(api: api).find(request)
             let isTTY = service.spec.taskTemplate.containerSpec?.tty ?? false
             return try LogAnswer(request, of: LogSubject(serviceID: service.id), isTTY: isTTY)
-                .response(from: api.operations)
+                .response(from: api)
         }
     }
 
     /// A service keeps its former spec too, and both must fit into one proposal.
     private func spec(of request: HTTPRequest) async throws -> ServiceSpec {
-        try await request.decode(ServiceSpec.self, upTo: ServiceValidation.Limits.specBytes)
+        try await request.decode(ServiceSpec.self, upTo: ServiceSpec.byteLimit)
     }
 
     private func find(_ request: HTTPRequest) throws -> Service {
@@ -86,6 +86,9 @@ struct ServiceRoutes: Sendable {
         let view = try api.view(for: request)
         // Not one of the filters, because older managers refuse filters that they do not know.
         let image = request.query["image"]
+        if let image, request.query.flag("latest"), view.isWhole {
+            return view.snapshot.latestServices(withImage: image).map { $0.shown() }
+        }
         let services = view.all(Service.self).filter { service in
             filters.allowID(service.id)
                 && (image == nil || PinnedImage(service.spec.taskTemplate.containerSpec?.image ?? "").name == image)

@@ -96,7 +96,7 @@ struct ServiceVersionRoutes: Sendable {
 
     /// Plans the tasks of a new service, or of a changed one. Nothing is written.
     private func plan(_ request: HTTPRequest) async throws -> ServicePlan {
-        let given = try await request.decode(ServiceSpec.self, upTo: ServiceValidation.Limits.specBytes)
+        let given = try await request.decode(ServiceSpec.self, upTo: ServiceSpec.byteLimit)
         let image = await ServiceRoutes(api: api).resolvedImage(for: request)
         let rules = ServiceRules(view: try api.view(for: request))
         let now = api.now()

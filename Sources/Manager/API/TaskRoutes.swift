@@ -20,7 +20,7 @@ struct TaskRoutes: Sendable {
             let task = try Self(api: api).find(request)
             let isTTY = task.spec.containerSpec?.tty ?? false
             let subject = LogSubject(serviceID: task.serviceID, taskID: task.id)
-            return try LogAnswer(request, of: subject, isTTY: isTTY).response(from: api.operations)
+            return try LogAnswer(request, of: subject, isTTY: isTTY).response(from: api)
         }
     }
 
@@ -35,6 +35,9 @@ struct TaskRoutes: Sendable {
             known: ["id", "name", "label", "service", "node", "desired-state", "_up-to-date", "runtime"])
         let view = try api.view(for: request)
         let snapshot = view.snapshot
+        do {
+            try filters.check("desired-state", among: TaskState.allCases.map(\.rawValue))
+        } catch { throw HTTPError(.badRequest, "\(error)") }
         return view.all(ClusterTask.self).filter { task in
             task.spec.attachment == nil && filters.allowID(task.id)
                 && filters.allow("name") { task.containerName.hasPrefix($0) || task.serviceName.hasPrefix($0) }

@@ -17,6 +17,8 @@ struct AssignmentDelivery {
     /// As the agent was told it last; its network state is the last that was sent.
     private var told: AssignmentPlan.Assignment?
     private var sequence: UInt64 = 0
+    /// See `Registration.endpoints`.
+    private var heldEndpoints: [String: EndpointDigests]
     /// From when on the agent gets networks whose changes can wait.
     private var nextNetworks: Duration = .zero
     /// Whether the agent gets what is new when a pause is over, with everything that comes until then.
@@ -27,7 +29,9 @@ struct AssignmentDelivery {
     private var applied: UInt64 = 0
 
     /// - Parameter features: what the agent takes.
-    init(features: DispatchFeatures) { self.features = features }
+    init(features: DispatchFeatures, held: [String: EndpointDigests] = [:]) {
+        (self.features, heldEndpoints) = (features, held)
+    }
 
     /// Compares the node's assignment with what it was told. What is returned counts as sent.
     mutating func next(
@@ -60,6 +64,7 @@ struct AssignmentDelivery {
             noteNetworks(of: assignment, at: now)
             return .send(files + first(assignment, plan.taskSizes))
         }
+        assignment.networks.keepAcquaintances(of: told.networks)
         var changes = assignment.taskChanges(since: told, sequence: sequence + 1)
         if changes.isEmpty { self.told?.adoptTasks(of: assignment) }
         if assignment.networks.says(told.networks) {
@@ -76,7 +81,8 @@ struct AssignmentDelivery {
                 return .wait(nextNetworks - now)
             }
             if features.contains(.networkChanges) {
-                changes.networkChanges = assignment.networks.changes(since: told.networks)
+                changes.networkChanges = assignment.networks.changes(
+                    since: told.networks, packs: features.contains(.packedEndpoints))
             } else {
                 changes.networkState = assignment.networks.state
             }
@@ -120,9 +126,12 @@ struct AssignmentDelivery {
         let tasks = spelled(assignment.tasks)
         let parts = features.contains(.networkChanges) ? Self.parts(of: tasks, sizes) : [tasks]
         sequence += 1
-        let set = AssignmentSet(
-            sequence: sequence, tasks: parts.first ?? [], networkState: assignment.networks.state,
+        let (state, kept) = assignment.networks.state(without: heldEndpoints)
+        heldEndpoints = [:]
+        var set = AssignmentSet(
+            sequence: sequence, tasks: parts.first ?? [], networkState: state,
             files: assignment.files, laterTasks: parts.dropFirst().flatMap { $0.map(\.id) })
+        set.keptEndpoints = kept.isEmpty ? nil : kept
         return [.assignments(set)] + later(parts.dropFirst())
     }
 

@@ -25,7 +25,10 @@ struct AssignmentPlan: Sendable {
         }
     }
 
+    private static let joinsBetweenLooks = 512
+
     private let snapshot: Snapshot
+    private let services: ServiceOutlines
     private let endpoints: NetworkEndpoints
     let networks: SharedNetworks
     let taskSizes: TaskSizes
@@ -43,14 +46,15 @@ struct AssignmentPlan: Sendable {
     init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil, plansRoutes: Bool = true) {
         self.snapshot = snapshot
         taskSizes = former?.taskSizes ?? TaskSizes()
-        let services = snapshot.all(Service.self)
-        endpoints = NetworkEndpoints(snapshot, services: services, after: former?.endpoints)
+        services = ServiceOutlines(snapshot, after: former?.services)
+        endpoints = NetworkEndpoints(snapshot, after: former?.endpoints)
         leaving = endpoints.leaving(in: snapshot)
-        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
+        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services.byNetwork, after: former?.networks)
         proxies = ProxyPlan(
-            snapshot, services: plansRoutes ? services : [], endpoints: endpoints, after: former?.proxies)
+            snapshot, services: plansRoutes ? services.routedIDs.compactMap { snapshot.get(Service.self, $0) } : [],
+            endpoints: endpoints, after: former?.proxies)
         policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)
-        let ports = Self.ingressPorts(of: services)
+        let ports = Self.ingressPorts(of: snapshot.services(with: .ports))
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
     }
 
@@ -66,12 +70,21 @@ struct AssignmentPlan: Sendable {
     /// The nodes whose networks, published ports or policies may differ from those of the former plan.
     func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
         guard ingressPorts == former.ingressPorts, policyPlan.policies == former.policyPlan.policies,
-            networks.ingressIDs == former.networks.ingressIDs,
-            networks.changed.isDisjoint(with: networks.ingressIDs)
+            networks.ingressIDs == former.networks.ingressIDs
         else { return .all }
         var ids: Set<String> = []
         for id in networks.changed {
             snapshot.taskSet(onNetwork: id).each { if let nodeID = $0.nodeID { ids.insert(nodeID) } }
+            if networks.ingressIDs.contains(id) {
+                // All sessions look now and then, so that they release the former lists of peers.
+                let steps = [networks, former.networks].map {
+                    ($0[id]?.content.peers.count ?? 0) / Self.joinsBetweenLooks
+                }
+                guard let newcomers = networks[id]?.newcomers, !newcomers.isEmpty, steps[0] == steps[1], steps[0] > 0
+                else { return .all }
+                ids.formUnion(newcomers)
+                continue
+            }
             for entry in [networks[id], former.networks[id]] {
                 ids.formUnion((entry?.content.nodeAddresses ?? [:]).keys)
             }
@@ -134,7 +147,8 @@ struct AssignmentPlan: Sendable {
                 messages.append([])
                 room = DispatchLimits.fileBytesPerMessage
             }
-            messages[messages.count - 1].append(AssignedFile(id: id, content: content))
+            messages[messages.count - 1].append(
+                AssignedFile(id: id, content: content, isTemplate: snapshot.isTemplate(id)))
             room -= content.bytes.count
         }
         return messages

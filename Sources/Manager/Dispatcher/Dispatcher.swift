@@ -158,7 +158,7 @@ actor Dispatcher {
         if features.contains(.routes) {
             proxies[session.nodeID] = ProxySession(cameWithProxy: registration.runsProxy == true)
         }
-        deliveries[session.id] = AssignmentDelivery(features: features)
+        deliveries[session.id] = AssignmentDelivery(features: features, held: registration.endpoints ?? [:])
         concerned.add(session.nodeID)
         log.info("agent registered", ["node": session.nodeID, "session": session.id])
         signal.wake()

@@ -32,8 +32,8 @@ struct NetworkEndpoints: Sendable {
         let split: [String: Service]
         let groups: ServiceGroups
 
-        init(_ snapshot: Snapshot, services: [Service]) {
-            split = Dictionary(services.filter { $0.serving != nil }.map { ($0.id, $0) }) { first, _ in first }
+        init(_ snapshot: Snapshot) {
+            split = Dictionary(snapshot.services(with: .standby).map { ($0.id, $0) }) { first, _ in first }
             groups = ServiceGroups(snapshot)
         }
 
@@ -51,11 +51,11 @@ struct NetworkEndpoints: Sendable {
     private let dependent: Set<String>
 
     /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
-    init(_ snapshot: Snapshot, services: [Service], after former: NetworkEndpoints?) {
+    init(_ snapshot: Snapshot, after former: NetworkEndpoints?) {
         var hosts = former?.hosts ?? Projection { Host($0) }
         hosts.follow(snapshot)
         self.hosts = hosts
-        let serving = Serving(snapshot, services: services)
+        let serving = Serving(snapshot)
         dependent = serving.serviceIDs
         // Their endpoints may be others though their tasks are the same.
         let doubtful = dependent.union(former?.dependent ?? [])

@@ -8,9 +8,16 @@ struct SharedNetworks: Sendable {
     /// One network, shared by all plans and nodes between which it did not change.
     final class Entry: Sendable {
         let content: Content
+        /// All endpoints, which are encoded once for all nodes.
+        let packed: Shared<PackedEndpoints>
+        private let knownDigests = Mutex<EndpointDigests?>(nil)
         /// Revision of the last change that nodes hear of at once.
         let urgent: UInt64
         fileprivate let source: Source
+        /// The nodes that were added by the last change, if it did nothing else.
+        let newcomers: [String]?
+        /// Revision of the last change by which a node has left the network or moved.
+        let lastDeparture: UInt64
         /// Revision of the last change of the content.
         private let revision: UInt64
         /// By the revision of an earlier entry: thousands of nodes ask for the same.
@@ -21,20 +28,42 @@ struct SharedNetworks: Sendable {
             /// Of what is the same on all nodes; nil for none.
             let changes: OverlayNetworkChanges?
             let hasSamePeers: Bool
+            /// The endpoints of `changes`.
+            let packed: Shared<PackedEndpoints>
+
+            static let none = Difference(changes: nil, hasSamePeers: true)
+
+            init(changes: OverlayNetworkChanges?, hasSamePeers: Bool) {
+                (self.changes, self.hasSamePeers) = (changes, hasSamePeers)
+                packed = Shared(wrappedValue: PackedEndpoints(changes?.endpoints ?? []))
+            }
         }
 
-        fileprivate init(_ content: Content, revision: UInt64, urgent: UInt64, source: Source) {
+        fileprivate init(_ content: Content, revision: UInt64, urgent: UInt64, source: Source, after former: Entry?) {
+            let added = former.flatMap { content.peers(addedTo: $0.content) }
+            lastDeparture = added == nil ? revision : former?.lastDeparture ?? revision
+            newcomers = content.network == former?.content.network ? added : nil
             (self.content, self.revision, self.urgent, self.source) = (content, revision, urgent, source)
+            packed = Shared(wrappedValue: PackedEndpoints(content.network.endpoints))
+        }
+
+        var digests: EndpointDigests {
+            knownDigests.withLock { known in
+                let digests = known ?? EndpointDigests(content.network.endpoints)
+                known = digests
+                return digests
+            }
         }
 
         /// The same content, found again from another source.
         fileprivate func confirmed(by source: Source) -> Entry {
-            source == self.source ? self : Entry(content, revision: revision, urgent: urgent, source: source)
+            source == self.source
+                ? self : Entry(content, revision: revision, urgent: urgent, source: source, after: self)
         }
 
         /// - Parameter old: of the same network.
         func difference(from old: Entry) -> Difference {
-            if old === self { return Difference(changes: nil, hasSamePeers: true) }
+            if old === self { return .none }
             if let known = differences.withLock({ $0[old.revision] }) { return known }
             let difference = Difference(
                 changes: OverlayNetworkChanges(from: old.content.network, to: content.network),
@@ -74,6 +103,14 @@ struct SharedNetworks: Sendable {
             return hasTasks ? others : min(others, network.isIngress ? Self.acquaintances : 0)
         }
 
+        /// The IDs of the new peers; nil if one of the former ones has left or moved.
+        fileprivate func peers(addedTo former: Content) -> [String]? {
+            if peers == former.peers { return [] }
+            var (rest, added) = (former.peers[...], [String]())
+            for peer in peers { if rest.first == peer { rest.removeFirst() } else { added.append(peer.nodeID) } }
+            return rest.isEmpty ? added : nil
+        }
+
         private func position(after nodeID: String) -> Int {
             var (low, high) = (0, peers.count)
             while low < high {
@@ -84,7 +121,7 @@ struct SharedNetworks: Sendable {
         }
 
         /// The next ones in the order of ids, and from the first on behind the last, so that most nodes that join change nothing.
-        private func acquaintances(of nodeID: String) -> [NodePeer] {
+        func acquaintances(of nodeID: String) -> [NodePeer] {
             let low = position(after: nodeID)
             let next = peers[low...].prefix(Self.acquaintances)
             let first = peers[..<low].prefix(Self.acquaintances - next.count)
@@ -110,8 +147,10 @@ struct SharedNetworks: Sendable {
     private var entries: [String: Entry] = [:]
 
     /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
-    init(_ snapshot: Snapshot, endpoints: NetworkEndpoints, services: [Service], after former: SharedNetworks?) {
-        let services = Self.virtualServices(services)
+    init(
+        _ snapshot: Snapshot, endpoints: NetworkEndpoints, services: [String: [VirtualService]],
+        after former: SharedNetworks?
+    ) {
         let revision = snapshot.revision
         for network in snapshot.all(Network.self) {
             let old = former?.entries[network.id]
@@ -131,7 +170,8 @@ struct SharedNetworks: Sendable {
             } else {
                 changed.insert(network.id)
                 let urgent = old.flatMap { Self.mayWait(from: $0.content, to: content) ? $0.urgent : nil }
-                entries[network.id] = Entry(content, revision: revision, urgent: urgent ?? revision, source: source)
+                entries[network.id] = Entry(
+                    content, revision: revision, urgent: urgent ?? revision, source: source, after: old)
             }
         }
         let gone = Set((former?.entries ?? [:]).keys).subtracting(entries.keys)
@@ -196,26 +236,6 @@ struct SharedNetworks: Sendable {
         return nodes.compactMap { address, node in
             node.description.tunnelEnd.map { EncryptedPeer(nodeID: node.id, address: address, end: $0) }
         }.sorted { $0.nodeID < $1.nodeID }
-    }
-
-    /// By network id, sorted by service id.
-    private static func virtualServices(_ services: [Service]) -> [String: [VirtualService]] {
-        var found: [String: [VirtualService]] = [:]
-        for service in services {
-            var seen: Set<String> = []
-            for config in service.spec.attachedNetworks {
-                let networkID = config.target
-                guard seen.insert(networkID).inserted else { continue }
-                let address = service.endpoint.virtualIPs?.first { $0.networkID == networkID }
-                    .flatMap { IPv4Prefix($0.address)?.address }
-                if service.spec.isVirtual, address == nil { continue }
-                found[networkID, default: []].append(
-                    VirtualService(
-                        id: service.id, name: service.spec.name ?? service.id, aliases: config.aliases ?? [],
-                        address: address, stack: service.spec.labels?[VirtualService.stackLabel]))
-            }
-        }
-        return found
     }
 
     /// Whether nodes may hear of the change a little later, together with others. More capacity for a service that has some

@@ -11,7 +11,7 @@ struct ServiceValidation: Sendable {
 
     enum Limits {
         static let nameBytes = 63
-        static let specBytes = 2 << 20
+
         /// Of one variable or argument: what execve(2) takes, its end included (MAX_ARG_STRLEN).
         static let argumentBytes = 128 << 10
         static let replicas: UInt64 = 100_000

@@ -69,15 +69,22 @@ public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public static let history = DispatchFeatures(rawValue: 1 << 31)
     /// An agent answers the steps of `clusterctl doctor`. They came in the same release as `history`, and share its bit.
     public static let diagnosis = history
+    /// An agent renders secrets and configs that are templates. This shares the bit too.
+    public static let templates = history
+    /// An agent stores content with sha512 digests. This shares the bit too.
+    public static let sha512 = history
 
     /// An agent enforces `NetworkState.policies`, and answers `UnlistedConnection.nodePath`. One whose kernel cannot leaves it out.
     public static let policies = DispatchFeatures(rawValue: 1 << 12)
+
+    /// An agent takes `OverlayNetworkChanges.packedEndpoints`.
+    public static let packedEndpoints = DispatchFeatures(rawValue: 1 << 6)
 
     /// All that this version takes on every host.
     public static let current: DispatchFeatures = [
         .networkChanges, .logBatches, .notices, .hostShutdown, .containerCalls, .images, .attachments, .discovery,
         .groups, .registry, .usage, .localPorts, .volumeParts, .containerNames, .noNetwork,
         .devices, .encryption, .namedRights, .ipv6, .volumes, .imageVersions, .plannedStop, .routes, .volumeOrders,
-        .builds, .imageMounts, .history, .policies,
+        .builds, .imageMounts, .history, .policies, .packedEndpoints,
     ]
 }

@@ -137,6 +137,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var isStopping: Bool?
     /// True if the node runs a proxy, which it stops only when it is told so.
     public var runsProxy: Bool?
+    /// The endpoints that the node has, by network ID. In the first registration of a connection.
+    public var endpoints: [String: EndpointDigests]?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,
@@ -219,6 +221,8 @@ public struct AssignmentSet: Codable, Sendable, Equatable {
     public var files: [String]?
     /// Ids of further tasks of the node, which come in the next messages. For agents that take `.networkChanges`.
     public var laterTasks: [String]?
+    /// The groups of `Registration.endpoints` that are current and left out of `networkState`, by network ID.
+    public var keptEndpoints: [String: UInt64]?
 
     public init(
         sequence: UInt64, tasks: [ClusterTask], networkState: NetworkState, files: [String] = [],
@@ -237,7 +241,11 @@ public struct AssignedFile: Codable, Sendable, Equatable {
     public var id: String
     public var content: Base64Bytes
 
-    public init(id: String, content: Base64Bytes) {
+    /// True for a `FileTemplate`. Only agents that take `.templates` get tasks with one.
+    public var isTemplate: Bool?
+
+    public init(id: String, content: Base64Bytes, isTemplate: Bool = false) {
+        self.isTemplate = isTemplate ? true : nil
         self.id = id
         self.content = content
     }

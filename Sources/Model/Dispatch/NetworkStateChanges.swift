@@ -32,6 +32,8 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
     public var settings: OverlayNetwork?
     /// New endpoints, and those of which more than `isReady` changed.
     @Shared public var endpoints: [Endpoint]
+    /// In place of `endpoints`, for agents that take `.packedEndpoints`.
+    public var packedEndpoints: Shared<PackedEndpoints>?
     /// Endpoints that became ready and did not change otherwise.
     public var ready: [String]
     /// Endpoints that are no longer ready and did not change otherwise.

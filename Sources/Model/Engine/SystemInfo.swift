@@ -47,6 +47,8 @@ public struct SystemInfo: Codable, Sendable, Equatable {
     public var liveRestoreEnabled: Bool?
     public var experimentalBuild: Bool?
     public var labels: [String]?
+    /// The name under which clients keep their login at the default registry.
+    public var indexServer: String?
     /// `name=seccomp,profile=builtin`
     public var securityOptions: [String]?
     /// Where vendors describe devices by the Container Device Interface.
@@ -130,6 +132,7 @@ public struct SystemInfo: Codable, Sendable, Equatable {
         case liveRestoreEnabled = "LiveRestoreEnabled"
         case experimentalBuild = "ExperimentalBuild"
         case labels = "Labels"
+        case indexServer = "IndexServerAddress"
         case securityOptions = "SecurityOptions"
         case deviceDirectories = "CDISpecDirs"
         case discoveredDevices = "DiscoveredDevices"

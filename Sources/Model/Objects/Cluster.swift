@@ -15,6 +15,8 @@ public struct Cluster: SpecifiedObject {
     public var rootRotationInProgress = false
     /// Nil for the defaults. It is not in `spec`, from which Docker's clients would drop it. An extra field.
     public var networkPolicy: PolicySettings?
+    /// Nil until a client of Consul changes it. An extra field.
+    public var autopilot: AutopilotSettings?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
 
@@ -45,6 +47,7 @@ public struct Cluster: SpecifiedObject {
         case rootRotationInProgress = "RootRotationInProgress"
         case specBase = "SpecBase"
         case networkPolicy = "NetworkPolicy"
+        case autopilot = "Autopilot"
     }
 }
 

@@ -78,8 +78,20 @@ public struct FileSpec: Codable, Sendable, Equatable {
     public var name: String
     public var labels: [String: String]?
     public var data: Base64Bytes?
+    /// Set if the data is a template, which each task's node renders: see `FileTemplate`.
+    public var templating: Templating?
 
-    public init(name: String, labels: [String: String]? = nil, data: [UInt8]? = nil) {
+    /// The language of a template.
+    public struct Templating: Codable, Sendable, Equatable {
+        public var name: String?
+
+        enum CodingKeys: String, CodingKey {
+            case name = "Name"
+        }
+    }
+
+    public init(name: String, labels: [String: String]? = nil, data: [UInt8]? = nil, templateDriver: String? = nil) {
+        templating = templateDriver.map { Templating(name: $0) }
         self.name = name
         self.labels = labels
         self.data = data.map(Base64Bytes.init)
@@ -89,5 +101,6 @@ public struct FileSpec: Codable, Sendable, Equatable {
         case name = "Name"
         case labels = "Labels"
         case data = "Data"
+        case templating = "Templating"
     }
 }

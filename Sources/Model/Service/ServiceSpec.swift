@@ -2,6 +2,9 @@ public import Platform
 
 /// The users' settings of a service (Engine API `ServiceSpec`). Absent fields mean the defaults.
 public struct ServiceSpec: Codable, Sendable, Equatable {
+    /// The most bytes of JSON in a request.
+    public static let byteLimit = 2 << 20
+
     public var name: String?
     public var labels: [String: String]?
     @Indirect public var taskTemplate: TaskSpec

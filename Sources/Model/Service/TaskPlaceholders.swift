@@ -1,4 +1,5 @@
 import Platform
+import Templates
 
 /// Values for `{{.Task.Slot}}` and the like in a service's environment, host name and mounts.
 ///
@@ -33,6 +34,20 @@ public struct TaskPlaceholders: Sendable {
             let values = resources.map { $0.named?.value ?? "\($0.count)" }
             return "DOCKER_RESOURCE_\(kind.uppercased())=\(values.joined(separator: ","))"
         }
+    }
+
+    /// The same values as the fields of a Go template.
+    var fields: TemplateValue {
+        func record(_ path: String, _ names: [String], with more: [String: TemplateValue] = [:]) -> TemplateValue {
+            .record(more.merging(names.map { ($0, TemplateValue.text(values["\(path).\($0)"] ?? "")) }) { $1 })
+        }
+        return .record([
+            "Service": record(
+                ".Service", ["ID", "Name"], with: ["Labels": .map(labels.mapValues(TemplateValue.text))]),
+            "Node": record(
+                ".Node", ["ID", "Hostname"], with: ["Platform": record(".Node.Platform", ["OS", "Architecture"])]),
+            "Task": record(".Task", ["ID", "Name", "Slot"]),
+        ])
     }
 
     /// A host name or a path with its placeholders replaced.

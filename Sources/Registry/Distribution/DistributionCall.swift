@@ -55,9 +55,9 @@ struct DistributionCall: Sendable, Equatable {
         self.name = name
         switch rest.dropLast().last {
         case "manifests": subject = .manifest(reference)
-        case "blobs" where ContentDigest(reference) != nil: subject = .blob(reference)
+        case "blobs": subject = .blob(reference)
         case "tags" where reference == "list": subject = .tags
-        case "referrers" where ContentDigest(reference) != nil: subject = .referrers(reference)
+        case "referrers": subject = .referrers(reference)
         default: return nil
         }
     }

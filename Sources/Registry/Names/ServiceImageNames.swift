@@ -9,8 +9,6 @@ import Platform
 /// which has the user's credentials and knows its own images before the leader does.
 package struct ServiceImageNames: Sendable {
     private enum Limits {
-        /// Of a service, as the leader takes it.
-        static let specBytes = 2 << 20
         /// How long a registry may take to say what a name means: where a node has the image, and where none has.
         static let registry: Duration = .seconds(4)
         static let onlyRegistry: Duration = .seconds(10)
@@ -154,7 +152,7 @@ package struct ServiceImageNames: Sendable {
         var request = given
         request.headers[PinnedImage.field] = nil
         guard await takesDigests() else { return (request, nil) }
-        let body = try await given.body.collect(upTo: Limits.specBytes)
+        let body = try await given.body.collect(upTo: ServiceSpec.byteLimit)
         request.body = HTTPBody(body)
         guard let spec = try? HTTPJSON.decode(Spec.self, from: body), let name = spec.task?.container?.image,
             let reference = try? ImageReference(name)
@@ -216,8 +214,8 @@ package struct ServiceImageNames: Sendable {
             choice.isForced = spec.task?.forceUpdate ?? 0 != service.spec.taskTemplate.forceUpdate ?? 0
         }
         choice.isBuiltByStack = spec.labels?[PinnedImage.builtLabel] != nil
-        // An older leader ignores the parameter and lists all services.
-        let services: [Service] = await ask("/services", [("image", name)]) ?? []
+        // An older leader ignores the parameters and lists all services.
+        let services: [Service] = await ask("/services", [("image", name), ("latest", "1")]) ?? []
         let others = services.filter { $0.id != service?.id && image($0).familiarName == name }
         choice.others = others.sorted { $0.updatedAt > $1.updatedAt }.compactMap { image($0).digest }
         choice.isBuiltForOthers = others.contains { $0.spec.labels?[PinnedImage.builtLabel] != nil }

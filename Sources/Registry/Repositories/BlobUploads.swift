@@ -81,12 +81,13 @@ final class BlobUploads: Sendable {
     /// Uploads that are not finished.
     var count: Int { state.withLock { $0.uploads.count } }
 
-    func begin(in repository: String) async throws -> Place {
+    /// - Parameter nodeID: ends the ID of the upload, so that other managers find it.
+    func begin(in repository: String, on nodeID: String? = nil) async throws -> Place {
         let (content, limit) = (images.content, images.uploadLimit)
         let writer = try await runOnThread(named: "blob-upload") {
             try content.makeWriter(limit: limit, subject: "the blob")
         }
-        let id = Identifier.randomHex(bytes: 16)
+        let id = Identifier.randomHex(bytes: 16) + (nodeID.map { "-" + $0 } ?? "")
         let (isFull, isWatched) = state.withLock { state in
             guard state.uploads.count < limits.uploads else { return (true, true) }
             state.uploads[id] = Upload(repository: repository, writer: writer, time: time)
@@ -139,7 +140,7 @@ final class BlobUploads: Sendable {
         let (images, limits) = (images, limits)
         try await images.receiving {
             try await runOnThread(named: "blob-upload") {
-                let blob = try upload.writer.finish()
+                let blob = try upload.writer.finish(as: digest.algorithm)
                 guard blob.digest == digest else {
                     throw RepositoryError(
                         .badRequest, .digestInvalid,

@@ -21,8 +21,8 @@ package struct ClusterRepositories: RepositoryIndex {
 
     private struct Refusal: Decodable { let message: String }
 
-    /// A manager's copy of the replicated state, and whether that manager leads.
-    package typealias Replica = (store: Store, isLeading: Bool)
+    /// A manager's copy of the replicated state, whether that manager leads, and its ID.
+    package typealias Replica = (store: Store, isLeading: Bool, nodeID: String)
 
     let images: ClusterImages
     private let findReplica: @Sendable () async -> Replica?
@@ -109,6 +109,17 @@ package struct ClusterRepositories: RepositoryIndex {
     // MARK: Writing
 
     func put(_ manifest: ManifestSummary, as tag: String?, in repository: String) async throws {
+        // Nodes of earlier versions could not copy the content.
+        if ([manifest.digest] + manifest.manifests + manifest.blobs.map(\.digest)).contains(where: {
+            ContentDigest($0)?.algorithm == .sha512
+        }),
+            let old = try await snapshot().all(
+                Node.self, where: { $0.status.state != .down && $0.features?.contains(.sha512) != true }
+            ).first
+        {
+            throw RepositoryError(
+                .badRequest, .unsupported, "sha512 digests need a newer clusterd on \(old.description.hostname)")
+        }
         _ = try await change(.put(manifest, repository: repository, tag: tag))
         images.changed()
     }
@@ -154,7 +165,7 @@ package struct ClusterRepositories: RepositoryIndex {
         return try await response.decode(RepositoryState.self)
     }
 
-    private func replica() async throws -> Replica {
+    func replica() async throws -> Replica {
         guard let replica = await findReplica() else {
             throw HTTPError(
                 .serviceUnavailable, "this node is not a manager, or it is locked. Use the registry of a manager")

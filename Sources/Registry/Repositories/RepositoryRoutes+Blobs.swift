@@ -6,10 +6,13 @@ import Platform
 /// Blobs, and their uploads.
 extension RepositoryRoutes {
     func blob(_ text: String, in repository: String, _ request: HTTPRequest) async throws -> HTTPResponse {
-        guard let digest = ContentDigest(text) else { throw Self.noBlob(text) }
+        let digest = try Self.digest(text)
         if !uploads.has(digest) {
             guard let owner = try await index.owner(ofBlob: text), let manifest = ContentDigest(owner.manifest.digest)
-            else { throw Self.noBlob(text) }
+            else {
+                guard let uploaded = await others?.find(digest) else { throw Self.noBlob(text) }
+                return try await uploaded.read(digest, request)
+            }
             if request.method == .head {
                 return HTTPResponse(
                     headers: [
@@ -27,6 +30,7 @@ extension RepositoryRoutes {
     }
 
     func upload(_ id: String?, in repository: String, _ request: HTTPRequest) async throws -> HTTPResponse {
+        if let id, let response = try await others?.forward(request, ofUpload: id) { return response }
         switch (id, request.method) {
         case (nil, .post): return try await begin(in: repository, request)
         case (let id?, .get):
@@ -51,7 +55,7 @@ extension RepositoryRoutes {
             let owner = isKnown ? nil : try await index.owner(ofBlob: text)
             if isKnown || owner != nil { return Self.created(digest, repository) }
         }
-        let place = try await uploads.begin(in: repository)
+        let place = try await uploads.begin(in: repository, on: others?.ownID)
         guard request.query["digest"] != nil else { return Self.answer(.accepted, place, repository) }
         do { return try await finish(place.id, in: repository, request) } catch {
             // The client does not know its ID, so it cannot go on with it.
@@ -61,10 +65,7 @@ extension RepositoryRoutes {
     }
 
     private func finish(_ id: String, in repository: String, _ request: HTTPRequest) async throws -> HTTPResponse {
-        guard let digest = request.query["digest"].flatMap({ ContentDigest($0) }) else {
-            throw RepositoryError(
-                .badRequest, .digestInvalid, "the query parameter 'digest' must be sha256: and 64 hexadecimal digits")
-        }
+        let digest = try Self.digest(request.query["digest"] ?? "")
         _ = try await uploads.append(request.body, to: id, in: repository, from: try Self.start(of: request))
         try await uploads.finish(id, in: repository, as: digest)
         return Self.created(digest, repository)

@@ -15,6 +15,8 @@ package struct RepositoryRoutes: Sendable {
     let images: ImageStore
     let index: any RepositoryIndex
     let uploads: BlobUploads
+    /// Nil for a registry on a single node.
+    let others: OtherManagers?
     private let downloads: SharedDownloads
     private let source: Source
 
@@ -22,18 +24,20 @@ package struct RepositoryRoutes: Sendable {
     package init(_ repositories: ClusterRepositories) {
         let (engine, nodes) = (repositories.images.engine, repositories.images.nodes)
         self.init(
-            images: engine.images, downloads: engine.registries.downloads, index: repositories, time: engine.time
+            images: engine.images, downloads: engine.registries.downloads, index: repositories, time: engine.time,
+            uploads: repositories.images.uploads, others: OtherManagers(repositories: repositories)
         ) { NodeImageSource($0, through: nodes, time: engine.time) }
     }
 
     /// - Parameter downloads: those of the whole node.
     init(
         images: ImageStore, downloads: SharedDownloads, index: any RepositoryIndex, time: any TimeSource,
-        source: @escaping Source
+        uploads: BlobUploads? = nil, others: OtherManagers? = nil, source: @escaping Source
     ) {
         self.images = images
         self.downloads = downloads
-        uploads = BlobUploads(images, time: time)
+        self.uploads = uploads ?? BlobUploads(images, time: time)
+        self.others = others
         self.index = index
         self.source = source
     }
@@ -51,11 +55,27 @@ package struct RepositoryRoutes: Sendable {
         return response
     }
 
+    /// Answers a request that another manager has forwarded, because its upload began here. Nil for other requests.
+    package func respond(toManager request: HTTPRequest) async throws -> HTTPResponse? {
+        guard let path = request.path.after(bytes: OtherManagers.uploadsPath).map(String.init) else { return nil }
+        guard case .upload(.some)? = DistributionCall(path)?.subject,
+            await others?.contains(request.peer.nodeID) == true
+        else {
+            throw HTTPError(.forbidden, "only managers forward uploads")
+        }
+        return await respond(to: request.moved(to: path))
+    }
+
     private func answer(_ request: HTTPRequest) async throws -> HTTPResponse {
         guard let call = DistributionCall(request.path) else {
             throw RepositoryError(.notFound, .unsupported, "page not found")
         }
         if !call.name.isEmpty { try Self.check(call.name) }
+        switch call.subject {
+        case .blob(let text), .referrers(let text): _ = try Self.digest(text)
+        case .manifest(let text) where text.contains(byte: ":"): _ = try Self.digest(text)
+        default: break
+        }
         switch (call.subject, request.method) {
         case (.version, .get), (.version, .head):
             return HTTPResponse(headers: ["Content-Type": "application/json"], body: HTTPBody("{}"))
@@ -88,6 +108,13 @@ package struct RepositoryRoutes: Sendable {
         else { throw RepositoryError(.badRequest, .nameInvalid, "invalid repository name: \(repository.prefix(200))") }
     }
 
+    static func digest(_ text: String) throws -> ContentDigest {
+        if let digest = ContentDigest(text) { return digest }
+        throw RepositoryError(
+            .badRequest, .digestInvalid,
+            "invalid digest '\(text.prefix(140))': it must be sha256: with 64 hexadecimal digits, or sha512: with 128")
+    }
+
     static func unknown(_ reference: String, _ repository: String) -> RepositoryError {
         RepositoryError(.notFound, .manifestUnknown, "manifest unknown: \(repository) has no \(reference.prefix(200))")
     }
@@ -110,9 +137,10 @@ package struct RepositoryRoutes: Sendable {
         _ reference: String, in repository: String, _ request: HTTPRequest
     ) async throws -> HTTPResponse {
         let bytes = try await request.body.collect(upTo: StoredManifest.byteLimit)
-        let manifest = try ManifestSummary(bytes, mediaType: request.headers["Content-Type"])
+        var manifest = try ManifestSummary(bytes, mediaType: request.headers["Content-Type"])
         var tag: String?
         if let digest = ContentDigest(reference) {
+            manifest.digest = ContentDigest(of: bytes, by: digest.algorithm).description
             guard manifest.digest == digest.description else {
                 throw RepositoryError(
                     .badRequest, .digestInvalid, "the manifest's digest is \(manifest.digest), not \(digest)")
@@ -127,8 +155,8 @@ package struct RepositoryRoutes: Sendable {
         }
         guard let digest = ContentDigest(manifest.digest) else { throw Self.unknown(reference, repository) }
         let (content, copy) = (images.content, try copy(of: repository))
-        try await images.receiving {
-            _ = try await runOnThread(named: "manifest") { try content.write(bytes) }
+        try await images.receiving { [manifest, tag] in
+            _ = try await runOnThread(named: "manifest") { try content.write(bytes, as: digest.algorithm) }
             try await copy.hold(digest)
             try await index.put(manifest, as: tag, in: repository)
         }
@@ -143,13 +171,16 @@ package struct RepositoryRoutes: Sendable {
     /// Brings what this node lacks from those that have it.
     func copy(of repository: String) throws -> ContentCopy {
         let name = try ImageReference(repository)
-        let (index, source) = (index, source)
+        let (index, source, others) = (index, source, others)
         return ContentCopy(name, into: images, sharing: downloads) { content, manifest in
             if content == manifest { return source(name.with(digest: manifest)) }
             // The manifest may be new, and its layers those of others.
             guard let owner = try await index.owner(ofBlob: content.description)?.manifest,
                 let digest = ContentDigest(owner.digest)
-            else { throw RepositoryError(.badRequest, .manifestBlobUnknown, "blob unknown to registry: \(content)") }
+            else {
+                if let uploaded = await others?.find(content) { return uploaded }
+                throw RepositoryError(.badRequest, .manifestBlobUnknown, "blob unknown to registry: \(content)")
+            }
             return source(name.with(digest: digest))
         }
     }

@@ -60,6 +60,7 @@ package struct ImageRelay: Sendable {
         }
         switch (call.subject, request.method) {
         case (.manifest(let reference), .get): return try await manifest(reference, of: call.name, for: nodeID)
+        case (.blob(let text), _) where ContentDigest(text) == nil: throw Self.noSuchPage
         case (.blob(let digest), .get): return try await blob(digest, of: call.name, request, for: nodeID)
         case (.blob(let digest), .put), (.blob(let digest), .delete):
             if let closed = request.query["closed"] { closedPorts.note(closed) }

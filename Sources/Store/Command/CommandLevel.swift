@@ -55,6 +55,10 @@ public enum CommandLevel {
     public static let sessions = 13
     /// The level from which managers know network policies, and the runtimes and user namespaces of services and tokens.
     public static let isolation = 13
+    /// The level from which managers know templates in secrets and configs.
+    public static let templates = 13
+    /// The level from which managers keep the settings of Consul's autopilot.
+    public static let autopilot = 13
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -1,3 +1,5 @@
+import Templates
+
 /// How results are printed.
 enum OutputFormat: Sendable {
     case table

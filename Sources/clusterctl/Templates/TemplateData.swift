@@ -2,6 +2,7 @@ import APIClient
 import HTTP
 import Platform
 import Synchronization
+import Templates
 
 /// The data of templates, kept up to date in the background.
 final class TemplateData: Sendable {

@@ -1,26 +1,29 @@
 import Platform
+import Templates
 
 extension TemplateFunction {
     /// Functions that read the cluster, by the names and arguments of consul-template.
     static let clusterFunctions: [String: TemplateFunction] = [
-        "key": TemplateFunction(1...1, "a key") { (arguments, reads) throws(TemplateProblem) -> TemplateValue in
+        "key": TemplateFunction(1...1, "a key", reading: TemplateReads.self) {
+            (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             let key = try arguments[0].text()
             guard let value = reads.value(of: .key(key)) else { return .text("") }
             // Rendered only once it exists.
             if value == .null { reads.require(key) }
             return value
         },
-        "keyOrDefault": TemplateFunction(2...2, "a key and a value") {
+        "keyOrDefault": TemplateFunction(2...2, "a key and a value", reading: TemplateReads.self) {
             (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             guard let value = reads.value(of: .key(try arguments[0].text())), value != .null else {
                 return arguments[1]
             }
             return value
         },
-        "keyExists": TemplateFunction(1...1, "a key") { (arguments, reads) throws(TemplateProblem) -> TemplateValue in
+        "keyExists": TemplateFunction(1...1, "a key", reading: TemplateReads.self) {
+            (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             .truth((reads.value(of: .key(try arguments[0].text())) ?? .null) != .null)
         },
-        "ls": TemplateFunction(1...1, "the beginning of keys") {
+        "ls": TemplateFunction(1...1, "the beginning of keys", reading: TemplateReads.self) {
             (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             guard case .list(let entries) = reads.value(of: .keys(try folder(arguments[0]))) else { return .list([]) }
             return .list(
@@ -29,11 +32,11 @@ extension TemplateFunction {
                     return !name.contains(byte: "/")
                 })
         },
-        "tree": TemplateFunction(1...1, "the beginning of keys") {
+        "tree": TemplateFunction(1...1, "the beginning of keys", reading: TemplateReads.self) {
             (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             reads.value(of: .keys(try folder(arguments[0]))) ?? .list([])
         },
-        "service": TemplateFunction(1...2, "the name of a service") {
+        "service": TemplateFunction(1...2, "the name of a service", reading: TemplateReads.self) {
             (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             let filter = try arguments.count > 1 ? "|" + arguments[1].text() : ""
             let (source, states) = try service(try arguments[0].text() + filter)
@@ -47,9 +50,13 @@ extension TemplateFunction {
                     return states.contains(state)
                 })
         },
-        "services": TemplateFunction(0...0, "no argument") { (_, reads) in reads.value(of: .services) ?? .list([]) },
-        "nodes": TemplateFunction(0...0, "no argument") { (_, reads) in reads.value(of: .nodes) ?? .list([]) },
-        "env": TemplateFunction(1...1, "the name of a variable") {
+        "services": TemplateFunction(0...0, "no argument", reading: TemplateReads.self) { (_, reads) in
+            reads.value(of: .services) ?? .list([])
+        },
+        "nodes": TemplateFunction(0...0, "no argument", reading: TemplateReads.self) { (_, reads) in
+            reads.value(of: .nodes) ?? .list([])
+        },
+        "env": TemplateFunction(1...1, "the name of a variable", reading: TemplateReads.self) {
             (arguments, reads) throws(TemplateProblem) -> TemplateValue in
             .text(reads.environment[try arguments[0].text()] ?? "")
         },
@@ -84,4 +91,11 @@ extension TemplateFunction {
             String(name), tag: tag.map(String.init), datacenter: datacenter.map(String.init), isPassing: states == nil)
         return (source, states)
     }
+}
+
+extension TemplateDialect {
+    /// A file for `clusterctl template`, as in consul-template. It can read keys and services.
+    static let file = TemplateDialect(
+        functions: TemplateFunction.valueFunctions.merging(TemplateFunction.clusterFunctions) { $1 },
+        outputBytes: TextTemplate.Limits.output, work: nil)
 }

@@ -1,5 +1,6 @@
 import APIClient
 import Platform
+import Templates
 
 /// Something of the cluster that a template reads.
 enum TemplateSource: Sendable, Hashable, CustomStringConvertible {

@@ -1,6 +1,7 @@
 import APIClient
 import Glibc
 import Platform
+import Templates
 
 /// `SOURCE:TARGET:COMMAND`: a template, the file that it becomes, and what makes others read that anew.
 struct TemplateTarget: Sendable {
@@ -24,7 +25,7 @@ struct TemplateTarget: Sendable {
     /// - Throws: `Failure` that names the file, and the place in it.
     func template() throws(Failure) -> TextTemplate {
         do {
-            return try TextTemplate(SavedText(Files.read(source, limit: TextTemplate.Limits.source)).text)
+            return try TextTemplate(SavedText(Files.read(source, limit: TextTemplate.Limits.source)).text, .file)
         } catch let error as SystemError {
             throw Failure("\(source): \(error.reason)")
         } catch {

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Templates
 import Testing
 
 @testable import APIClient

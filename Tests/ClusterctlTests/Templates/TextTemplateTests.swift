@@ -1,6 +1,7 @@
 import TestSupport
 import Testing
 
+@testable import Templates
 @testable import clusterctl
 
 @Suite struct TextTemplateTests {
@@ -28,7 +29,7 @@ import Testing
     }
 
     private func render(_ text: String) throws -> String? {
-        try TextTemplate(text).render(TemplateReads(Self.known, environment: ["HOME": "/root"]))
+        try TextTemplate(text, .file).render(TemplateReads(Self.known, environment: ["HOME": "/root"]))
     }
 
     @Test(
@@ -105,10 +106,10 @@ import Testing
         let text =
             #"{{ index (ls "a") 0 }}{{ range service "v1.web@dc1|any" }}{{ end }}{{ nodes }}{{ key "b" | parseInt }}"#
         let reads = TemplateReads([:], environment: [:])
-        #expect(try TextTemplate(text).render(reads) == nil)
+        #expect(try TextTemplate(text, .file).render(reads) == nil)
         #expect(reads.used.contains(.keys("a/")))
         let other = TemplateReads([.keys("a/"): .list([.record(["Key": .text("x")])])], environment: [:])
-        #expect(try TextTemplate(text).render(other) == nil)
+        #expect(try TextTemplate(text, .file).render(other) == nil)
         #expect(
             other.used == [
                 .keys("a/"), .service("web", tag: "v1", datacenter: "dc1", isPassing: false), .nodes, .key("b"),

@@ -20,7 +20,7 @@ struct UnsupportedSettingsTests {
 
     @Test(arguments: [
         ("attach: false", "attach"), ("build: {context: ., additional_contexts: {a: b}}", "build.additional_contexts"),
-        ("build: {context: ., cache_from: [a]}", "build.cache_from"),
+        ("build: {context: ., cache_to: [a]}", "build.cache_to"),
         ("build: {context: ., cache_to: [a]}", "build.cache_to"),
         ("build: {context: ., entitlements: [a]}", "build.entitlements"),
         ("build: {context: ., isolation: a}", "build.isolation"),
@@ -78,7 +78,7 @@ struct UnsupportedSettingsTests {
         ("networks: {front: {enable_ipv4: false}}", "enable_ipv4"),
         ("networks: {front: {driver: macvlan}}", "driver"),
         ("networks: {front: {ipam: {options: {a: b}}}}", "ipam.options"),
-        ("secrets: {key: {content: x, template_driver: golang}}", "template_driver"),
+        ("secrets: {key: {content: x, driver: vault}}", "driver"),
         ("secrets: {key: {content: x, driver_opts: {a: b}}}", "driver_opts"), ("models: {llm: {model: a}}", "models"),
     ])
     func settingOutsideOfServicesIsReportedWithItsLine(setting: String, key: String) throws {

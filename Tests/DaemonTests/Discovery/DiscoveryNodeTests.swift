@@ -21,7 +21,7 @@ import Testing
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop)
         #expect(try await Self.answer(node).hasPrefix("No cluster leader: this node is starting"))
-        node.hasStarted()
+        node.setStarting(false)
         #expect(try await Self.answer(node).hasPrefix("No cluster leader: this node is not in a cluster"))
         node.setLocked(true)
         #expect(try await Self.answer(node).contains("unlock"))
@@ -58,7 +58,7 @@ import Testing
         defer { loop.stop() }
         let node = DiscoveryNode(loop: loop, name: "alone")
         await #expect(throws: HTTPError.self) { try await node.writer.write([.put(.node(node.ownNode))]) }
-        node.hasStarted()
+        node.setStarting(false)
         let service = CatalogService(
             node: "alone", id: "db", name: "db", tags: ["Main"], address: "192.0.2.7", port: 5432)
         try await node.writer.write([.put(.service(service))])

@@ -39,7 +39,7 @@ struct WorkerDiscoveryTests {
             let node = DiscoveryNode(loop: manager.loops.discovery)
             let links = ClusterLinks(CurrentCredentials(joined.credentials), loop: manager.outside)
             let endpoint = ManagerEndpoint(nodeID: manager.identity.nodeID, address: manager.address)
-            node.hasStarted()
+            node.setStarting(false)
             node.changeWay {
                 ($0.reach, $0.nodeID) = (ManagerReach(links: links) { (endpoint, features) }, joined.id)
             }

@@ -119,12 +119,14 @@ import Testing
                 case .assignments(let set):
                     sequence = set.sequence
                     tasks = Dictionary(uniqueKeysWithValues: set.tasks.map { ($0.id, $0) })
-                    networks = set.networkState
+                    networks = set.completed(from: networks).networkState
                 case .assignmentChanges(let changes):
                     #expect(changes.sequence == sequence + 1)
                     sequence = changes.sequence
                     if let state = changes.networkState { networks = state }
-                    if let changes = changes.networkChanges { networks = try #require(networks.applying(changes)) }
+                    if let changes = changes.unpacked.networkChanges {
+                        networks = try #require(networks.applying(changes))
+                    }
                     for task in changes.updatedTasks { tasks[task.id] = task }
                     for id in changes.removedTasks { tasks[id] = nil }
                 case .files: continue
@@ -137,7 +139,7 @@ import Testing
 
     private func changes(_ messages: [ManagerMessage]?) -> AssignmentChanges? {
         guard case .assignmentChanges(let changes)? = messages?.last else { return nil }
-        return changes
+        return changes.unpacked
     }
 
     /// The release e1f7ec4 knows images by their names and IDs only.
@@ -270,6 +272,43 @@ import Testing
         #expect(agent.networks.networks.first { $0.isIngress }?.nodePeers.count == 3)
     }
 
+    @Test func nodeKeepsItsAcquaintancesUntilANodeLeaves() async throws {
+        let cluster = try await cluster()
+        var (agent, plan) = (Agent("n1"), AssignmentPlan(cluster.snapshot))
+        func peers(among numbers: [Int]) async throws -> [String]? {
+            try await cluster.change(Network.self, "ingressnet") { network in
+                network.nodeAddresses = Dictionary(
+                    uniqueKeysWithValues: numbers.map { ("n\($0)", "10.255.0.\($0 + 1)/16") })
+            }
+            plan = AssignmentPlan(cluster.snapshot, after: plan)
+            try agent.hear(plan)
+            return agent.networks.networks.first { $0.isIngress }?.nodePeers.map(\.nodeID)
+        }
+        for number in 10...60 { try await cluster.addNode("n\(number)", address: "192.0.2.\(number)") }
+        try await cluster.addTask("t9", node: "n2", state: .assigned, addresses: ["ingressnet": "10.255.0.99/16"])
+        let first = try await peers(among: [1] + Array(20...60))
+        #expect(first == (20..<52).map { "n\($0)" })
+        #expect(try await peers(among: [1] + Array(10...60)) == first)
+        #expect(try await peers(among: [1] + Array(10...59)) == (10..<42).map { "n\($0)" })
+    }
+
+    @Test func newLeaderSendsOnlyTheEndpointsThatHaveChanged() async throws {
+        let cluster = try await cluster()
+        try await cluster.addTask("t3", node: "n2", addresses: ["app": "10.1.0.5/24"])
+        var agent = Agent("n1")
+        try agent.hear(AssignmentPlan(cluster.snapshot))
+        try await cluster.change(ClusterTask.self, "t2") { $0.status.state = .running }
+        try await cluster.write { $0.delete(ClusterTask.self, "t3") }
+        agent.delivery = AssignmentDelivery(features: .current, held: agent.networks.endpointDigests)
+        let plan = AssignmentPlan(cluster.snapshot)
+        var sent: [String] = []
+        for case .assignments(let set) in try agent.hear(plan) ?? [] {
+            sent += set.networkState.networks.flatMap(\.endpoints).map(\.taskID)
+        }
+        #expect(sent == ["t2"])
+        #expect(agent.networks == plan.assignment(of: "n1").networks.state)
+    }
+
     // MARK: What was applied
 
     @Test func aStateIsAppliedWhenTheAgentSaysSoOrItIsNoneOfItsBusiness() async throws {
@@ -329,7 +368,7 @@ import Testing
 
     // MARK: All of it together
 
-    @Test(arguments: [DispatchFeatures.current, []], 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: [DispatchFeatures.current, [.networkChanges], []], 1...4 as ClosedRange<UInt64>)
     func whateverHappensAnAgentEndsUpWithItsAssignment(_ features: DispatchFeatures, _ seed: UInt64) async throws {
         let cluster = try await cluster()
         var random = SeededRandom(seed: seed)
@@ -357,6 +396,10 @@ import Testing
             if random.chance(50) { now += .milliseconds(random.below(100)) }
             plan = AssignmentPlan(cluster.snapshot, after: plan)
             for index in agents.indices where random.chance(60) {
+                if random.chance(5) {
+                    agents[index].delivery = AssignmentDelivery(
+                        features: features, held: agents[index].networks.endpointDigests)
+                }
                 agents[index].delivery.resume()
                 try agents[index].hear(plan, at: now)
             }

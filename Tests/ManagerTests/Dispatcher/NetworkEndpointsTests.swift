@@ -74,7 +74,8 @@ import Testing
                 }
                 let networks = plan.assignment(of: id).networks
                 if isWoken, !networks.says(told[index]) {
-                    held[index] = try #require(networks.changes(since: told[index]).flatMap(held[index].applying))
+                    held[index] = try #require(
+                        networks.changes(since: told[index], packs: false).flatMap(held[index].applying))
                     told[index] = networks
                 }
                 let wanted = fresh.assignment(of: id).networks.state.networks

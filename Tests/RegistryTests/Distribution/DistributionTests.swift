@@ -19,8 +19,9 @@ import Testing
         let blob = DistributionCall("/v2/localhost%3A5000/web/blobs/\(Self.digest)")
         #expect(blob?.name == "localhost:5000/web" && blob?.subject == .blob(Self.digest))
         #expect(DistributionCall("/v2/web/tags/list")?.subject == .tags)
+        #expect(DistributionCall("/v2/web/blobs/1")?.subject == .blob("1"), "the routes refuse the digest")
         for path in [
-            "", "/", "/v1/web/manifests/1", "/v2/manifests/1", "/v2/web/blobs/../../x", "/v2/web/blobs/1",
+            "", "/", "/v1/web/manifests/1", "/v2/manifests/1", "/v2/web/blobs/../../x",
             "/v2/web/manifests/", "/v2/web/other/1", "/v2/%FF/manifests/1",
             "/v2/" + String(repeating: "a/", count: 2000) + "manifests/1",
         ] { #expect(DistributionCall(path) == nil, "\(path.prefix(80))") }

@@ -10,7 +10,7 @@ import Platform
 extension BuildRequest {
     /// Options that change nothing here: they tell of the client, or of features that every build has.
     private static let unneeded: Set<String> = [
-        "cache-from", "cache-imports", "cmdline", "contextkey", "frontend.caps", "multi-platform", "source",
+        "cache-imports", "cmdline", "contextkey", "frontend.caps", "multi-platform", "source",
     ]
 
     /// - Throws: `HTTPError` that names an option which is not supported.
@@ -36,6 +36,7 @@ extension BuildRequest {
     private mutating func set(_ name: String, to value: String) throws {
         switch name {
         case "filename": if !value.isEmpty { dockerfile = value }
+        case "cache-from": cacheImages = value.split(byte: ",").map(String.init)
         case "target": options.target = value
         // With names of stages, the others may come from the cache. They need not.
         case "no-cache": usesCache = false

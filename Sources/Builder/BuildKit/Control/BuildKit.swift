@@ -137,6 +137,9 @@ struct BuildKit: Sendable {
             request.options.allowsHostNetwork =
                 request.settings.configuration.networkMode == "host"
                 || job.request.entitlements.contains("network.host")
+            request.cacheImages += job.request.cacheImports.filter { $0.type == "registry" }.compactMap {
+                $0.attributes["ref"]
+            }
             try request.confine(within: limit)
             var build = SessionBuild(
                 builder: builder, request: request,

@@ -21,6 +21,8 @@ struct SolveRequest: Equatable {
     var entitlements: [String] = []
     /// Kinds of caches that are to be written.
     var cacheExports: [String] = []
+    /// The caches to read.
+    var cacheImports: [Output] = []
     /// A graph of BuildKit's own.
     var hasDefinition = false
 
@@ -31,7 +33,7 @@ struct SolveRequest: Equatable {
         while let field = try reader.next() {
             switch field.number {
             case 1: build = try field.text()
-            case 2: hasDefinition = try !field.bytes().isEmpty
+            case 2: hasDefinition = true
             // Clients of newer versions say it once more in 13.
             case 3: former.type = try field.text()
             case 4:
@@ -42,7 +44,9 @@ struct SolveRequest: Equatable {
             case 7:
                 let (key, value) = try field.textEntry()
                 options[key] = value
-            case 8: cacheExports = try Self.cacheExports(try field.message())
+            case 8:
+                cacheExports = try Self.caches(4, in: try field.message()).map(\.type)
+                cacheImports = try Self.caches(5, in: try field.message())
             case 9: entitlements.append(try field.text())
             case 13: outputs.append(try Self.output(try field.message()))
             default: break
@@ -63,11 +67,11 @@ struct SolveRequest: Equatable {
         return output
     }
 
-    private static func cacheExports(_ message: ProtobufReader) throws(ProtobufReader.Malformed) -> [String] {
-        var (reader, types) = (message, [String]())
+    private static func caches(_ number: Int, in message: ProtobufReader) throws(ProtobufReader.Malformed) -> [Output] {
+        var (reader, caches) = (message, [Output]())
         while let field = try reader.next() {
-            if field.number == 4 { types.append(try output(field.message()).type) }
+            if field.number == number { caches.append(try output(field.message())) }
         }
-        return types
+        return caches
     }
 }

@@ -56,8 +56,10 @@ extension CatalogRead {
                     HealthFields(instance: $0, datacenter: shapes.datacenter)
                 }
             }
-            // Those without a port are asked by nobody.
-            json.list(instances.filter { $0.service.port > 0 }) { shapes.writeTarget($1, to: &$0) }
+            // Prometheus needs a port that speaks HTTP.
+            json.list(instances.filter { $0.service.port > 0 && (name != nil || !$0.service.isManager) }) {
+                shapes.writeTarget($1, to: &$0)
+            }
         case .node(let name), .nodeServices(let name): writeNode(name, catalog, &readable, shapes, to: &json)
         case .nodeChecks(let name): write(readable.only(catalog.checks(ofNode: name)), catalog, shapes, to: &json)
         case .serviceChecks(let name):

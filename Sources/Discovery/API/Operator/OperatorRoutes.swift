@@ -1,8 +1,9 @@
 import HTTP
 import Model
+import Platform
 import Store
 
-/// `/v1/operator/raft/configuration` and `/v1/operator/autopilot/...`, which only show.
+/// `/v1/operator/raft/configuration`, `/v1/operator/autopilot/...` and `/v1/operator/usage`.
 struct OperatorRoutes {
     let cluster: any DiscoveryCluster
 
@@ -33,17 +34,17 @@ struct OperatorRoutes {
     func health() -> DiscoveryAnswer {
         let servers = cluster.servers
         let voters = servers.filter(\.isVoter)
-        let isHealthy = servers.allSatisfy(\.isReachable)
+        let areHealthy = servers.allSatisfy(isHealthy)
         var json = JSONWriter()
         json.object { json in
-            json.member("Healthy", isHealthy)
+            json.member("Healthy", areHealthy)
             // How many more may be lost until there is no majority.
             json.member("FailureTolerance", max(0, voters.count(where: \.isReachable) - (voters.count / 2 + 1)))
             json.name("Servers")
             json.list(servers) { write($1, to: &$0) }
         }
         return DiscoveryAnswer(
-            status: isHealthy ? .ok : .tooManyRequests, index: cluster.store.revision, body: json.bytes)
+            status: areHealthy ? .ok : .tooManyRequests, index: cluster.store.revision, body: json.bytes)
     }
 
     private func write(_ server: ClusterServer, to json: inout JSONWriter) {
@@ -59,21 +60,83 @@ struct OperatorRoutes {
             json.name("LastContact")
             json.raw(server.isLeader ? "\"0s\"" : "null")
             json.member("LastIndex", server.lastIndex)
-            json.member("Healthy", server.isReachable)
+            json.member("Healthy", isHealthy(server))
             json.member("Voter", server.isVoter)
             // Nobody notes since when.
             json.member("StableSince", "0001-01-01T00:00:00Z")
         }
     }
 
-    /// Settings of the Autopilot. They cannot be changed: users add and remove managers.
-    static let autopilot = DiscoveryAnswer(
-        body: Array(
-            """
-            {"CleanupDeadServers":false,"LastContactThreshold":"0s","MaxTrailingLogs":0,"MinQuorum":0,\
-            "ServerStabilizationTime":"0s","RedundancyZoneTag":"","DisableUpgradeMigration":true,"UpgradeVersionTag":"",\
-            "CreateIndex":1,"ModifyIndex":1}
-            """.utf8))
+    private func isHealthy(_ server: ClusterServer) -> Bool {
+        let (limit, last) = (
+            settings.trailingEntries, cluster.servers.reduce(server.lastIndex) { max($0, $1.lastIndex) }
+        )
+        return server.isReachable && (limit == 0 || last - server.lastIndex <= limit)
+    }
+
+    private var settings: AutopilotSettings {
+        cluster.store.snapshot.all(Cluster.self).first?.autopilot ?? AutopilotSettings()
+    }
+
+    func autopilot() throws -> DiscoveryAnswer {
+        DiscoveryAnswer(index: cluster.store.revision, body: try HTTPJSON.encode(settings))
+    }
+
+    /// On the leader. With `cas`, the answer is false if the configuration has another index.
+    func changeAutopilot(_ request: HTTPRequest) async throws -> DiscoveryAnswer {
+        let (given, expected) = (
+            try await request.decode(AutopilotSettings.self, upTo: 4_096), try request.query.integer("cas")
+        )
+        for text in [given.lastContactThreshold, given.stabilizationTime] where QueryDuration.parse(text) == nil {
+            throw HTTPError(.badRequest, "invalid duration '\(text.prefix(40))'. Write it as 200ms or 10s")
+        }
+        guard !given.removesDeadServers else {
+            throw HTTPError(
+                .notImplemented,
+                "CleanupDeadServers is not supported. Remove a lost manager with 'clusterctl node demote' and 'node rm'"
+            )
+        }
+        guard cluster.proposer.reaches(level: CommandLevel.autopilot) else {
+            throw HTTPError(
+                .serviceUnavailable, "not all managers support this yet. Upgrade clusterd on all managers first")
+        }
+        let (isChanged, _) = try await cluster.store.update(through: cluster.proposer, at: cluster.sessions.time.wall) {
+            transaction in
+            guard var object = transaction.snapshot.all(Cluster.self).first else { return false }
+            let index = (object.autopilot ?? AutopilotSettings()).modifyIndex
+            if let expected, expected != index { return false }
+            var next = given
+            (next.createIndex, next.modifyIndex) = (1, index + 1)
+            object.autopilot = next
+            try transaction.put(object)
+            return true
+        }
+        return DiscoveryAnswer(index: cluster.store.revision, body: Array("\(isChanged)".utf8))
+    }
+
+    /// The numbers of nodes, services and instances in the catalog.
+    func usage() throws -> DiscoveryAnswer {
+        guard let api = cluster.catalog else { throw HTTPError.unknownPath }
+        let catalog = api.keeper.current
+        var json = JSONWriter()
+        json.object { json in
+            json.name("Usage")
+            json.object { json in
+                json.name(api.datacenter)
+                json.object { json in
+                    json.member("Nodes", catalog.nodeTree.count)
+                    json.member("Services", catalog.serviceTree.count)
+                    json.member("ServiceInstances", catalog.placed.count)
+                    json.member(
+                        "BillableServiceInstances",
+                        catalog.placed.count - catalog.instances(of: CatalogService.managers).count)
+                    json.name("ConnectServiceInstances")
+                    json.object { _ in }
+                }
+            }
+        }
+        return DiscoveryAnswer(index: catalog.index(of: .all), body: json.bytes)
+    }
 
     private func node(of server: ClusterServer) -> Node? {
         cluster.store.snapshot.all(Node.self).first { $0.clusterAddress == server.address }

@@ -66,7 +66,7 @@ extension CatalogAPI {
         guard try !QueryFlag.isSet("connect", in: request.query) else {
             throw HTTPError(.notImplemented, "there is no service mesh here. Leave 'connect' out")
         }
-        let (catalog, datacenter) = (keeper.current, self.datacenter)
+        let (catalog, datacenter) = (keeper.shown, self.datacenter)
         let origin = QueryOrigin(node: node, address: request.peer.address.flatMap(Self.host))
         let near = request.query["near"] ?? ""
         guard let known = try catalog.queries.find(name) else { throw HTTPError.noQuery }

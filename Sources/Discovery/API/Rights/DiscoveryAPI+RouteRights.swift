@@ -30,12 +30,14 @@ extension DiscoveryAPI {
         case ("session", "list"), ("session", "info"), ("session", "node"): rights = access(.session)
         case ("session", _): rights = .write(.session, .all, reach: .never)
         case ("status", _) where isReading: rights = .open
+        case ("agent", "monitor"): rights = .admin(.cluster, .all)
         case ("agent", "metrics") where isReading: rights = .read(.cluster, .all)
         case ("catalog", _), ("health", _), ("agent", _), ("event", _), ("query", _): rights = access(.catalog)
         case ("coordinate", _) where isReading: rights = .read(.catalog, .all)
         case ("acl", "token") where isReading && request.path == "/v1/acl/token/self": rights = .open.confidential
         case ("operator", "raft") where isReading, ("operator", "autopilot") where isReading:
             rights = .read(.cluster, .all)
+        case ("operator", "autopilot"): rights = .admin(.cluster, .all)
         case ("operator", _) where isReading && subject != "kv": rights = .read(.cluster, .all).confidential
         case ("operator", _): rights = .admin(.key, .all)
         // Like a backup, it is audited although it changes nothing.

@@ -154,8 +154,22 @@ struct AgentSelfJSON: Encodable {
     var member: AgentMemberJSON
     var meta: [String: String]
     var debugConfig: DebugConfig
+    var coordinate = Coordinate()
     /// Content for `consul info`.
     var stats: [String: [String: String]] = [:]
+
+    /// The network coordinate of a node that has measured nothing.
+    struct Coordinate: Encodable {
+        var vector = [Double](repeating: 0, count: 8)
+        var (error, adjustment, height): (Double, Double, Double) = (1.5, 0, 0.00001)
+
+        enum CodingKeys: String, CodingKey {
+            case vector = "Vec"
+            case error = "Error"
+            case adjustment = "Adjustment"
+            case height = "Height"
+        }
+    }
 
     /// Settings of a node that Nomad reads.
     struct DebugConfig: Encodable {
@@ -187,5 +201,6 @@ struct AgentSelfJSON: Encodable {
         case meta = "Meta"
         case debugConfig = "DebugConfig"
         case stats = "Stats"
+        case coordinate = "Coord"
     }
 }

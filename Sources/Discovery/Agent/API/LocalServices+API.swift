@@ -63,7 +63,9 @@ extension LocalServices {
         case .metrics:
             try rights.checkAll()
             return try await metrics(request)
-        case .monitor: throw HTTPError(.notImplemented, "the log is read with 'journalctl -u clusterd'")
+        case .monitor:
+            try rights.checkAll()
+            return try Self.monitor(request.query)
         default: throw HTTPError.unknownPath
         }
     }
@@ -91,12 +93,12 @@ extension LocalServices {
 
     /// Registered services, without tasks of the cluster that run here: these register themselves.
     private var shownServices: [CatalogService] {
-        let tasks = catalog.current.instances(onNode: node.name).map(\.service).filter { $0.taskID != nil }
+        let tasks = catalog.shown.instances(onNode: node.name).map(\.service).filter { $0.taskID != nil }
         return Array(registry.services.values) + tasks
     }
 
     private var shownChecks: [AgentCheckJSON] {
-        let tasks = catalog.current.instances(onNode: node.name).filter { $0.service.taskID != nil }
+        let tasks = catalog.shown.instances(onNode: node.name).filter { $0.service.taskID != nil }
             .flatMap { instance in instance.checks.filter { !$0.serviceID.isEmpty } }
         return registry.checks.values.map { json($0) } + tasks.map { AgentCheckJSON($0) }
     }
@@ -108,7 +110,7 @@ extension LocalServices {
 
     private func shownService(_ id: String) -> CatalogService? {
         if let service = registry.service(id) { return service }
-        let task = catalog.current.instance(onNode: node.name, id: id)?.service
+        let task = catalog.shown.instance(onNode: node.name, id: id)?.service
         return task?.taskID == nil ? nil : task
     }
 
@@ -140,17 +142,35 @@ extension LocalServices {
                 config: .init(
                     datacenter: settings.datacenter, name: node.name, id: node.id, isServer: member.isServer,
                     version: Self.consulVersion), member: member, meta: node.meta,
-                debugConfig: .init(dnsAddress: settings.dnsAddress), stats: stats(isServer: member.isServer))
+                debugConfig: .init(dnsAddress: settings.dnsAddress),
+                stats: stats(isServer: member.isServer, leader: await settings.leader()))
         }
     }
 
-    private func stats(isServer: Bool) -> [String: [String: String]] {
+    private func stats(isServer: Bool, leader: ManagerEndpoint?) -> [String: [String: String]] {
         [
             "agent": ["checks": "\(shownChecks.count)", "services": "\(shownServices.count)"],
             "build": ["version": Self.consulVersion],
-            "consul": ["known_datacenters": "1", "server": isServer ? "true" : "false"],
+            "consul": [
+                "known_datacenters": "1", "server": "\(isServer)", "leader": "\(leader?.nodeID == node.id)",
+                "leader_addr": leader?.address ?? "",
+            ],
             "runtime": ["os": "linux", "version": "clusterd"],
         ]
+    }
+
+    /// The daemon's log from now on.
+    private static func monitor(_ query: HTTPQuery) throws -> HTTPResponse {
+        let name = query["loglevel"]?.lowercased() ?? ""
+        guard let level = Logger.Level(name: ["": "info", "trace": "debug", "err": "error"][name] ?? name) else {
+            throw HTTPError(.badRequest, "Unknown log level: \(name.prefix(40)). Use debug, info, warn or error")
+        }
+        let lines = Logger.follow(from: level, as: query.contains("logjson") ? .json : .text)
+        return HTTPResponse(
+            headers: ["Content-Type": "text/plain; charset=utf-8"],
+            body: .stream { writer in
+                for await line in lines { try await writer.write(Array(line.utf8)) }
+            })
     }
 
     private func metrics(_ request: HTTPRequest) async throws -> HTTPResponse {
@@ -208,7 +228,7 @@ extension LocalServices {
         if service.taskID == nil {
             checks += registry.checks(of: id).map { json($0) }
         } else {
-            checks += (catalog.current.instance(onNode: node.name, id: service.id)?.checks ?? [])
+            checks += (catalog.shown.instance(onNode: node.name, id: service.id)?.checks ?? [])
                 .filter { !$0.serviceID.isEmpty }.map { AgentCheckJSON($0) }
         }
         let isMaintained = checks.contains { $0.check.type == CheckDefinition.Kind.maintenance.rawValue }

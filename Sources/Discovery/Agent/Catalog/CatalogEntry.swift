@@ -60,7 +60,7 @@ extension Catalog {
         var entries = (nodeTree.find(node)?.record.checks ?? []).map {
             CatalogEntry(service: LocalRegistry.node, check: CatalogName(exactly: $0.id))
         }
-        for instance in placed.all(below: node) {
+        for instance in placed.all(below: node) where !instance.record.service.isManager {
             entries.append(CatalogEntry(service: instance.record.id))
             entries += instance.record.checks.map {
                 CatalogEntry(service: instance.record.id, check: CatalogName(exactly: $0.id))

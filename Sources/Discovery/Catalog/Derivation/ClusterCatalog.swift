@@ -95,7 +95,9 @@ struct ClusterCatalog: Sendable {
         var changes = Changes()
         var tasks = dirty.tasks
         var rows = Set(dirty.rows.compactMap(CatalogState.place(ofRow:)))
-        var concerned = registered.union(rows.lazy.filter { $0.second == CatalogState.Kind.node }.map(\.first))
+        var concerned = registered.union(
+            rows.lazy.filter { $0.second == CatalogState.Kind.node || $0.third.text == CatalogService.managers }.map(
+                \.first))
         for id in dirty.nodes { concerned.formUnion(names.update(id, snapshot.get(Node.self, id))) }
         for name in concerned {
             for holder in settle(name, state, snapshot, &changes) {
@@ -127,6 +129,15 @@ struct ClusterCatalog: Sendable {
             guard let node = snapshot.get(Node.self, id) else { break }
             changes.put(.node(Self.node(node, named: spelled)))
             changes.put(.check(Self.health(of: node, named: spelled)))
+            // A client may have registered a service with this ID.
+            let place = CatalogPlace(
+                first: name, second: CatalogState.Kind.service, third: CatalogName(exactly: CatalogService.managers))
+            guard state.record(at: place) == nil else { break }
+            if node.currentRole == .manager {
+                changes.put(.service(CatalogService(manager: node, named: spelled)))
+            } else {
+                changes.removals.append(.removeService(node: spelled, id: CatalogService.managers))
+            }
         case .registered: if let registered { changes.put(.node(registered)) }
         case nil: break
         }

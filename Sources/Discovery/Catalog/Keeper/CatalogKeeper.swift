@@ -14,6 +14,10 @@ public final class CatalogKeeper: Sendable {
     private typealias Waiter = BlockingWaiter<Void>
 
     private struct State {
+        /// The catalog as the managers have it.
+        var catalog = Catalog()
+        var corrections: [CatalogChange] = []
+        /// The catalog with the corrections, which clients are answered from.
         var edition = CatalogEdition(Catalog())
         var history = CatalogHistory(after: 0)
         /// By folded topic.
@@ -32,6 +36,15 @@ public final class CatalogKeeper: Sendable {
             waiters[topic] = staying.isEmpty ? nil : staying
             waiting -= all.count - staying.count
             return staying.isEmpty ? Array(all.values) : all.values.filter { $0.index < index }
+        }
+
+        mutating func renewEdition() {
+            var shown = catalog
+            // A higher index tells blocking queries that the answer is new.
+            if !corrections.isEmpty {
+                shown.apply(corrections, at: max(catalog.revision, edition.catalog.revision) + 1)
+            }
+            edition = CatalogEdition(shown)
         }
 
         mutating func takeArrivals() -> [Waiter] {
@@ -60,7 +73,11 @@ public final class CatalogKeeper: Sendable {
         deadlines = WaitDeadlines(loop: loop)
     }
 
-    public var current: Catalog { edition.catalog }
+    /// The catalog as the managers have it.
+    public var current: Catalog { state.withLock { $0.catalog } }
+    /// The catalog for this node's clients: see `correct`.
+    public var shown: Catalog { edition.catalog }
+    var isCorrected: Bool { state.withLock { !$0.corrections.isEmpty } }
 
     var edition: CatalogEdition { state.withLock { $0.edition } }
 
@@ -87,7 +104,8 @@ public final class CatalogKeeper: Sendable {
                 return change(former.difference(to: catalog), catalog.queries, at: catalog.revision)
             }
             let woken = state.withLock { state -> [Waiter] in
-                state.edition = CatalogEdition(catalog)
+                state.catalog = catalog
+                state.renewEdition()
                 state.history = CatalogHistory(after: catalog.revision)
                 state.reached = catalog.revision
                 return state.takeAll()
@@ -101,14 +119,29 @@ public final class CatalogKeeper: Sendable {
         let touched = catalog.touched(by: changes, at: revision)
         let hasNewQueries = queries.map { catalog.replace(queries: $0, at: revision) } ?? false
         let topics = hasNewQueries ? touched.topics.union([.queries, .all]) : touched.topics
-        let changed = CatalogEdition(catalog)
+
         let woken = state.withLock { state -> [Waiter] in
             state.reached = max(state.reached, revision)
             guard !topics.isEmpty else { return state.takeArrivals() }
-            state.edition = changed
-            state.history.append(touched.changes, at: changed.catalog.revision)
+            state.catalog = catalog
+            state.renewEdition()
+            state.history.append(touched.changes, at: catalog.revision)
             guard !state.waiters.isEmpty else { return state.takeArrivals() }
             return topics.flatMap { state.take($0) } + state.takeArrivals()
+        }
+        wake(woken)
+    }
+
+    /// Sets the changes that only this node's clients see. Other nodes get the catalog without them.
+    func correct(by corrections: [CatalogChange]) {
+        let woken = state.withLock { state -> [Waiter] in
+            guard corrections != state.corrections else { return [] }
+            state.corrections = corrections
+            state.renewEdition()
+            // The index of a topic goes back when its correction ends, so all waiters look again.
+            let all = state.waiters.values.flatMap(\.values)
+            (state.waiters, state.waiting) = ([:], state.waiting - all.count)
+            return all
         }
         wake(woken)
     }
@@ -131,7 +164,7 @@ public final class CatalogKeeper: Sendable {
     /// not one of this catalog: it takes `Catalog.allChanges`.
     public func changes(after revision: UInt64) -> [(UInt64, [CatalogChange])]? {
         state.withLock { state in
-            revision <= max(state.reached, state.edition.catalog.revision)
+            revision <= max(state.reached, state.catalog.revision)
                 ? state.history.changes(after: revision) : nil
         }
     }

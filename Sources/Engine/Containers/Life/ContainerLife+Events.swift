@@ -28,6 +28,9 @@ extension ContainerLife {
             return (run.stopper == nil ? [.beginHealthChecks] : []) + [.announce("unpause")]
         case (.stopRequested(let stopper), _): return stop(by: stopper)
         case (.killed, _): suspendPolicy()
+        case (.outOfMemory, _) where run != nil && !isOutOfMemory:
+            isOutOfMemory = true
+            return [.announce("oom")]
         case (.ended(let exit), _): return finish(exit, appliesPolicy: context.stage != .shuttingDown, context)
         case (.endedByReboot(let exit), _): return finish(exit, appliesPolicy: false, context)
         case (.leftoversFound, _) where end != nil:
@@ -101,7 +104,8 @@ extension ContainerLife {
         let startedAt = isStarting ? exit.at : run.map { min($0.startedAt, exit.at) }
         let ran = startedAt.map { exit.at - $0 } ?? .zero
         var actions: [Action] = isStarting ? [.announce("start")] : []
-        if exit.wasOutOfMemory { actions.append(.announce("oom")) }
+        if exit.wasOutOfMemory, !isOutOfMemory { actions.append(.announce("oom")) }
+        isOutOfMemory = false
         actions.append(.announce("die", ["exitCode": "\(exit.code)", "execDuration": "\(ran.components.seconds)"]))
         rest(after: End(startedAt: startedAt, exit: exit), ran: ran, appliesPolicy ? context.options : nil)
         return actions + [.endHealthChecks, .release]

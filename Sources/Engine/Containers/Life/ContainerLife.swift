@@ -92,6 +92,7 @@ struct ContainerLife: Sendable, Equatable {
         case stopRequested(by: Stopper)
         /// A user has sent SIGKILL or the container's stop signal.
         case killed
+        case outOfMemory
         case ended(ContainerExit)
         /// The host went down with the container. That is no failure for the restart policy.
         case endedByReboot(ContainerExit)
@@ -143,6 +144,8 @@ struct ContainerLife: Sendable, Equatable {
     var isBeingRemoved = false
     /// The number of restarts by users that are under way. Not stored.
     var userRestarts = 0
+    /// Whether the present run has been announced as out of memory. Not stored.
+    var isOutOfMemory = false
 
     /// The present run; nil unless the container is running or paused.
     var run: Run? {

@@ -23,15 +23,16 @@ final class ExitWatcher: Sendable {
 
     private let directories: ContainerDirectories
     private let loop: EventLoop
-    private let files = Mutex<ExitFileWatch?>(nil)
+    private let folders: FolderWatch
     private let watched = Mutex<[String: Watched]>([:])
     private let log = Logger("containers")
 
     init(_ directories: ContainerDirectories, loop: EventLoop) throws {
         self.directories = directories
         self.loop = loop
-        let watch = try ExitFileWatch(directory: directories.exits, loop: loop) { [weak self] in self?.reportFile($0) }
-        files.withLock { $0 = watch }
+        folders = try FolderWatch(loop: loop)
+        // conmon writes a temporary file and renames it.
+        try folders.add(directories.exits, events: IN_MOVED_TO | IN_CLOSE_WRITE) { [weak self] in self?.reportFile($0) }
     }
 
     /// Calls `onEnd` once when the run is over; at once if it is over already.
@@ -46,6 +47,15 @@ final class ExitWatcher: Sendable {
         } catch {
             log.error("cannot watch a container", ["container": id, "error": "\(error)"])
         }
+    }
+
+    /// Calls `onEvent` when conmon notes that the container is out of memory. The container may go on.
+    func watchMemory(of id: String, onEvent: @escaping @Sendable () -> Void) {
+        let paths = ContainerPaths(id: id, directories: directories)
+        let look = { @Sendable in if Files.exists(paths.outOfMemoryFile) { onEvent() } }
+        // Without the watch, the event comes with the container's end.
+        try? folders.add(paths.persistDirectory, events: IN_CREATE) { _ in look() }
+        look()
     }
 
     /// The code in a container's exit file; nil if there is no such file.

@@ -28,21 +28,10 @@ struct LogSource: Sendable, Equatable {
         command = record.arguments.joined(separator: " ")
         createdAt = record.createdAt
         self.host = host
-        extra = [:]
-        let names = { (option: String) in (options[option] ?? "").split(byte: ",").map(String.init) }
-        let labels = NameSelection(names: names("labels"), pattern: options["labels-regex"])
-        for label in labels.among(record.specification.labels.keys) {
-            extra[label] = record.specification.labels[label]
-        }
-        var variables: [String: String] = [:]
-        for setting in record.specification.environment {
-            let (name, value) = setting.cut(byte: "=")
-            variables[String(name)] = value.map(String.init)
-        }
-        let wanted = NameSelection(names: names("env"), pattern: options["env-regex"])
-        for variable in wanted.among(variables.keys) { extra[variable] = variables[variable] }
-        tag = ""
-        tag = fill(options["tag"] ?? "{{.ID}}")
+        extra = LogSettings.attributes(
+            options, labels: record.specification.labels, environment: record.specification.environment)
+        // Earlier versions accepted any text as a tag.
+        tag = (try? LogTag(record, host: host).text(options["tag"])) ?? options["tag"] ?? ""
     }
 
     /// A program of this host instead of a container.
@@ -58,18 +47,27 @@ struct LogSource: Sendable, Equatable {
         LogSource(record, options: record.specification.logOptions ?? [:], host: "").extra.sorted { $0.key < $1.key }
             .map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.joined(separator: ",")
     }
+}
 
-    /// Puts in what the placeholders of Docker's log tags stand for.
-    private func fill(_ template: String) -> String {
-        let digest = imageID.split(byte: ":").last.map(String.init) ?? imageID
-        let values = [
-            "ID": shortID, "FullID": id, "Name": name, "ImageName": image, "ImageID": String(digest.prefix(12)),
-            "ImageFullID": imageID, "DaemonName": "docker",
-        ]
-        var text = template
-        for (name, value) in values.sorted(by: { $0.key < $1.key }) {
-            text = text.replacing("{{.\(name)}}", with: value)
-        }
-        return text
+extension LogTag {
+    init(_ record: ContainerRecord, host: String) {
+        self.init(
+            id: record.id, name: record.name, image: record.specification.image, imageID: record.image.description,
+            arguments: record.arguments, labels: record.specification.labels,
+            environment: record.specification.environment, host: host)
+    }
+}
+
+extension ContainerRecord {
+    /// Checks the log tag of a new container, and takes over the image's variables that its log options name.
+    mutating func prepareLog(imageEnvironment: [String]) throws(EngineError) {
+        guard let options = specification.logOptions else { return }
+        let own = Set(specification.environment.map(ProcessEnvironment.name))
+        let named = LogSettings.attributes(options, labels: [:], environment: imageEnvironment)
+        specification.environment += named.filter { !own.contains(Array($0.key.utf8)) }.map { "\($0.key)=\($0.value)" }
+            .sorted()
+        // A service of an earlier version must keep getting tasks, whatever its tag is.
+        guard isStandalone, specification.logSettings.driver.forwards else { return }
+        do { _ = try LogTag(self, host: "").text(options["tag"]) } catch { throw EngineError(.invalid, "\(error)") }
     }
 }

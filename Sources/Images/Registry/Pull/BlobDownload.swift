@@ -52,7 +52,7 @@ struct BlobDownload: Sendable {
             }
         }
         try await runOnThread(named: "download") {
-            let finished = try writer.finish()
+            let finished = try writer.finish(as: digest.algorithm)
             guard finished.digest == digest else {
                 throw ImageError(
                     .corrupt,

@@ -78,12 +78,12 @@ public struct ContentCopy: Sendable {
             guard content.contains(digest) else { return nil }
             let bytes = try content.read(digest, limit: StoredManifest.byteLimit)
             // A damaged one is fetched again.
-            return ContentDigest(of: bytes) == digest ? bytes : nil
+            return digest.names(bytes) ? bytes : nil
         }
         if let own { return own }
         let found = try await find(digest, digest).manifest(name.with(digest: digest))
-        guard found.digest == digest else { throw ImageError(.corrupt, "the manifest \(digest) arrived damaged") }
-        _ = try await runOnThread(named: "manifest") { try content.write(found.bytes) }
+        guard digest.names(found.bytes) else { throw ImageError(.corrupt, "the manifest \(digest) arrived damaged") }
+        _ = try await runOnThread(named: "manifest") { try content.write(found.bytes, as: digest.algorithm) }
         return found.bytes
     }
 

@@ -72,6 +72,9 @@ struct PlacementContext {
         groups.add(to: &pending, snapshot)
         pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)
+        if task.spec.containerSpec?.files.contains(where: { snapshot.isTemplate($0.id ?? "") }) == true {
+            pending.features.insert(.templates)
+        }
         if isOn(ipv6Networks, task) { pending.features.insert(.ipv6) }
         // An earlier version would let other tasks connect to it.
         if isOn(proxyNetworks, task) { pending.features.insert(.routes) }

@@ -14,10 +14,11 @@ enum FirstBindings {
 
     static func plan(_ draft: inout Draft) {
         let (groups, snapshot) = (draft.groups, draft.snapshot)
-        let services = snapshot.all(Service.self) { service in
-            service.hasVolumeRecords != true
-                && (service.spec.taskTemplate.hasLocalVolume || groups.membersHaveLocalVolumes(service.id, snapshot))
-        }
+        let mains = groups.accompanied.filter { groups.membersHaveLocalVolumes($0, snapshot) }
+        let ids = Set(
+            snapshot.services(with: .unrecordedMounts).filter(\.spec.taskTemplate.hasLocalVolume).map(\.id) + mains
+        ).sorted()
+        let services = ids.compactMap { snapshot.get(Service.self, $0) }.filter { $0.hasVolumeRecords != true }
         for var service in services where service.spec.group == nil {
             let tasks = snapshot.tasks(ofService: service.id).filter { groups.hasLocalVolume($0, snapshot) }
             let bySlot = Dictionary(grouping: tasks, by: \.slot)

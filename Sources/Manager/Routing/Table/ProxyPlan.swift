@@ -22,16 +22,15 @@ struct ProxyPlan: Sendable {
     /// The change stamps of the certificates and the settings.
     private(set) var stamps: [UInt64] = []
 
-    /// - Parameter all: the services of the snapshot; none while a manager of an earlier version is left.
-    init(_ snapshot: Snapshot, services all: [Service], endpoints: NetworkEndpoints, after former: ProxyPlan?) {
+    /// - Parameter routed: the services with labels of routes; none while a manager of an earlier version is left.
+    init(_ snapshot: Snapshot, services routed: [Service], endpoints: NetworkEndpoints, after former: ProxyPlan?) {
         let stopping = snapshot.leavingRoutedTasks.filter { task in
             task.nodeID.flatMap { snapshot.read(Node.self, $0) { $0.status.state != .down } } == true
         }
         leaving = Dictionary(stopping.map { ($0.id, $0.spec.containerSpec?.stopGrace ?? .zero) }) { first, _ in first }
         var isChanged = false
-        for service in all {
+        for service in routed {
             let old = former?.services[service.id]
-            guard old?.service.version == service.version || RouteSet.mayBeIn(service.spec) else { continue }
             services[service.id] = RoutedService.make(service, snapshot, endpoints, after: old)
             // Most steps of a task change no route, and the table may have thousands.
             if let new = services[service.id], new !== old, old.map(new.servesSame) != true { isChanged = true }

@@ -141,8 +141,12 @@ extension Planner {
             }
             return
         }
-        guard !isTemplate else { return plan.refuse("the \(kind) \(name) is a template. \(create)") }
-        var spec = FileSpec(name: name, labels: file.labels("Spec.Labels"))
+        // A task has only the rendered text of a secret.
+        if isTemplate, kind == .secret {
+            return plan.refuse("the \(kind) \(name) is a template. \(create) and --template-driver golang")
+        }
+        var spec = FileSpec(
+            name: name, labels: file.labels("Spec.Labels"), templateDriver: file.at("Spec.Templating.Name")?.text)
         spec.data = try? HTTPJSON.decode(Base64Bytes.self, from: Array((file.at("Spec.Data") ?? .null).compact.utf8))
         let source = kind == .secret ? inventory.file(ofSecret: id) : nil
         guard source != nil || spec.data != nil else {

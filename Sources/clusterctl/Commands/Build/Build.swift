@@ -17,6 +17,7 @@ enum Build: Command {
             .repeated("build-arg", "NAME=VALUE", "Value for ARG; without =VALUE that of this environment"),
             .value("target", "STAGE", "Stage to build (default the last one)"),
             .flag("no-cache", "Run every step again"),
+            .repeated("cache-from", "IMAGE", "Take the results of steps from an image that was built earlier"),
             .flag("pull", "Ask the registry for newer versions of base images"),
             .repeated("secret", "id=ID[,src=FILE|,env=NAME]", "Secret for RUN --mount=type=secret"),
             .repeated("label", "KEY=VALUE", "Label of the image"),
@@ -79,6 +80,9 @@ enum Build: Command {
             if let bytes = try arguments.bytes(option) { query.append((name, String(bytes))) }
         }
         if arguments.flag("no-cache") { query.append(("nocache", "1")) }
+        if arguments.flag("cache-from") {
+            query.append(("cachefrom", try JSONValue(encoding: arguments.values("cache-from")).compact))
+        }
         if arguments.flag("pull") { query.append(("pull", "1")) }
         if arguments.flag("quiet") { query.append(("q", "1")) }
         return query

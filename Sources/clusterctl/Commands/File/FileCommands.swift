@@ -5,7 +5,10 @@ import Platform
 
 /// The shared implementation of the secret and config commands.
 enum FileCommands {
-    static let createOptions: [Syntax.Option] = [.repeated("label", short: "l", "KEY=VALUE", "Label")]
+    static let createOptions: [Syntax.Option] = [
+        .repeated("label", short: "l", "KEY=VALUE", "Label"),
+        .value("template-driver", "golang", "Render the data as a Go template for each task"),
+    ]
     static let listOptions: [Syntax.Option] = [
         .repeated("filter", short: "f", "KEY=VALUE", "Filter the list: id=ID, name=NAME or label=KEY=VALUE"),
         .flag("quiet", short: "q", "Print only IDs"),
@@ -15,7 +18,8 @@ enum FileCommands {
     static func create(_ kind: FileKind, _ arguments: Arguments, _ session: Session) async throws {
         let name = arguments.positionals[0]
         let spec = FileSpec(
-            name: name, labels: try arguments.pairs("label") ?? [:], data: try data(kind, arguments.positionals[1]))
+            name: name, labels: try arguments.pairs("label") ?? [:], data: try data(kind, arguments.positionals[1]),
+            templateDriver: arguments.value("template-driver"))
         if let newest = try await StoredFiles.load(kind, session.engine).versions(of: name).last {
             throw Failure(
                 "the \(kind.rawValue) \(name) already exists" + (newest.number > 1 ? " (as \(newest.spec.name))" : ""),

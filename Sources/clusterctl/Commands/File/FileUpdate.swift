@@ -41,7 +41,9 @@ enum FileUpdate {
         labels[FileVersionLabel.base] = newest.baseName
         labels[FileVersionLabel.number] = "\(number)"
         let name = "\(newest.baseName).\(number)"
-        let id = try await FileCommands.create(kind, FileSpec(name: name, labels: labels, data: data), session)
+        let id = try await FileCommands.create(
+            kind, FileSpec(name: name, labels: labels, data: data, templateDriver: newest.spec.templating?.name),
+            session)
         session.console.line("\(name) created (\(id))")
         try await roll(kind, newest.baseName, to: (id, name, number), arguments, session)
         if arguments.flag("prune") { try await prune(kind, newest.baseName, before: number, session) }

@@ -160,6 +160,7 @@ enum StackBuilds {
         arguments.values["network"] = build.network.map { [$0] }
         arguments.values["build-arg"] = build.arguments.isEmpty ? nil : pairs(build.arguments)
         arguments.values["label"] = build.labels.isEmpty ? nil : pairs(build.labels)
+        if !build.cacheImages.isEmpty { arguments.values["cache-from"] = build.cacheImages }
         if build.isWithoutCache { arguments.values["no-cache"] = [""] }
         if build.pulls { arguments.values["pull"] = [""] }
         return arguments

@@ -5,6 +5,8 @@ struct TemplateParser {
     private enum Limits {
         /// Blocks and brackets within each other.
         static let depth = 50
+        /// Pipes and fields in one action. Each nests the expression before it.
+        static let links = 100
     }
 
     private static let unsupported: Set<String> = ["define", "template", "block", "break", "continue"]
@@ -45,6 +47,10 @@ struct TemplateParser {
             case .action(let tokens, let place):
                 self.tokens = tokens[...]
                 self.place = place
+                let links = tokens.count { if case .field = $0.kind { $0.isAttached } else { $0.kind == .symbol("|") } }
+                guard links <= Limits.links else {
+                    throw mistake("the action has more than \(Limits.links) pipes and fields")
+                }
                 if let word = takeWord(["end", "else"]) { return (nodes, word) }
                 nodes.append(try action())
             }

@@ -1,49 +1,41 @@
-import APIClient
 import Platform
 
 /// A template in Go's syntax, ready to be rendered as often as its data changes.
-struct TextTemplate: Sendable {
-    enum Limits {
-        static let source = 4 << 20
-        static let output = 64 << 20
-    }
-
+package struct TextTemplate: Sendable {
     private let nodes: [TemplateNode]
     private let dialect: TemplateDialect
 
     /// - Throws: `TemplateMistake`
-    init(_ text: String, _ dialect: TemplateDialect = .file) throws(TemplateMistake) {
+    package init(_ text: String, _ dialect: TemplateDialect) throws(TemplateMistake) {
         nodes = try TemplateParser.nodes(of: text, dialect)
         self.dialect = dialect
     }
 
-    /// - Parameters:
-    ///   - reads: the data, and afterwards what was asked for.
-    ///   - dot: the value of `.` and `$` at the beginning.
-    /// - Returns: nil if some of that is not there yet.
+    /// The template's output.
+    ///
+    /// - Parameter dot: the value of `.` and `$` at the beginning.
     /// - Throws: `TemplateMistake` that names the place where a value is wrong.
-    func render(_ reads: TemplateReads, dot: TemplateValue = .null) throws(TemplateMistake) -> String? {
-        var rendering = TemplateRendering(reads: reads, dot: dot, dialect: dialect)
-        do {
-            try rendering.write(nodes)
-        } catch {
-            // A value may be wrong only because what it comes from is not there yet.
-            if reads.isComplete { throw error }
-        }
-        return reads.isComplete ? rendering.output : nil
+    package func render(dot: TemplateValue, in context: (any TemplateContext)? = nil) throws(TemplateMistake) -> String
+    {
+        var rendering = TemplateRendering(context: context, dot: dot, dialect: dialect)
+        try rendering.write(nodes)
+        return rendering.output
     }
 }
 
 /// One pass through a template.
 private struct TemplateRendering {
-    let reads: TemplateReads
+    private let context: (any TemplateContext)?
+    private var work = 0
+    /// The place of the last expression, for messages about limits.
+    private var place = TemplatePlace()
     private(set) var output = ""
     private let dialect: TemplateDialect
     private var dot: TemplateValue
     private var variables: [(name: String, value: TemplateValue)]
 
-    init(reads: TemplateReads, dot: TemplateValue, dialect: TemplateDialect) {
-        self.reads = reads
+    init(context: (any TemplateContext)?, dot: TemplateValue, dialect: TemplateDialect) {
+        self.context = context
         self.dialect = dialect
         self.dot = dot
         variables = [("", dot)]
@@ -54,15 +46,14 @@ private struct TemplateRendering {
         defer { variables.removeLast(variables.count - outside) }
         for node in nodes {
             switch node {
-            case .text(let text): output += text
+            case .text(let text): try append(text)
             case .output(let expression):
                 let value = try value(of: expression)
-                output += try placed(expression.place) { () throws(TemplateProblem) in try printed(value) }
-                guard output.utf8.count <= TextTemplate.Limits.output else {
-                    throw TemplateMistake(
-                        place: expression.place,
-                        message: "the output is longer than \(TextTemplate.Limits.output >> 20) MB")
+                let text = try placed(expression.place) { () throws(TemplateProblem) -> String in
+                    if let text = dialect.printed(value) { return text }
+                    return try value.printed()
                 }
+                try append(text)
             case .assignment(let name, let expression, let isNew):
                 let value = try value(of: expression)
                 if !isNew, let place = variables.lastIndex(where: { $0.name == name }) {
@@ -75,11 +66,17 @@ private struct TemplateRendering {
         }
     }
 
-    private func printed(_ value: TemplateValue) throws(TemplateProblem) -> String {
-        switch (dialect, value) {
-        case (.format, .list), (.format, .map), (.format, .number): value.json.compact
-        default: try value.printed()
-        }
+    private mutating func append(_ text: String) throws(TemplateMistake) {
+        try charge(.text(text))
+        output += text
+        guard output.utf8.count > dialect.outputBytes else { return }
+        throw TemplateMistake(place: place, message: "the output is longer than \(dialect.outputBytes >> 10) KiB")
+    }
+
+    private mutating func charge(_ value: TemplateValue) throws(TemplateMistake) {
+        guard let limit = dialect.work else { return }
+        work += value.size + variables.count
+        if work > limit { throw TemplateMistake(place: place, message: "the template computes too much") }
     }
 
     private mutating func write(_ block: TemplateBlock) throws(TemplateMistake) {
@@ -116,7 +113,16 @@ private struct TemplateRendering {
     }
 
     /// - Parameter prefersMember: true where the value is taken apart, as `.Status` in `.Status.State`. The text of a column has no parts.
-    private func value(of expression: TemplateExpression, prefersMember: Bool = false) throws(TemplateMistake)
+    private mutating func value(of expression: TemplateExpression, prefersMember: Bool = false) throws(TemplateMistake)
+        -> TemplateValue
+    {
+        place = expression.place
+        let result = try evaluate(expression, prefersMember: prefersMember)
+        try charge(result)
+        return result
+    }
+
+    private mutating func evaluate(_ expression: TemplateExpression, prefersMember: Bool) throws(TemplateMistake)
         -> TemplateValue
     {
         switch expression.kind {
@@ -131,7 +137,7 @@ private struct TemplateRendering {
         case .call(let function, let arguments):
             var values: [TemplateValue] = []
             for argument in arguments { values.append(try value(of: argument, prefersMember: function.prefersMembers)) }
-            return try placed(expression.place) { () throws(TemplateProblem) in try function.body(values, reads) }
+            return try placed(expression.place) { () throws(TemplateProblem) in try function.body(values, context) }
         }
     }
 

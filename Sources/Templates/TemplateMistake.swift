@@ -5,9 +5,9 @@ struct TemplatePlace: Sendable, Hashable {
 }
 
 /// A mistake in a template, and its place.
-struct TemplateMistake: Error, Equatable, CustomStringConvertible {
+package struct TemplateMistake: Error, Equatable, CustomStringConvertible {
     var place: TemplatePlace
     var message: String
 
-    var description: String { "line \(place.line), column \(place.column): \(message)" }
+    package var description: String { "line \(place.line), column \(place.column): \(message)" }
 }

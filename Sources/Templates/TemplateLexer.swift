@@ -73,7 +73,7 @@ struct TemplateLexer {
     private func append(_ text: ArraySlice<UInt8>, to pieces: inout [Piece]) {
         guard !text.isEmpty else { return }
         let text = String(decoding: text, as: UTF8.self)
-        pieces.append(.text(dialect == .format ? text.replacing("\\t", with: "\t").replacing("\\n", with: "\n") : text))
+        pieces.append(.text(dialect.isArgument ? text.replacing("\\t", with: "\t").replacing("\\n", with: "\n") : text))
     }
 
     private mutating func takeText() -> ArraySlice<UInt8> {
@@ -127,7 +127,7 @@ struct TemplateLexer {
             return .variable(takeName())
         case UInt8(ascii: "."):
             advance(1)
-            let name = dialect == .format ? takeFormatField() : takeName()
+            let name = dialect.isArgument ? takeFormatField() : takeName()
             return name.isEmpty ? .dot : .field(name)
         case UInt8(ascii: "|"), UInt8(ascii: "("), UInt8(ascii: ")"), UInt8(ascii: ","), UInt8(ascii: "="):
             advance(1)

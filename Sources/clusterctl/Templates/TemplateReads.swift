@@ -1,25 +1,7 @@
-/// A function that templates can call.
-struct TemplateFunction: Sendable {
-    typealias Body = @Sendable ([TemplateValue], TemplateReads) throws(TemplateProblem) -> TemplateValue
-
-    /// How many it takes.
-    var arguments: ClosedRange<Int>
-    /// For messages: `a key`, `two numbers`.
-    var usage: String
-    /// Whether its arguments are the members of a row's object, where the row has columns of the same names.
-    var prefersMembers: Bool
-    var body: Body
-
-    init(_ arguments: ClosedRange<Int>, _ usage: String, prefersMembers: Bool = false, _ body: @escaping Body) {
-        self.arguments = arguments
-        self.usage = usage
-        self.prefersMembers = prefersMembers
-        self.body = body
-    }
-}
+import Templates
 
 /// Keys and services that a template has read, and those that it still lacks.
-final class TemplateReads {
+final class TemplateReads: TemplateContext {
     private let known: [TemplateSource: TemplateValue]
     let environment: [String: String]
     private(set) var used: Set<TemplateSource> = []
@@ -40,4 +22,23 @@ final class TemplateReads {
     }
 
     func require(_ key: String) { missingKeys.insert(key) }
+}
+
+extension TextTemplate {
+    enum Limits {
+        static let source = 4 << 20
+        static let output = 64 << 20
+    }
+
+    /// Renders a file of `clusterctl template`. Returns nil while some of the data that it reads is missing.
+    func render(_ reads: TemplateReads) throws(TemplateMistake) -> String? {
+        do {
+            let text = try render(dot: .null, in: reads)
+            return reads.isComplete ? text : nil
+        } catch {
+            // A value may be wrong only because its source has not been read yet.
+            if reads.isComplete { throw error }
+            return nil
+        }
+    }
 }

@@ -1,9 +1,7 @@
-import APIClient
-import HTTP
 import Platform
 
 /// A value in a template.
-enum TemplateValue: Sendable, Hashable {
+package enum TemplateValue: Sendable, Hashable {
     case null
     case truth(Bool)
     case integer(Int64)
@@ -17,19 +15,7 @@ enum TemplateValue: Sendable, Hashable {
     /// The value of this key, which is no text.
     case binary(key: String)
     /// An object that `--format` prints, with the columns of its table row. A column hides the member of the same name.
-    case row(JSONValue, cells: [String: String])
-
-    init(_ value: JSONValue) {
-        switch value {
-        case .null: self = .null
-        case .bool(let truth): self = .truth(truth)
-        case .integer(let number): self = .integer(number)
-        case .number(let number): self = .number(number)
-        case .string(let text): self = .text(text)
-        case .array(let values): self = .list(values.map(TemplateValue.init))
-        case .object(let members): self = .map(members.mapValues(TemplateValue.init))
-        }
-    }
+    indirect case row(TemplateValue, cells: [String: String])
 
     /// Whether `if` takes it for true. Nothing, zero, and empty values are false.
     var isTrue: Bool {
@@ -49,7 +35,7 @@ enum TemplateValue: Sendable, Hashable {
     /// As it stands in the file.
     ///
     /// - Throws: `TemplateProblem` for what is no text.
-    func printed() throws(TemplateProblem) -> String {
+    package func printed() throws(TemplateProblem) -> String {
         switch self {
         case .null: return ""
         case .truth(let truth): return "\(truth)"
@@ -67,7 +53,7 @@ enum TemplateValue: Sendable, Hashable {
             }
             return "map[\(words.joined(separator: " "))]"
         case .binary(let key): throw TemplateProblem("the value of the key \(key) is not UTF-8")
-        case .row(let object, _): return object.compact
+        case .row(let object, _): return try object.printed()
         }
     }
 
@@ -83,22 +69,19 @@ enum TemplateValue: Sendable, Hashable {
         }
     }
 
-    var json: JSONValue {
+    /// About the bytes that it takes, which is what a template pays for using it.
+    var size: Int {
         switch self {
-        case .null, .binary: .null
-        case .truth(let truth): .bool(truth)
-        case .integer(let number): .integer(number)
-        case .number(let number): .number(number)
-        case .text(let text): .string(text)
-        case .list(let values): .array(values.map(\.json))
-        case .map(let members), .record(let members): .object(members.mapValues(\.json))
-        case .row(let object, _): object
+        case .text(let text): text.utf8.count + 16
+        case .list(let values): values.reduce(16) { $0 + $1.size }
+        case .map(let members), .record(let members): members.reduce(16) { $0 + $1.key.utf8.count + $1.value.size }
+        default: 16
         }
     }
 
     /// The object of a row; any other value itself.
     var withoutColumns: TemplateValue {
-        if case .row(let object, _) = self { TemplateValue(object) } else { self }
+        if case .row(let object, _) = self { object } else { self }
     }
 
     /// - Parameter prefersMember: whether the member of a row's object hides the column of the same name instead.
@@ -106,9 +89,9 @@ enum TemplateValue: Sendable, Hashable {
     func field(_ name: String, prefersMember: Bool = false) throws(TemplateProblem) -> TemplateValue {
         switch self {
         case .row(let object, let cells):
-            let members: [String: JSONValue] = if case .object(let members) = object { members } else { [:] }
+            let members: [String: TemplateValue] = if case .map(let members) = object { members } else { [:] }
             if let cell = cells[name], !prefersMember || members[name] == nil { return .text(cell) }
-            if let member = members[name] { return TemplateValue(member) }
+            if let member = members[name] { return member }
             let names = Set(cells.keys).union(members.keys).sorted()
             throw TemplateProblem("unknown field .\(name). Fields are \(names.joined(separator: " "))")
         case .map(let members): return members[name] ?? .null
@@ -123,7 +106,7 @@ enum TemplateValue: Sendable, Hashable {
 }
 
 /// A mistake in a value; its place is added by the expression.
-struct TemplateProblem: Error, Equatable {
+package struct TemplateProblem: Error, Equatable {
     var message: String
-    init(_ message: String) { self.message = message }
+    package init(_ message: String) { self.message = message }
 }
