@@ -12,7 +12,7 @@ import Testing
         (.get, "/v1/session/destroy/x", "PUT"), (.put, "/v1/event/list", "GET"), (.get, "/v1/event/fire/x", "PUT"),
         (.put, "/v1/status/leader", "GET"), (.put, "/v1/status/peers", "GET"),
         (.put, "/v1/operator/raft/configuration", "GET"), (.put, "/v1/operator/autopilot/health", "GET"),
-        (.put, "/v1/operator/autopilot/configuration", "GET"), (.get, "/v1/operator/kv/compact", "PUT"),
+        (.post, "/v1/operator/autopilot/configuration", "GET,PUT"), (.get, "/v1/operator/kv/compact", "PUT"),
         (.put, "/v1/query", "GET,POST"), (.post, "/v1/query/x", "GET,PUT,DELETE"), (.put, "/v1/query/x/execute", "GET"),
         (.put, "/v1/query/x/explain", "GET"),
     ])

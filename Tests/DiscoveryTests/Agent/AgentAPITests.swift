@@ -136,7 +136,8 @@ import Testing
         (.put, "service/maintenance/?enable=true", 400, "Missing service ID"),
         (.put, "service/maintenance/none?enable=true", 404, "No service registered with ID \"none\""),
         (.put, "join/10.9.9.9", 501, "clusterctl join"), (.put, "join/10.0.0.2:8301", 200, ""),
-        (.put, "leave", 501, "clusterctl leave"), (.put, "reload", 200, ""), (.get, "monitor", 501, "journalctl"),
+        (.put, "leave", 501, "clusterctl leave"), (.put, "reload", 200, ""),
+        (.get, "monitor?loglevel=loud", 400, "Unknown log level"),
     ])
     func otherRequestsHaveConsulsAnswers(method: HTTPMethod, path: String, status: Int, text: String) async throws {
         try await Self.run { agent in

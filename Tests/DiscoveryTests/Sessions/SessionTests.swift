@@ -54,7 +54,7 @@ import Testing
 
     @Test(arguments: [
         #"{"TTL":10}"#, #"{"LockDelay":true}"#, #"{"LockDelay":-1}"#, #"{"Name":7}"#, "[]", "{", "nonsense",
-        #"{"Checks":"serfHealth"}"#, #"{"ServiceChecks":["web"]}"#, #"{"NodeChecks":[""]}"#,
+        #"{"Checks":7}"#, #"{"ServiceChecks":["web"]}"#, #"{"NodeChecks":[""]}"#,
     ])
     func nonsenseIsRefused(body: String) async throws {
         #expect(try await LoneMember().ask(.put, "/v1/session/create", body).status == 400)

@@ -92,7 +92,7 @@ import Testing
         (#"{"Name":"a","Data":"\#(String(repeating: "A", count: (500 << 10) / 3 * 4 + 4))"}"#, 400),
         (#"{"Name":"a","Data":"\#(String(repeating: "A", count: 5 << 20))"}"#, 413),
         (#"{"Name":"a","Data":"YQ==","Driver":{"Name":"vault"}}"#, 501),
-        (#"{"Name":"a","Data":"YQ==","Templating":{"Name":"golang"}}"#, 501),
+        (#"{"Name":"a","Data":"YQ==","Templating":{"Name":"jinja"}}"#, 400),
         ("{", 400), ("", 400), ("[]", 400), ("\"x\"", 400), (String(repeating: "[", count: 10_000), 400),
     ]
 
