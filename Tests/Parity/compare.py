@@ -26,6 +26,8 @@ VARYING_MEMBERS = {
     "TrustRoot", "CertIssuerSubject", "CertIssuerPublicKey", "LogPath", "HostsPath", "HostnamePath", "ResolvConfPath", "SandboxKey",
     "Mountpoint", "LowerDir", "UpperDir", "MergedDir", "WorkDir",
 }
+# The client sends these lists in random order.
+UNORDERED_MEMBERS = {"Binds", "Secrets", "Configs"}
 
 
 def normalized(value, member=""):
@@ -34,7 +36,8 @@ def normalized(value, member=""):
     if isinstance(value, dict):
         return {normalized(name): normalized(inner, name) for name, inner in value.items()}
     if isinstance(value, list):
-        return [normalized(inner) for inner in value]
+        entries = [normalized(inner) for inner in value]
+        return sorted(entries, key=lambda entry: json.dumps(entry, sort_keys=True)) if member in UNORDERED_MEMBERS else entries
     if isinstance(value, str):
         for pattern, name in VARYING_TEXT:
             value = re.sub(pattern, name, value)
