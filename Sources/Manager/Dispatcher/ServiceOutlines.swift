@@ -6,7 +6,7 @@ internal import Store
 /// What the assignments of nodes need of all services. Only services that have changed are read again. Pure.
 struct ServiceOutlines: Sendable {
     private struct Outline: Equatable {
-        /// By network ID.
+        /// The service's name and address on each network, by network ID.
         var names: [String: VirtualService] = [:]
         let mayHaveRoutes: Bool
 
@@ -25,7 +25,7 @@ struct ServiceOutlines: Sendable {
     }
 
     private var outlines = Projection<Service, Outline> { Outline($0) }
-    /// By network ID, sorted by service ID.
+    /// The services on each network, by network ID. Each list is sorted by service ID.
     private(set) var byNetwork: [String: [VirtualService]] = [:]
     /// The services that have labels of routes.
     private(set) var routedIDs: [String] = []

@@ -36,7 +36,7 @@ public struct EndpointDigests: Codable, Sendable, Equatable {
 }
 
 extension NetworkState {
-    /// By network ID.
+    /// The digests of the networks that have endpoints, by network ID.
     public var endpointDigests: [String: EndpointDigests] {
         networks.reduce(into: [:]) { if !$1.endpoints.isEmpty { $0[$1.id] = EndpointDigests($1.endpoints) } }
     }
