@@ -54,19 +54,13 @@ extension Manager {
         return ReleaseTags(store.snapshot, for: name).adding(to: images, named: name, directory)
     }
 
-    /// The images of a name and those with some digests. A new leader waits a moment for the reports of the nodes: an older image
-    /// must not win because its node was quicker.
+    /// The images of a name and those with some digests. A new leader first waits for the reports of the nodes.
     public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup {
         guard let dispatcher else { return ImageLookup() }
-        let end = clock.monotonic + Self.reportWait
-        while await !dispatcher.hasHeardOfAllImages, clock.monotonic < end, !Task.isCancelled {
-            try? await clock.pause(for: Self.reportWait / 40)
-        }
+        await dispatcher.awaitImageReports()
         return ImageLookup(
             named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests))
     }
-
-    private static let reportWait: Duration = .seconds(2)
 
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.
     public func knowsAllImages() async throws -> Bool {

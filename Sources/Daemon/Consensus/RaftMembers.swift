@@ -58,6 +58,7 @@ struct RaftMembers: MemberGroup {
                 place: member.id.value, nodeID: owner?.0, incarnation: owner?.1 ?? 0, address: member.address,
                 isVoter: status.configuration.isVoter(member.id),
                 isReachable: member.id == raft.id || status.reachable.contains(member.id),
+                hasAnswered: member.id == raft.id || status.followers.contains { $0.id == member.id && $0.match > 0 },
                 isLeader: member.id == raft.id && status.role == .leader)
         }
     }

@@ -9,13 +9,30 @@ extension Dispatcher {
         static let pause: Duration = .seconds(2)
         /// The longest time without a plan, which notices overdue copies.
         static let interval: Duration = .seconds(60)
-        /// Between two looks whether a pushed manifest has been copied.
+        /// Between two checks for missing reports, or for the copies of a pushed manifest.
         static let poll: Duration = .milliseconds(20)
+        /// The longest wait for missing reports.
+        static let reportWait: Duration = .seconds(2)
     }
 
     /// Whether all nodes that are up have said which images they have. Agents of earlier versions say nothing of them.
-    var hasHeardOfAllImages: Bool {
-        !store.snapshot.contains(Node.self) { !images.hasHeard(of: $0.id) && mayTake(.images, $0) }
+    var hasHeardOfAllImages: Bool { !lacksImageReport(except: []) }
+
+    /// Waits briefly until the nodes have reported their images, so that an older image does not win because its node was quicker.
+    /// Managers that do not answer the leader are not awaited: after most elections, one of them has just failed.
+    func awaitImageReports() async {
+        let end = clock.monotonic + ImageLimits.reportWait
+        while !hasHeardOfAllImages, clock.monotonic < end, !Task.isCancelled {
+            let silent = await members.members().filter { !$0.isReachable || !$0.hasAnswered }
+            guard lacksImageReport(except: silent.compactMap(\.nodeID)) else { return }
+            try? await clock.pause(for: ImageLimits.poll)
+        }
+    }
+
+    private func lacksImageReport(except nodeIDs: [String]) -> Bool {
+        store.snapshot.contains(Node.self) {
+            !images.hasHeard(of: $0.id) && !nodeIDs.contains($0.id) && mayTake(.images, $0)
+        }
     }
 
     /// Whether a node is not down and takes these messages. One without a session may turn out to take them.

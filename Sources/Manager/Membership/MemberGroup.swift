@@ -12,13 +12,15 @@ public struct GroupMember: Sendable, Equatable {
     public var address: String
     /// False for a learner.
     public var isVoter: Bool
-    /// Whether it was heard of lately; the leader is.
+    /// Whether it was heard of lately; the leader is. A new leader assumes this of all members for an election timeout.
     public var isReachable: Bool
+    /// Whether it has accepted entries from this leader, or is the leader.
+    public var hasAnswered: Bool
     public var isLeader: Bool
 
     public init(
         place: UInt64, nodeID: String?, incarnation: UInt32 = 0, address: String, isVoter: Bool = true,
-        isReachable: Bool = true, isLeader: Bool = false
+        isReachable: Bool = true, hasAnswered: Bool = true, isLeader: Bool = false
     ) {
         self.place = place
         self.nodeID = nodeID
@@ -26,6 +28,7 @@ public struct GroupMember: Sendable, Equatable {
         self.address = address
         self.isVoter = isVoter
         self.isReachable = isReachable
+        self.hasAnswered = hasAnswered
         self.isLeader = isLeader
     }
 }

@@ -1,6 +1,7 @@
 import Model
 import Platform
 import Store
+import Synchronization
 import TestSupport
 import Testing
 
@@ -40,6 +41,29 @@ import Testing
             let agent = try await join(dispatcher, "n1", with: [])
             try await awaitLists(for: [agent], cluster, dispatcher)
             #expect(cluster.store.snapshot.get(Node.self, "n2")?.status.state == .down)
+        }
+    }
+
+    @Test func aLookupWaitsForASilentWorkerButNotForAFailedManager() async throws {
+        try await withDispatcher { cluster, dispatcher in
+            let agent = try await join(dispatcher, "n1", with: [])
+            cluster.members.set(["n2": ManagerStatus(reachability: .unreachable, address: "192.0.2.2:2377")])
+            // The clock stands still, so a wait would not end.
+            await dispatcher.awaitImageReports()
+
+            cluster.members.set([String: ManagerStatus]())
+            let begin = cluster.time.monotonic
+            let end = Mutex<Duration?>(nil)
+            async let lookup: Void = {
+                await dispatcher.awaitImageReports()
+                end.withLock { $0 = cluster.time.monotonic }
+            }()
+            try await cluster.time.advance(by: .milliseconds(500)) {
+                await agent.link.beat(agent.session)
+                return end.withLock { $0 != nil }
+            }
+            await lookup
+            #expect(try #require(end.withLock { $0 }) - begin >= .seconds(2))
         }
     }
 
