@@ -15,6 +15,8 @@ import Testing
 final class BareNetworking: TaskNetworking {
     private let folder: String
     let applied = Mutex<[UInt64]>([])
+    /// The tasks that get traffic in the last state.
+    let ready = Mutex<[String]>([])
 
     init(folder: String) throws {
         self.folder = folder
@@ -23,7 +25,10 @@ final class BareNetworking: TaskNetworking {
 
     var sandboxes: [String] { ((try? Files.list(folder)) ?? []).sorted() }
 
-    func apply(_ state: NetworkState) async throws { applied.withLock { $0.append(state.revision) } }
+    func apply(_ state: NetworkState) async throws {
+        applied.withLock { $0.append(state.revision) }
+        ready.withLock { $0 = state.networks.flatMap(\.endpoints).filter(\.isReady).map(\.taskID) }
+    }
 
     func beginAnew() async { applied.withLock { $0.append(0) } }
 

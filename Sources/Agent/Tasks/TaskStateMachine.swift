@@ -276,6 +276,9 @@ struct TaskStateMachine: Sendable, Equatable {
     /// Whether the managers want it to run, or to be ready to.
     var isWanted: Bool { isAssigned && task.desiredState < .shutdown }
 
+    /// Whether the task has ended, or has been reported as unhealthy.
+    var hasStoppedServing: Bool { status.state.isTerminal || status.isUnhealthy == true }
+
     /// The next step, if nothing is under way.
     private mutating func step(at now: Timestamp) -> [Action] {
         guard underWay == nil, !isResting else { return [] }

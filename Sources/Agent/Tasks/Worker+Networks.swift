@@ -10,12 +10,40 @@ extension Worker {
         record { try store.save(state, after: changes) }
         do {
             // On its own: the connection that brought the state may end meanwhile, and the node has the state all the same.
-            try await Task { [networking] in try await networking.apply(state) }.value
+            try await Task { try await applyWithoutFailedTasks() }.value
             appliedNetworks = state.revision
         } catch {
             log.error("cannot apply the network state", ["error": String(describing: error)])
             applyLater(state.revision)
         }
+    }
+
+    /// Stops the traffic to a task of this node that has ended or is unhealthy. The managers do the same, unless the node is cut off.
+    func withdrawIfFailed(_ taskID: String) {
+        guard let machine = machines[taskID], machine.hasStoppedServing, !isWithdrawalPending,
+            networkState.networks.contains(where: { $0.endpoints.contains { $0.isReady && $0.taskID == taskID } })
+        else { return }
+        isWithdrawalPending = true
+        // Ends when the state is applied. Tasks that fail before it begins share it.
+        Task {
+            isWithdrawalPending = false
+            do { try await applyWithoutFailedTasks() } catch {
+                appliedNetworks = nil
+                applyLater(networkState.revision)
+            }
+        }
+    }
+
+    private func applyWithoutFailedTasks() async throws {
+        var state = networkState
+        for (network, content) in networkState.networks.enumerated() {
+            for (place, endpoint) in content.endpoints.enumerated()
+            where endpoint.isReady && endpoint.nodeID == nodeID && machines[endpoint.taskID]?.hasStoppedServing == true
+            {
+                state.networks[network].endpoints[place].isReady = false
+            }
+        }
+        try await networking.apply(state)
     }
 
     /// The managers say nothing more until something changes.
@@ -29,7 +57,7 @@ extension Worker {
     private func applyAgain(_ revision: UInt64) async {
         guard networkState.revision == revision, appliedNetworks == nil else { return }
         do {
-            try await networking.apply(networkState)
+            try await applyWithoutFailedTasks()
             if networkState.revision == revision { appliedNetworks = revision }
         } catch { applyLater(revision) }
     }

@@ -33,6 +33,8 @@ public actor Worker {
     var networkState = NetworkState()
     /// Revision of the network state that the node's kernel and names hold; nil if the last one could not be applied.
     var appliedNetworks: UInt64?
+    /// True from the failure of a task until its withdrawal from the networks begins.
+    var isWithdrawalPending = false
     private var unreported = UnreportedStatuses()
     /// Whether the last record could not be written: said once, for a full disk takes none.
     private var isRecordingFailing = false
@@ -74,8 +76,6 @@ public actor Worker {
 
     private func restore() async throws {
         let known = try store.all()
-        // The kernel first: what runs must be reachable before anything else happens to it.
-        if let state = try store.networkState() { await apply(state) }
         var containers: [String: ContainerRecord] = [:]
         for record in await engine.list() { containers[record.id] = record }
         for (task, status) in known {
@@ -83,6 +83,10 @@ public actor Worker {
             machines[task.id] = TaskStateMachine(
                 restoring: task, status: status, container: container, containerID: task.containerID,
                 supply: files.supply(of: task))
+        }
+        // The kernel first: what runs must be reachable before anything else happens to it.
+        if let state = try store.networkState() { await apply(state) }
+        for (task, _) in known {
             guard machines[task.id]?.holdsSandbox == true, task.spec.attachment == nil else { continue }
             do {
                 // The sandbox is there; what is not remembered of it is found again. After a reboot it is made anew.
@@ -90,7 +94,7 @@ public actor Worker {
             } catch {
                 log.error("a task's sandbox", ["task": task.id, "error": String(describing: error)])
             }
-            if container?.isAlive == true { watch(task.id) }
+            if machines[task.id]?.isRunning == true { watch(task.id) }
         }
         await restoreAttachments(containers)
         let held = Set(machines.values.filter { $0.holdsSandbox }.map(\.task.id))
@@ -223,6 +227,7 @@ public actor Worker {
             case .report:
                 unreported.add(machine.status, of: taskID)
                 persist(taskID)
+                withdrawIfFailed(taskID)
                 log.debug("task changed", ["task": taskID, "state": machine.status.state.rawValue])
             case .prepare: begin(taskID) { worker in try await worker.prepare(task) }
             case .start: begin(taskID) { worker in try await worker.start(task) }
