@@ -106,7 +106,11 @@ final class BuildKitClient: Sendable {
     // MARK: Builds
 
     /// Asks for a build as buildx does: by `LLBBridge`, within a `Solve` that says what is wanted of it.
-    func build(_ options: [String: String] = [:], name: String = "", type: String = "moby") async throws -> Answer {
+    ///
+    /// - Parameter definition: an LLB definition, which is sent in place of the frontend's name.
+    func build(
+        _ options: [String: String] = [:], name: String = "", type: String = "moby", definition: [UInt8]? = nil
+    ) async throws -> Answer {
         let (build, client) = (Identifier.random(), GRPCClient(control))
         let request = ProtobufWriter.message { request in
             request.text(1, build)
@@ -128,7 +132,7 @@ final class BuildKitClient: Sendable {
         do {
             _ = try await client.call("\(bridge)/Ping", [], metadata: metadata)
             let message = ProtobufWriter.message { request in
-                request.text(2, "dockerfile.v0")
+                if let definition { request.message(1, definition) } else { request.text(2, "dockerfile.v0") }
                 request.map(3, ["filename": "Dockerfile", "force-network-mode": "none"].merging(options) { $1 })
             }
             let result = try await client.call("\(bridge)/Solve", message, metadata: metadata)
@@ -152,6 +156,16 @@ final class BuildKitClient: Sendable {
             answer.error = status
         }
         return answer
+    }
+
+    /// Asks for the build of an LLB definition as `buildctl` does, without `LLBBridge`.
+    func solve(definition: [UInt8]) async throws {
+        let request = ProtobufWriter.message { request in
+            request.text(1, Identifier.random())
+            request.message(2, definition)
+            request.text(5, "s1")
+        }
+        _ = try await GRPCClient(control).call("/moby.buildkit.v1.Control/Solve", request)
     }
 
     private static func answer(of call: GRPCCall) async throws -> [UInt8] {

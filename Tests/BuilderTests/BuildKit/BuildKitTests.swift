@@ -152,6 +152,15 @@ struct BuildKitTests {
         }
     }
 
+    @Test(arguments: [[], BuildResult.definition(of: "other")])
+    func anLLBDefinitionIsRefusedEvenIfEmpty(_ definition: [UInt8]) async throws {
+        try await with([:]) { _, client in
+            let bridged = try await client.build(definition: definition).error
+            let direct = await #expect(throws: GRPCStatus.self) { try await client.solve(definition: definition) }
+            for error in [bridged, direct] { #expect(error?.message.contains("LLB definitions") == true) }
+        }
+    }
+
     @Test func limitedCallerCannotBuildOnAnotherNetwork() async throws {
         var headers = HTTPHeaders()
         headers[ReachLimit.field] = "token ci lacks admin of image"

@@ -18,7 +18,7 @@ struct BridgeSolveRequest: Equatable {
         while let field = try reader.next() {
             switch field.number {
             case 1:
-                hasDefinition = try !field.bytes().isEmpty
+                hasDefinition = true
                 address = try SourceDefinition.address(in: try field.message())
             case 13:
                 let (key, value) = try field.entry("") { field throws(ProtobufReader.Malformed) in
