@@ -47,10 +47,12 @@ public struct Snapshot: Sendable {
 
     /// The objects that `isIncluded` takes, sorted by id; the others are not copied.
     public func all<Object: ClusterObject>(_ type: Object.Type, where isIncluded: (Object) -> Bool) -> [Object] {
-        table(type).rows.compactMap { entry in
+        var objects: [Object] = []
+        for entry in table(type).rows {
             let row = TableSchema.typed(entry.row, type)
-            return isIncluded(row.object) ? row.object : nil
+            if isIncluded(row.object) { objects.append(row.object) }
         }
+        return objects
     }
 
     /// Whether `isWanted` takes any of the table's objects.

@@ -82,7 +82,7 @@ extension ManagerRole {
         let node = PeerIdentity(
             nodeID: Identifier.random(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = time.wall
-        let authority = try CertificatePolicy.authority(in: snapshot, now: now)
+        let authority = try authorities.authority(in: snapshot, now: now)
         // More than one while the root is being changed; the token names the one that issues.
         let roots = try CertificatePolicy.roots(in: snapshot)
         let certificate = try CertificatePolicy.issue(
@@ -92,7 +92,7 @@ extension ManagerRole {
                 nodeID: node.nodeID, role: role, description: request.description,
                 availability: request.availability, address: request.advertiseAddress,
                 dataPathAddress: request.dataPathAddress,
-                certificate: try NodeCertificate(certificate, trusting: try Certificate.all(pem: [UInt8](roots.utf8)))))
+                certificate: try NodeCertificate(certificate, trusting: try authorities.roots(in: snapshot))))
         let answer = JoinAnswer(
             certificate: String(decoding: certificate.pem, as: UTF8.self),
             rootCertificate: String(decoding: authority.root.pem, as: UTF8.self), roots: roots,
@@ -111,7 +111,7 @@ extension ManagerRole {
         let roots = try CertificatePolicy.roots(in: snapshot)
         let authority: CertificateAuthority
         do {
-            authority = try CertificatePolicy.authority(in: snapshot, now: now)
+            authority = try authorities.authority(in: snapshot, now: now)
         } catch {
             guard CertificatePolicy.isSpreadingTrust(snapshot) else { throw error }
             return (nil, roots)

@@ -37,6 +37,7 @@ actor ManagerRole {
     private var leadingTerm: Term?
     private(set) var channels = ServedChannels()
     private(set) var isStopped = false
+    var authorities = AuthorityCache()
     private var leaderClient: (manager: ManagerEndpoint, client: HTTPClient)?
     /// Managers that a new cluster was made without: what they say is not heeded.
     private let former: FormerManagers

@@ -22,8 +22,8 @@ struct Allocator {
     private var proxies = ProxyNodes()
     /// By network: the edition of its nodes and its version when each of them had its address there.
     private var settledNodes: [String: [UInt64]] = [:]
-    /// The version of each network whose node addresses are in the address book, by network ID.
-    private var bookedNodes: [String: UInt64] = [:]
+    /// The node addresses that are in the address book, by network ID. They differ from the network's if a draft was not committed.
+    private var bookedNodes: [String: [String: String]] = [:]
 
     // MARK: Networks and nodes
 
@@ -101,9 +101,10 @@ struct Allocator {
         guard let subnet = network.subnet, stamps != settledNodes[network.id] else { return }
         let ids = Set(nodeIDs)
         let held = network.nodeAddresses ?? [:]
-        var addresses = held.filter { ids.contains($0.key) }
+        var addresses = held
+        for id in held.keys where !ids.contains(id) { addresses[id] = nil }
         // Those of nodes that went before this leader looked are given up now, as far as anybody knows.
-        if bookedNodes[network.id] != network.version.index {
+        if bookedNodes[network.id] != held {
             book.sync(nodeAddresses: held, networkID: network.id, at: draft.monotonic)
         }
         if addresses.count < held.count {
@@ -116,9 +117,8 @@ struct Allocator {
         }
         let gone = held.keys.filter { addresses[$0] == nil }.sorted().compactMap { held[$0] }
         if !gone.isEmpty { network.rest(gone, at: draft.now) }
-        let isSame = addresses == held
-        bookedNodes[network.id] = isSame ? network.version.index : nil
-        settledNodes[network.id] = isSame && addresses.count == ids.count ? stamps : nil
+        bookedNodes[network.id] = addresses
+        settledNodes[network.id] = addresses == held && addresses.count == ids.count ? stamps : nil
         network.nodeAddresses = addresses.isEmpty && !network.ingress ? nil : addresses
         draft.put(network)
     }

@@ -51,7 +51,7 @@ struct Reconciler {
         allocator.planTasks(&draft, of: waiting)
         if scope.isAll { draft.stops.forgetEnded(in: snapshot) }
         // Changes of nodes may be looked at later than services that the first nodes have reported on.
-        if scope.isAll || settling.isOpen(at: monotonic) {
+        if scope.isAll ? !settling.isOver(at: monotonic) : settling.isOpen(at: monotonic) {
             settling.look(at: draft.snapshot.all(Node.self), now: monotonic)
         }
         let placing = draft.snapshot.servicesWithPendingTasks.map {

@@ -25,9 +25,10 @@ struct Settling {
     }
 
     /// Whether placement may be held because of nodes that have come since the last look.
-    func isOpen(at now: Duration) -> Bool {
-        awaited?.isEmpty == false && first.map { now < $0 + Self.longest } ?? true
-    }
+    func isOpen(at now: Duration) -> Bool { awaited?.isEmpty == false && !isOver(at: now) }
+
+    /// Whether placement is never held again in this term.
+    func isOver(at now: Duration) -> Bool { first.map { now >= $0 + Self.longest } ?? false }
 
     /// How long placement is still held; nil for not at all.
     func wait(at now: Duration) -> Duration? {
