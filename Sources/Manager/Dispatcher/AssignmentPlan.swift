@@ -101,11 +101,12 @@ struct AssignmentPlan: Sendable {
     /// - Parameter held: tasks that are not told yet that they are to stop.
     func assignment(of nodeID: String, holding held: Set<String> = []) -> Assignment {
         let all = snapshot.taskSet(onNode: nodeID)
-        // Most tasks need nothing but their own specification.
-        let tasks = all.filter { $0.isAssigned && !$0.status.state.isTerminal && mayNeedMore($0) }
-        var needed: Set<String> = []
-        for task in tasks {
+        var (needed, files, ports) = (Set<String>(), Set<String>(), [PublishedPort]())
+        all.each { task in
+            guard task.isAssigned, !task.status.state.isTerminal else { return }
             for attachment in task.networksAttachments ?? [] { needed.insert(attachment.network.id) }
+            files.formUnion(self.files(of: task))
+            ports += hostPorts(of: task)
         }
         let parts = needed.union(networks.ingressIDs).union(networks.ids(withProxyOf: nodeID)).sorted().compactMap {
             id in
@@ -114,27 +115,17 @@ struct AssignmentPlan: Sendable {
         return Assignment(
             all: all, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
             networks: NodeNetworks(
-                nodeID: nodeID, revision: snapshot.revision, parts: parts, publishedPorts: publishedPorts(tasks),
+                nodeID: nodeID, revision: snapshot.revision, parts: parts,
+                publishedPorts: ports.isEmpty ? ingressPorts : Self.sorted(ingressPorts + ports),
                 policies: policyPlan.policies),
-            files: files(of: tasks))
+            files: files.sorted())
     }
 
-    /// Whether the node may need networks, ports or files for the task.
-    private func mayNeedMore(_ task: ClusterTask) -> Bool {
-        task.networksAttachments != nil || task.ports != nil || task.spec.containerSpec?.files.isEmpty == false
-            || snapshot.has(ServiceLogin.self, task.serviceID)
-    }
-
-    /// The secrets and configs of these tasks. Only the tasks' own specifications decide which files a node gets.
-    private func files(of tasks: [ClusterTask]) -> [String] {
-        var needed: Set<String> = []
-        for task in tasks {
-            for reference in task.spec.containerSpec?.files ?? [] {
-                if let id = reference.id, content(id) != nil { needed.insert(id) }
-            }
-            if let login = snapshot.get(ServiceLogin.self, task.serviceID) { needed.insert(login.fileID) }
-        }
-        return needed.sorted()
+    /// The IDs of a task's secrets, configs and login. Only the tasks' own specifications decide which files a node gets.
+    private func files(of task: ClusterTask) -> [String] {
+        var ids = (task.spec.containerSpec?.files ?? []).compactMap(\.id).filter { content($0) != nil }
+        if let login = snapshot.get(ServiceLogin.self, task.serviceID)?.fileID { ids.append(login) }
+        return ids
     }
 
     /// The data of these secrets and configs, in messages of a bounded size.
@@ -172,19 +163,15 @@ struct AssignmentPlan: Sendable {
         return sorted(ports)
     }
 
-    /// Ports in ingress mode are open on every node, those in host mode where the task is.
-    private func publishedPorts(_ tasks: [ClusterTask]) -> [PublishedPort] {
-        var own: [PublishedPort] = []
-        for task in tasks where task.status.state.isOnNode && task.desiredState <= .running {
-            let ports = (task.ports ?? []).filter { $0.publishMode == .host }
-            // The task that it replaces may still have the same ports.
-            if ports.isEmpty || task.replaces != nil && task.desiredState == .ready { continue }
-            let local = snapshot.get(Service.self, task.serviceID).flatMap { LocalPorts(of: $0.spec) }
-            for port in ports {
-                if let port = Self.port(port, of: task.serviceID, host: task.id, local) { own.append(port) }
-            }
-        }
-        return own.isEmpty ? ingressPorts : Self.sorted(ingressPorts + own)
+    /// A task's ports in host mode, which are open on its node alone.
+    private func hostPorts(of task: ClusterTask) -> [PublishedPort] {
+        guard let ports = task.ports?.filter({ $0.publishMode == .host }), !ports.isEmpty,
+            task.status.state.isOnNode, task.desiredState <= .running
+        else { return [] }
+        // The task that it replaces may still have the same ports.
+        if task.replaces != nil, task.desiredState == .ready { return [] }
+        let local = snapshot.get(Service.self, task.serviceID).flatMap { LocalPorts(of: $0.spec) }
+        return ports.compactMap { Self.port($0, of: task.serviceID, host: task.id, local) }
     }
 
     private static func sorted(_ ports: [PublishedPort]) -> [PublishedPort] {
