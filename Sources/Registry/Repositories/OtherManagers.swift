@@ -28,24 +28,37 @@ struct OtherManagers: Sendable {
     }
 
     /// A manager that has the blob.
-    func find(_ digest: ContentDigest) async -> ManagerBlobs? {
-        let sources = await all().filter { $0.status.state != .down }.compactMap {
-            try? ManagerBlobs(client: client(of: $0))
-        }
+    ///
+    /// - Throws: `HTTPError` 503 if none has it and one does not answer, because the blob may have been uploaded there.
+    func find(_ digest: ContentDigest) async throws -> ManagerBlobs? {
+        let managers = await all().filter { $0.status.state != .down }
         let time = repositories.images.time
-        return await withTaskGroup(of: ManagerBlobs?.self) { group in
+        return try await withTaskGroup(of: Result<ManagerBlobs?, HTTPError>.self) { group in
             defer { group.cancelAll() }
-            for source in sources {
+            for manager in managers {
+                let silent = HTTPError(
+                    .serviceUnavailable,
+                    "the manager \(manager.description.hostname) may have \(digest), but does not answer. Push again")
                 group.addTask {
-                    let status = try? await withTimeLimit(Self.searchTime, on: time, orThrow: CancellationError()) {
-                        try await source.read(digest, HTTPRequest(.head, "/")).status
-                    }
-                    return status == .ok ? source : nil
+                    do {
+                        let source = ManagerBlobs(client: try client(of: manager))
+                        let status = try await withTimeLimit(Self.searchTime, on: time, orThrow: silent) {
+                            try await source.read(digest, HTTPRequest(.head, "/")).status
+                        }
+                        return status.code < 500 ? .success(status == .ok ? source : nil) : .failure(silent)
+                    } catch { return .failure(silent) }
                 }
             }
-            for await case let source? in group { return source }
-            return nil
-        }
+            var outcome = Result<ManagerBlobs?, HTTPError>.success(nil)
+            for await answer in group {
+                switch answer {
+                case .success(.some): return answer
+                case .success(nil): break
+                case .failure: outcome = answer
+                }
+            }
+            return outcome
+        }.get()
     }
 
     private func all() async -> [Node] {

@@ -10,7 +10,8 @@ extension RepositoryRoutes {
         if !uploads.has(digest) {
             guard let owner = try await index.owner(ofBlob: text), let manifest = ContentDigest(owner.manifest.digest)
             else {
-                guard let uploaded = await others?.find(digest) else { throw Self.noBlob(text) }
+                // A client uploads a blob that is not found, so a push goes on while a manager is silent.
+                guard let uploaded = try? await others?.find(digest) else { throw Self.noBlob(text) }
                 return try await uploaded.read(digest, request)
             }
             if request.method == .head {

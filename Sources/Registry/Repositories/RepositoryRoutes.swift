@@ -178,7 +178,7 @@ package struct RepositoryRoutes: Sendable {
             guard let owner = try await index.owner(ofBlob: content.description)?.manifest,
                 let digest = ContentDigest(owner.digest)
             else {
-                if let uploaded = await others?.find(content) { return uploaded }
+                if let uploaded = try await others?.find(content) { return uploaded }
                 throw RepositoryError(.badRequest, .manifestBlobUnknown, "blob unknown to registry: \(content)")
             }
             return source(name.with(digest: digest))
