@@ -55,21 +55,12 @@ struct ClusterForwarding: Sendable {
         }
     }
 
-    /// Waits for the leader's answer for as long as it leads: one that is gone without a word would never say that it is.
+    /// Waits for the leader's answer for as long as it leads. The connection to a leader that is cut off stays open for minutes.
     private func whileLeading(
         _ client: HTTPClient, _ call: @escaping @Sendable () async throws -> HTTPResponse
     ) async throws -> HTTPResponse {
-        try await withThrowingTaskGroup(of: HTTPResponse?.self) { group in
-            group.addTask { try await call() }
-            group.addTask {
-                repeat {
-                    try await time.pause(for: Limits.leaderWatch)
-                } while try await isLeader(client)
-                return nil
-            }
-            defer { group.cancelAll() }
-            guard let answer = try await group.next() ?? nil else { throw Self.leaderLost }
-            return answer
+        try await withLimit(orThrow: Self.leaderLost, call) {
+            repeat { try await time.pause(for: Limits.leaderWatch) } while try await isLeader(client)
         }
     }
 

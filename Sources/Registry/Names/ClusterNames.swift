@@ -23,7 +23,7 @@ struct ClusterNames: Sendable {
         guard reference.digest == nil else { return nil }
         let answer = try? await withTimeLimit(Self.timeLimit, on: time) { () -> Answer? in
             let request = HTTPRequest(.get, Self.path, query: [("name", reference.description)])
-            let response = try await nodes.leader().send(request)
+            let response = try await nodes.askLeader(request)
             let bytes = try await response.body.collect(upTo: HTTPJSON.defaultLimit)
             return response.status == .ok ? try HTTPJSON.decode(Answer.self, from: bytes) : nil
         }

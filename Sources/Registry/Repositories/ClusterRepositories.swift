@@ -156,7 +156,7 @@ package struct ClusterRepositories: RepositoryIndex {
     }
 
     private func ask(_ request: HTTPRequest) async throws -> RepositoryState {
-        let response = try await images.nodes.leader().send(request)
+        let response = try await images.nodes.askLeader(request)
         guard response.status.isSuccess else {
             let answer = try await response.body.collect(upTo: Limits.answerBytes)
             let message = (try? HTTPJSON.decode(Refusal.self, from: answer))?.message

@@ -10,6 +10,8 @@ final class ImageLinks: ImageNodes {
         static let nodes = 64
         /// From a request to the beginning of a node's answer. The leader may take longer: it has nodes wait for their turn.
         static let answer: Duration = .seconds(20)
+        /// Between two checks that the manager that is to answer still leads.
+        static let leaderWatch: Duration = .milliseconds(100)
     }
 
     /// How other nodes are reached, and the leader is found.
@@ -44,15 +46,22 @@ final class ImageLinks: ImageNodes {
     }
 
     /// See `ImageNodes`.
-    func leader() async throws -> HTTPClient {
+    func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let noLeader = HTTPError(.serviceUnavailable, "this node is not connected to the cluster's leader")
         guard let route = state.withLock({ $0.route }), let endpoint = await route.find()?.endpoint else {
-            throw HTTPError(.serviceUnavailable, "this node is not connected to the cluster's leader")
+            throw noLeader
         }
-        return state.withLock { state in
+        let leader = state.withLock { state in
             if let known = state.leader, known.endpoint == endpoint { return known.client }
             let client = client(of: endpoint, over: route, HTTPClientLimits())
             state.leader = (endpoint, client)
             return client
+        }
+        // The connection to a leader that is cut off stays open for minutes.
+        return try await withLimit(orThrow: noLeader) {
+            try await leader.send(request)
+        } until: { [time = loop.time] in
+            repeat { try await time.pause(for: Limits.leaderWatch) } while await route.find()?.endpoint == endpoint
         }
     }
 

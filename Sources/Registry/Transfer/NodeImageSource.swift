@@ -100,7 +100,7 @@ final class NodeImageSource: ImageSource {
     func finish(_ digest: ContentDigest, isStored: Bool) {
         // Nobody waits for it; the client's limits end it.
         Task { [nodes, path = blobPath(digest)] in
-            _ = try? await nodes.leader().send(HTTPRequest(isStored ? .put : .delete, path))
+            _ = try? await nodes.askLeader(HTTPRequest(isStored ? .put : .delete, path))
         }
     }
 
@@ -163,7 +163,7 @@ final class NodeImageSource: ImageSource {
     /// - Throws: `ImageError`, `ImageIsComing`.
     private func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
         let response: HTTPResponse
-        do { response = try await nodes.leader().send(request) } catch let error as HTTPError {
+        do { response = try await nodes.askLeader(request) } catch let error as HTTPError {
             throw ImageError(.unavailable, "the leader cannot be asked for images", cause: error)
         }
         if response.status.isSuccess || response.headers[Self.addressField] != nil { return response }

@@ -36,7 +36,7 @@ final class OwnImages: Sendable {
     private func isMember(_ nodeID: String) async throws -> Bool {
         if let end = members.withLock({ $0[nodeID] }), time.monotonic < end { return true }
         let path = ImageRelay.membersPath + PercentCoding.encode(nodeID)
-        let answer = try await nodes.leader().send(HTTPRequest(.get, path))
+        let answer = try await nodes.askLeader(HTTPRequest(.get, path))
         switch answer.status {
         case .noContent: break
         case .notFound: return false

@@ -31,9 +31,9 @@ import Testing
         /// How often it was asked.
         var askedCount: Int { count.withLock { $0 } }
 
-        func leader() async throws -> HTTPClient {
+        func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
             count.withLock { $0 += 1 }
-            return client
+            return try await client.send(request)
         }
         func node(_ id: String, at address: String) async throws -> HTTPClient { client }
     }

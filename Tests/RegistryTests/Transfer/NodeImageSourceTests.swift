@@ -52,7 +52,9 @@ import Testing
         var asked: [String] { state.withLock { $0.asked } }
         var directCount: Int { state.withLock { $0.direct } }
 
-        func leader() async throws -> HTTPClient { try #require(clients.withLock { $0?.leader }) }
+        func askLeader(_ request: HTTPRequest) async throws -> HTTPResponse {
+            try await #require(clients.withLock { $0?.leader }).send(request)
+        }
         func node(_ id: String, at address: String) async throws -> HTTPClient {
             try #require(clients.withLock { address == "closed" ? $0?.closed : $0?.node })
         }
