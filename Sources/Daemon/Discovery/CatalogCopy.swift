@@ -89,7 +89,7 @@ final class CatalogCopy: LeaderContact {
             defer { state.lostAt = state.lostAt ?? now }
             return state.lostAt == nil
         }
-        if isNews { log.info("no manager sends the catalog, its last copy stays in use", ["reason": "\(error)"]) }
+        if isNews { log.info("no manager sends the catalog", ["reason": "\(error)"]) }
     }
 
     /// Asks for news once.

@@ -11,6 +11,10 @@ struct CatalogDirectory: ServiceDirectory {
     let time: any TimeSource
     /// This node's name, for prepared queries that want to be near.
     var node = ""
+    /// Whether the node is in a cluster, or is starting and may be in one.
+    var expectsCatalog: @Sendable () -> Bool = { false }
+
+    var isLoaded: Bool { catalog.current.revision > 0 || !expectsCatalog() }
 
     /// The largest number stands for a catalog that is closed.
     var revision: UInt64 { isOpen() ? catalog.shown.revision : .max }

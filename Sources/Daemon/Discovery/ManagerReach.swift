@@ -78,8 +78,8 @@ final class ManagerReach: Sendable {
 
     static let noLeader = HTTPError(
         .internalServerError,
-        "No cluster leader: this node reaches no manager, or too few managers are online. Services "
-            + "are still found, except with ?consistent.")
+        "No cluster leader: this node reaches no manager, or too few managers are online. A node that has received "
+            + "the catalog since its start still finds services, except with ?consistent.")
 
     private static let formerVersion = HTTPError(
         .internalServerError,

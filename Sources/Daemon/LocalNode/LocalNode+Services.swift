@@ -44,7 +44,8 @@ extension LocalNode {
         }
         let directory = CatalogDirectory(
             catalog: discovery.catalog, datacenter: configuration.names.datacenter,
-            isOpen: { [discovery] in discovery.isOpen }, time: time, node: discovery.name)
+            isOpen: { [discovery] in discovery.isOpen }, time: time, node: discovery.name,
+            expectsCatalog: { [discovery] in discovery.delay != nil || discovery.worker.reach != nil })
         await names.start(
             configuration.names, directory, runDirectory: configuration.runDirectory, loop: discovery.loop)
     }

@@ -5,6 +5,9 @@ public protocol ServiceDirectory: Sendable {
     /// Another number after each change of what the functions below return. Answers are kept encoded until then.
     var revision: UInt64 { get }
 
+    /// False while the content is not known yet. A missing name then gets SERVFAIL, because clients would cache NXDOMAIN.
+    var isLoaded: Bool { get }
+
     /// The instances of a service, or those that have the tag; nil if there are none at all. Instances in the state
     /// critical may be left out: a service that has only these exists, but has no addresses.
     func instances(of service: String, tag: String?) -> [DirectoryEntry]?
@@ -20,6 +23,9 @@ public protocol ServiceDirectory: Sendable {
 }
 
 extension ServiceDirectory {
+    /// The content is known from the start.
+    public var isLoaded: Bool { true }
+
     /// There are no prepared queries.
     public func choice(ofQuery name: String, for client: HostAddress?) -> DirectoryChoice? { nil }
 }

@@ -85,6 +85,9 @@ struct DirectoryZone: Sendable {
         var name = question
         while true {
             switch content(of: name, type, for: client, using: &random) {
+            case .absent where !directory.isLoaded:
+                answer.responseCode = .serverFailure
+                return answer
             case .absent:
                 answer.responseCode = .noSuchName
                 answer.authority = authority(of: domain)
