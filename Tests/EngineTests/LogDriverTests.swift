@@ -110,12 +110,13 @@ struct LogDriverTests {
     }
 
     @Test(
-        "details of a log are the labels and variables that its options name",
+        "details of a log are the tag, labels and variables that its options name",
         arguments: [
             ([:], ""), (["labels": "team,none", "env": "STAGE"], "STAGE=test%3D1,team=red"),
             (["labels-regex": "^(team|oth)", "env": "x"], "other=x,team=red"),
             (["env-regex": "[A-Z]{5}"], "STAGE=test%3D1"),
             (["labels-regex": "("], ""),
+            (["tag": "{{index .ContainerLabels \"team\"}}", "labels": "team"], "tag=red,team=red"),
         ] as [([String: String], String)])
     func details(options: [String: String], text: String) {
         var record = Self.record

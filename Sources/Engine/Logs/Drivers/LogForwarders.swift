@@ -69,7 +69,7 @@ final class LogForwarders: Sendable {
         active.withLock { $0.removeValue(forKey: id) }?.task.cancel()
     }
 
-    private static let hostname: String = {
+    static let hostname: String = {
         var buffer = [CChar](repeating: 0, count: 256)
         guard gethostname(&buffer, buffer.count - 1) == 0 else { return "localhost" }
         return String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)

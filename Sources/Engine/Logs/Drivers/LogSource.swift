@@ -44,7 +44,11 @@ struct LogSource: Sendable, Equatable {
 
     /// `NAME=VALUE,...` as the Engine API writes them: sorted, and each as in a URL.
     static func details(of record: ContainerRecord) -> String {
-        LogSource(record, options: record.specification.logOptions ?? [:], host: "").extra.sorted { $0.key < $1.key }
+        let options = record.specification.logOptions ?? [:]
+        let source = LogSource(record, options: options, host: LogForwarders.hostname)
+        var details = source.extra
+        if options["tag"]?.isEmpty == false { details["tag"] = source.tag }
+        return details.sorted { $0.key < $1.key }
             .map { "\(PercentCoding.encode($0.key))=\(PercentCoding.encode($0.value))" }.joined(separator: ",")
     }
 }
