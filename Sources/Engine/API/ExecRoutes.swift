@@ -43,8 +43,9 @@ extension ContainerRoutes {
         if body.attachesInput == true { specification.streams.insert(.input) }
         if body.attachesOutput == true { specification.streams.insert(.output) }
         if body.attachesErrors == true { specification.streams.insert(.errors) }
+        let keys = try Self.detachKeys(body.detachKeys)
         let session = try await engine.createExec(
-            specification, in: record.id, keys: specification.hasTerminal ? Self.detachKeys(body.detachKeys) : nil,
+            specification, in: record.id, keys: specification.hasTerminal ? keys : nil,
             size: TerminalSize(body.consoleSize))
         return try .json(EngineIdentifier(id: session.id), status: .created)
     }

@@ -60,7 +60,11 @@ struct ContainerBundle: Sendable {
             needsHooksToRead: runtime.needsHooksToRead, inheritsNetwork: runtime.inheritsNetwork(of: specification),
             coversTemporaryFolder: !runtime.sharesKernel,
             users: users)
-        try root.makeDirectory(builder.workingDirectory)
+        do {
+            try root.makeDirectory(builder.workingDirectory)
+        } catch let error as SystemError where error.errno == ENOTDIR {
+            throw EngineError(.invalid, "the working directory \(builder.workingDirectory) is not a directory")
+        }
         if builder.sharesMemory {
             try SharedMemory(path: paths.sharedMemory).mount(bytes: builder.sharedMemoryBytes)
         }

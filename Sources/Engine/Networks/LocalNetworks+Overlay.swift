@@ -25,14 +25,12 @@ extension LocalNetworks {
             return OverlayPlace(endpoints: [])
         }
         let wanted = record.specification.standalone?.networkOptions.endpoints ?? [:]
-        if names.contains(where: { name in
-            wanted[name].map { $0.ipv6Address != nil || $0.mac != nil || $0.interface != nil || !$0.links.isEmpty }
-                ?? false
-        }) {
+        for name in names {
+            guard let setting = wanted[name]?.settingOfBridges else { continue }
             throw EngineError(
                 .unsupported,
-                "chosen IPv6, link-local and MAC addresses, driver options and links are not supported on overlay networks yet. "
-                    + "An IPv6 address follows the IPv4 address (--ip)")
+                "\(setting) is not supported on the overlay network \(name.prefix(100)). "
+                    + "Leave it out, or use a network with the driver bridge")
         }
         return try await overlay.connect(
             OverlayMember(
@@ -54,6 +52,15 @@ extension LocalNetworks {
             if let known = former?.endpoints.first(where: { $0.networkID == new.networkID }) { new.id = known.id }
             return new
         }
+    }
+}
+
+extension EndpointOptions {
+    /// The name of a given setting that overlay networks lack.
+    fileprivate var settingOfBridges: String? {
+        if ipv6Address != nil { return "a chosen IPv6 address" }
+        if mac != nil { return "a chosen MAC address" }
+        return interface == nil ? nil : "a link-local address or a driver option"
     }
 }
 

@@ -46,7 +46,7 @@ extension NetworkRequest {
                     + "\(96 + other.length) at most")
         }
         guard pool.ipRange?.isEmpty ?? true, pool.auxiliaryAddresses?.isEmpty ?? true else {
-            throw ServiceValidation.unsupported("an address range or auxiliary addresses of an IPv6 subnet")
+            throw ServiceValidation.unsupported("an address range or an auxiliary address of an IPv6 subnet")
         }
         for network in view.snapshot.all(Network.self) {
             if let taken = network.ipv6Subnet, taken.overlaps(subnet) {
