@@ -175,7 +175,8 @@ struct Joining: Sendable {
             throw HTTPError(
                 .forbidden,
                 "the manager at \(remote) does not belong to the cluster of the token (\(reason)). Run 'clusterctl manager token "
-                    + "worker' on a manager of the right cluster to print its token")
+                    + "worker' on a manager of the right cluster to print its token. "
+                    + "Tokens change when the root certificate is rotated")
         }
     }
 }
