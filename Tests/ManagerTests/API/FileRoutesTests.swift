@@ -72,7 +72,10 @@ import Testing
     @Test func onlyLabelsChange() async throws {
         try await TestAPI.run { api in
             let id = try await create(api, "secrets", "db")
-            let wrong = [#"{"Name":"other"}"#, #"{"Name":"db","Data":"b3RoZXI="}"#]
+            let wrong = [
+                #"{"Name":"other"}"#, #"{"Name":"db","Data":"b3RoZXI="}"#,
+                #"{"Name":"db","Data":"\#(Self.value)","Templating":{"Name":"golang"}}"#,
+            ]
             for body in wrong {
                 let answer = try await api.call(.post, "/secrets/db/update", query: version(api, id), body)
                 #expect(answer.status == 400 && answer.text.contains("only updates to Labels are allowed"))
