@@ -27,8 +27,11 @@ public actor NodeVolumeWork {
         static let patience: Duration = .seconds(45)
     }
 
-    /// Whether this host can keep volumes of the driver `martlet`.
-    public static var hasBtrfs: Bool { Tool.btrfs.path != nil }
+    /// The programs for volumes that this host has.
+    public static var installedPrograms: [HostAbility] {
+        let tools: [(HostAbility, Tool)] = [(.btrfs, .btrfs), (.rsync, .rsync), (.restic, .restic)]
+        return tools.filter { $0.1.path != nil }.map(\.0)
+    }
 
     nonisolated let parts: VolumeParts
     nonisolated let csi: CSIDriver
@@ -42,7 +45,7 @@ public actor NodeVolumeWork {
     private let received = Mutex<[String: Int64]>([:])
     private let backedUp = Mutex<Int64?>(nil)
     private let backupTurn = Gate(width: 1)
-    private var hadBtrfs = hasBtrfs
+    private var programs = installedPrograms
     private var installationListener: Signal?
     private var upkeepProblem: String?
     private let log = Logger("volumes")
@@ -67,7 +70,7 @@ public actor NodeVolumeWork {
         for lineage in parts.leases.lineages { parts.leases.lift(lineage) }
     }
 
-    /// Wakes the listener from now on when btrfs-progs is installed or removed.
+    /// Wakes the listener from now on when `installedPrograms` changes.
     public func reportInstallation(to listener: Signal) { installationListener = listener }
 
     /// Takes the leader's orders. The work goes on beside the caller.
@@ -271,8 +274,8 @@ public actor NodeVolumeWork {
         await parts.pause.resume()
         backupTurn.leave()
         while (try? await time.pause(for: Limits.upkeep)) != nil {
-            if Self.hasBtrfs != hadBtrfs {
-                hadBtrfs.toggle()
+            if case let installed = Self.installedPrograms, installed != programs {
+                programs = installed
                 installationListener?.wake()
             }
             // What the node has may have changed.

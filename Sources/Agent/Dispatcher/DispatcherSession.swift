@@ -390,13 +390,13 @@ public actor DispatcherSession {
         var features = words.features ?? .current
         if worker.images == nil { features.remove(.images) }
         if volumes == nil { features.remove(.volumes) }
-        if volumes?.work == nil {
-            features.remove(.volumeOrders)
-        } else if NodeVolumeWork.hasBtrfs {
-            features.insert(.btrfs)
-        }
+        if volumes?.work == nil { features.remove(.volumeOrders) }
+        let programs = volumes?.work == nil ? [] : NodeVolumeWork.installedPrograms
+        if programs.contains(.btrfs) { features.insert(.btrfs) }
         if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
         words.features = features
+        words.level = DispatchLevel.current
+        words.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
         ending?.add(to: &words)
         return words
     }

@@ -143,7 +143,7 @@ actor Dispatcher {
             .registered(
                 Session(
                     id: session.id, heartbeatPeriodNanoseconds: liveness.period.inNanoseconds,
-                    managers: await members.managers(), features: .current)))
+                    managers: await members.managers(), features: .current, level: DispatchLevel.current)))
     }
 
     /// Takes the place of the node's earlier session, if there is one; false if a later one is here already.

@@ -9,6 +9,8 @@ actor Registrations {
     enum Limits {
         /// Of what a node says is wrong with it.
         static let problemCharacters = 500
+        static let abilities = 64
+        static let abilityBytes = 32
         static let batch = Command.writesLimit
     }
 
@@ -80,6 +82,10 @@ actor Registrations {
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         node.features = registration.features
+        node.dispatchLevel = registration.level
+        node.abilities = registration.abilities.map { abilities in
+            Array(abilities.filter { $0.rawValue.utf8.count <= Limits.abilityBytes }.prefix(Limits.abilities))
+        }
         (node.status.state, node.status.message) =
             registration.isStopping == true ? (.unknown, NodeStatus.daemonStopped) : (.ready, nil)
         try transaction.put(node)

@@ -1,6 +1,8 @@
 /// Messages that one end of a dispatch channel takes beyond the first ones. The agent announces them in its
 /// `Registration`, the manager in the `Session`. Neither sends messages that the other has not announced; unknown bits
 /// are ignored.
+///
+/// **This set is frozen.** New messages get a `DispatchLevel`, and new properties of hosts a `HostAbility`.
 public struct DispatchFeatures: OptionSet, Codable, Sendable, Hashable {
     public let rawValue: UInt32
 

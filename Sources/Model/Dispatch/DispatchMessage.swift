@@ -129,6 +129,9 @@ public struct Registration: Codable, Sendable, Equatable {
     public var volumes: VolumeReport?
     /// Features of the agent; nil from earlier versions.
     public var features: DispatchFeatures?
+    /// The agent's `DispatchLevel`, and the abilities of its host. Both are nil at level 0.
+    public var level: Int?
+    public var abilities: [HostAbility]?
     /// What needs a person on the node: other nodes do not reach these addresses, or its disk is full.
     public var problem: String?
     /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
@@ -162,10 +165,14 @@ public struct Session: Codable, Sendable, Equatable {
     public var managers: [ManagerEndpoint]
     /// Features of the manager; nil from earlier versions.
     public var features: DispatchFeatures?
+    /// The manager's `DispatchLevel`; nil for level 0.
+    public var level: Int?
 
     public init(
-        id: String, heartbeatPeriodNanoseconds: Int64, managers: [ManagerEndpoint], features: DispatchFeatures? = nil
+        id: String, heartbeatPeriodNanoseconds: Int64, managers: [ManagerEndpoint], features: DispatchFeatures? = nil,
+        level: Int? = nil
     ) {
+        self.level = level
         self.id = id
         self.heartbeatPeriodNanoseconds = heartbeatPeriodNanoseconds
         self.managers = managers

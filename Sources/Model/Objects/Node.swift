@@ -44,6 +44,9 @@ public struct Node: SpecifiedObject {
     public var isShuttingDown: Bool?
     /// Features of its agent, as last reported. An extra field.
     public var features: DispatchFeatures?
+    /// The `DispatchLevel` of its agent, and the abilities of its host, as last reported. Extra fields, nil at level 0.
+    public var dispatchLevel: Int?
+    public var abilities: [HostAbility]?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
 
@@ -83,6 +86,8 @@ public struct Node: SpecifiedObject {
         case problem = "Problem"
         case isShuttingDown = "ShuttingDown"
         case features = "Features"
+        case dispatchLevel = "DispatchLevel"
+        case abilities = "Abilities"
         case specBase = "SpecBase"
     }
 

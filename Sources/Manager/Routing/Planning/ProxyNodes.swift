@@ -22,7 +22,7 @@ struct ProxyNodes: Sendable {
         let chosen = snapshot.all(Node.self) {
             !$0.status.hasLeft && constraints?.isSatisfied(by: NodeTraits($0)) != false
         }
-        let hasProxy = { (node: Node) in node.features?.contains([.routes, .proxy]) == true }
+        let hasProxy = { (node: Node) in node.features?.contains(.routes) == true && node.has(.haproxy) }
         let present = chosen.filter(hasProxy).map(\.id)
         absent = chosen.filter { hasProxy($0) && ($0.status.state == .down || $0.status.isStopped) }.map(\.id)
         if present != ids { edition += 1 }

@@ -57,6 +57,11 @@ struct OperationRules {
         if let objection = group.objection(to: target, PlacementContext(snapshot)) {
             throw Refusal(.invalid, objection)
         }
+        if group.records.contains(where: { $0.volume.lineage == nil }),
+            let node = [snapshot.get(Node.self, record.nodeID), target].first(where: { $0?.has(.rsync) == false })
+        {
+            throw Refusal(.invalid, "\(node?.description.hostname ?? "") lacks rsync. Run 'apt install rsync' there")
+        }
         try refuseBusy(group.names, on: target.id)
         if let options = request.options { try checkConversion(of: record.volume, in: group, on: target, to: options) }
         var move = operation(

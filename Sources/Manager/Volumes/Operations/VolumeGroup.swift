@@ -109,5 +109,5 @@ struct VolumeGroup {
 
 extension Node {
     var takesVolumeOrders: Bool { features?.contains(.volumeOrders) == true }
-    var hasBtrfs: Bool { features?.contains([.volumeOrders, .btrfs]) == true }
+    var hasBtrfs: Bool { takesVolumeOrders && has(.btrfs) }
 }

@@ -1,0 +1,49 @@
+/// The messages that one end of a dispatch channel understands beyond its `DispatchFeatures`. Each level includes all lower ones.
+///
+/// An agent announces its level in its `Registration`, and a manager in the `Session`. Those that announce none have level 0.
+public enum DispatchLevel {
+    /// This version's level. A release that adds messages raises it by one.
+    public static let current = 1
+    /// An agent reports, moves and saves folders of its host. A manager keeps records of them.
+    public static let folders = 1
+}
+
+/// A program or kernel feature that a host may lack. Unknown names are kept and ignored.
+public struct HostAbility: RawRepresentable, Codable, Sendable, Hashable {
+    public let rawValue: String
+
+    public init(rawValue: String) { self.rawValue = rawValue }
+
+    public static let btrfs = HostAbility(rawValue: "btrfs")
+    public static let haproxy = HostAbility(rawValue: "haproxy")
+    public static let rsync = HostAbility(rawValue: "rsync")
+    public static let restic = HostAbility(rawValue: "restic")
+    public static let ipv6 = HostAbility(rawValue: "ipv6")
+    /// The kernel filters traffic on bridges, which network policies need.
+    public static let bridgeFiltering = HostAbility(rawValue: "bridge-filtering")
+
+    /// The abilities that level 0 announces as features.
+    private static let features: [(ability: HostAbility, feature: DispatchFeatures)] = [
+        (.btrfs, .btrfs), (.haproxy, .proxy), (.ipv6, .ipv6), (.bridgeFiltering, .policies),
+    ]
+
+    /// The abilities that these features stand for.
+    public static func all(in features: DispatchFeatures) -> [HostAbility] {
+        Self.features.filter { features.contains($0.feature) }.map(\.ability)
+    }
+
+    /// Whether a host of level 0 is taken to have it. One that has no feature is assumed, because such a host cannot announce it.
+    fileprivate func isImplied(by features: DispatchFeatures) -> Bool {
+        Self.features.first { $0.ability == self }.map { features.contains($0.feature) } ?? true
+    }
+}
+
+extension Node {
+    /// Whether its agent has announced this `DispatchLevel`, or a higher one.
+    public func reaches(dispatchLevel level: Int) -> Bool { dispatchLevel ?? 0 >= level }
+
+    /// Whether its host has the ability.
+    public func has(_ ability: HostAbility) -> Bool {
+        abilities?.contains(ability) ?? ability.isImplied(by: features ?? [])
+    }
+}
