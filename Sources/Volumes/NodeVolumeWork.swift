@@ -90,7 +90,7 @@ public actor NodeVolumeWork {
     private func isHoldWanted(by holder: String) -> Bool {
         if case .yield = running[holder]?.job { return true }
         guard let operation = orders?.operations.first(where: { $0.id == holder }) else { return false }
-        return operation.phase != .failed || !operation.isMove
+        return operation.phase != .failed || operation.course.origin != .source
     }
 
     /// Whether the node has to ask the leader for leases.

@@ -78,7 +78,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
             let node = try first.view.findNode(try request.capture("id"))
             return try first.groupsKeeping(tasksOn: node).prefix(Command.writesLimit).map { record in
                 let begun = trial.snapshot.operations.first {
-                    $0.isMove && !$0.phase.isOver && $0.concerns(record.volume.name, on: node.id)
+                    $0.course.origin == .source && !$0.phase.isOver && $0.concerns(record.volume.name, on: node.id)
                 }
                 let move = try begun ?? rules(trial.snapshot).move(record, body)
                 try trial.put(move)
@@ -113,11 +113,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         try await api.update { transaction in
             var operation = try rules(transaction.snapshot).view.find(
                 VolumeOperation.self, try request.capture("id"), for: .write)
-            // From then on the planner may have written a part of the outcome.
-            let isDecided =
-                operation.steps[operation.targetID]?.phase == .finishing
-                || operation.phase == .finishing && !operation.isMove
-            guard !operation.phase.isOver, !isDecided else {
+            guard operation.isCancellable else {
                 throw Refusal(.invalid, "it is too late to cancel the operation")
             }
             (operation.phase, operation.error) = (.failed, "it was cancelled")

@@ -243,7 +243,9 @@ public actor BackupLoop {
     /// The state changes first, which a deposed leader cannot do. The rows go last, so that a crash leaves no unknown snapshots.
     private func removeOld() async throws {
         // A restore takes no lock, and the next backup catches up.
-        guard !store.snapshot.operations.contains(where: { $0.isRecovery && !$0.phase.isOver }) else { return }
+        guard !store.snapshot.operations.contains(where: { $0.course.origin == .backup && !$0.phase.isOver }) else {
+            return
+        }
         let (cluster, volumes) = (
             try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
         )

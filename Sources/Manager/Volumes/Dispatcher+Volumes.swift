@@ -67,7 +67,9 @@ extension Snapshot {
             orders.peers[id] = .init(
                 hostname: node.description.hostname, endpoint: ManagerEndpoint(nodeID: id, address: address))
         }
-        if orders.operations.contains(where: { $0.isRecovery && $0.targetID == nodeID && $0.phase == .copying }) {
+        if orders.operations.contains(where: {
+            $0.course.origin == .backup && $0.targetID == nodeID && $0.phase == .copying
+        }) {
             orders.backups = try? backupRepository(.volumes)
         }
         return orders

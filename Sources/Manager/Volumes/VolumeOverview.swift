@@ -114,12 +114,13 @@ struct VolumeOverview {
     func summary(of operation: VolumeOperation) -> OperationSummary {
         var summary = OperationSummary(
             operation,
-            source: operation.isRecovery && operation.sourceID.isEmpty ? "" : snapshot.hostname(of: operation.sourceID),
+            source: operation.course.origin == .backup && operation.sourceID.isEmpty
+                ? "" : snapshot.hostname(of: operation.sourceID),
             target: snapshot.hostname(of: operation.targetID))
         summary.slots = VolumeGroup(of: operation, snapshot).slots.filter { snapshot.service(usingSlot: $0) != nil }
         summary.received = failover.activity(of: operation.targetID)?.received[operation.id]
         summary.isSettled = snapshot.isSettled(operation)
-        if operation.isPromotion {
+        if operation.course.origin == .standbyCopy {
             summary.age = operation.volumes.compactMap { age(of: $0.lineage ?? "", on: operation.targetID)?.seconds }
                 .max()
         }
@@ -149,8 +150,11 @@ struct VolumeOverview {
             $0.sourceID == record.nodeID && $0.concerns(record.volume.name, on: record.nodeID)
         }) {
             let target = snapshot.hostname(of: operation.targetID)
-            return operation.isMove
-                ? "moving to \(target)" : operation.isPromotion ? "promoting \(target)" : "restoring"
+            return switch operation.kind {
+            case .move: "moving to \(target)"
+            case .promotion: "promoting \(target)"
+            case .restore, .recovery: "restoring"
+            }
         }
         if record.awaitedBackup != nil { return "to be restored" }
         if record.volume.setAside != nil, record.slots.isEmpty { return "set aside" }

@@ -49,13 +49,7 @@ public struct OperationSummary: Codable, Sendable, Equatable {
 
     public init(_ operation: VolumeOperation, source: String, target: String) {
         id = operation.id
-        kind =
-            switch operation.kind {
-            case .move: "move"
-            case .promotion: "promotion"
-            case .restore: "restore"
-            case .recovery: "recovery"
-            }
+        kind = operation.course.name
         volumes = operation.volumes.map(\.shortName)
         (self.source, self.target, targetID) = (source, target, operation.targetID)
         (phase, error) = (operation.phase, operation.error)

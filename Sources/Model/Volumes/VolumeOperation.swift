@@ -17,7 +17,7 @@ public struct VolumeOperation: ClusterObject {
         case recovery(backups: [String: String])
     }
 
-    /// The phases in their order. Only moves and recoveries have `copying`, and promotions have no `stopping`.
+    /// The phases in their order. `Course` lists those of each kind.
     public enum Phase: String, Codable, Sendable {
         /// A move waits for other moves from its node, a promotion for the end of the leases.
         case waiting
@@ -79,10 +79,6 @@ public struct VolumeOperation: ClusterObject {
         createdAt = now
         updatedAt = now
     }
-
-    public var isMove: Bool { if case .move = kind { true } else { false } }
-    public var isPromotion: Bool { if case .promotion = kind { true } else { false } }
-    public var isRecovery: Bool { if case .recovery = kind { true } else { false } }
 
     /// Whether it is about the volume with this lineage.
     public func concerns(lineage: String) -> Bool { volumes.contains { $0.lineage == lineage } }

@@ -65,7 +65,7 @@ struct OperationStep: Sendable {
         for source in operation.volumes where volumes.store.volume(source.name)?.arrivedBy != operation.id {
             try refuseOther(named: source.name)
             try await parts.discardData(of: source.lineage, preparedBy: operation.id)
-            let labels = operation.isMove ? try await copy(source, isFinal: true) : nil
+            let labels = operation.course.origin == .source ? try await copy(source, isFinal: true) : nil
             var volume = Volume(arriving(source), labels: labels ?? [:], at: parts.loop.time.wall)
             volume.arrivedBy = operation.id
             if let lineage = source.lineage { volume.labels = try await makeWritable(lineage) }
@@ -160,9 +160,8 @@ struct OperationStep: Sendable {
             let own = volumes.store.volume(source.name)
             if isDone && !isTarget, own != nil, own?.lineage == source.lineage {
                 try await volumes.hold(source.name, by: operation.id)
-                let reason: NodeVolume.SetAside =
-                    operation.isMove ? .moved : operation.isRecovery ? .replaced : .diverged
-                try await parts.setAside(source.name, as: reason, keepsCopy: operation.isMove)
+                let reason = operation.course.formerData
+                try await parts.setAside(source.name, as: reason, keepsCopy: reason == .moved)
             } else if !isDone, own?.arrivedBy == operation.id {
                 try await parts.setAside(source.name, as: .moved, keepsCopy: source.lineage != nil)
             } else if !isDone && isTarget, source.lineage == nil, let converted = arriving(source).lineage {
@@ -172,7 +171,7 @@ struct OperationStep: Sendable {
             }
             try await volumes.release(source.name, from: operation.id)
         }
-        if operation.isRecovery { try await recovery.cleanUp() }
+        if operation.course.origin == .backup { try await recovery.cleanUp() }
         try await runOnThread(named: "volume") { [incoming] in try Files.remove(incoming) }
     }
 }

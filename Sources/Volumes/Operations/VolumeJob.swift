@@ -28,7 +28,7 @@ enum VolumeJob: Equatable, Sendable {
             // An operation has the volume to itself until this node has cleaned up after it.
             let isBusy = orders.operations.contains {
                 $0.concerns(lineage: copies.id)
-                    && ($0.phase.isOver ? jobs[$0.id] != nil : $0.phase != .waiting || $0.isPromotion)
+                    && ($0.phase.isOver ? jobs[$0.id] != nil : $0.phase != .waiting || $0.holdsTasks)
             }
             if isBusy || copies.primaryID == orders.nodeID { continue }
             if let own {

@@ -85,7 +85,7 @@ extension VolumeOrders {
             }?.settings.bandwidth
         }
         return operations.first {
-            $0.id == id && $0.isMove && $0.sourceID == nodeID && $0.targetID == peerID
+            $0.id == id && $0.course.origin == .source && $0.sourceID == nodeID && $0.targetID == peerID
                 && $0.concerns(request.name, on: nodeID)
                 && $0.phase == (request.isFinal ? .finishing : .copying)
         }?.bandwidth

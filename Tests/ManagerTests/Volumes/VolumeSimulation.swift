@@ -136,7 +136,8 @@ struct VolumeSimulation {
         }
         for operation in world.snapshot.operations where operation.phase.isOver && outcomes[operation.id] == nil {
             outcomes[operation.id] = "\(OperationSummary(operation, source: "", target: "").kind) \(operation.phase)"
-            guard !operation.isMove, operation.sourceID != operation.targetID, operation.phase == .done,
+            guard operation.course.origin != .source, operation.sourceID != operation.targetID,
+                operation.phase == .done,
                 let data = machines[operation.targetID]?.data
             else {
                 continue
@@ -248,12 +249,14 @@ struct VolumeSimulation {
         let own = machines[node]?.volume
         guard operation.phase.isOver else {
             if own?.arrivedBy == operation.id { return true }
-            if operation.isRecovery {
+            if operation.course.origin == .backup {
                 guard operation.phase == .finishing else { return true }
                 if own != nil { return operation.sourceID == node && replaceData(on: node) }
                 machines[node]?.standby = ([], world.elapsed)
             }
-            guard own == nil, !operation.isMove || fetch(on: node, from: operation.sourceID, for: operation) else {
+            guard own == nil,
+                operation.course.origin != .source || fetch(on: node, from: operation.sourceID, for: operation)
+            else {
                 return false
             }
             guard operation.phase == .finishing else { return true }
@@ -266,7 +269,9 @@ struct VolumeSimulation {
             return true
         }
         let isLoser = operation.phase == .done ? node != operation.targetID : own?.arrivedBy == operation.id
-        if isLoser, own != nil, !setAside(on: node, keepsCopy: operation.isMove || operation.phase == .failed) {
+        if isLoser, own != nil,
+            !setAside(on: node, keepsCopy: operation.course.origin == .source || operation.phase == .failed)
+        {
             return false
         }
         if machines[node]?.hold == operation.id { machines[node]?.hold = nil }

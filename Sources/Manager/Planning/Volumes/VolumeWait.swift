@@ -52,9 +52,11 @@ enum VolumeWait {
     static func text(for operation: VolumeOperation, _ snapshot: Snapshot) -> String {
         let target = snapshot.hostname(of: operation.targetID)
         let reason =
-            operation.isMove
-            ? "it is moving to \(target)"
-            : operation.isPromotion ? "its copy on \(target) is being promoted" : "it is being restored"
+            switch operation.kind {
+            case .move: "it is moving to \(target)"
+            case .promotion: "its copy on \(target) is being promoted"
+            case .restore, .recovery: "it is being restored"
+            }
         return "\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)"
     }
 

@@ -47,7 +47,7 @@ public struct Failover: Sendable {
     ///
     /// - Parameter snapshot: read after a quorum has confirmed this leader.
     mutating func grantLeases(to nodeID: String, _ snapshot: Snapshot, at now: Duration) -> [String] {
-        let promotions = snapshot.operations.filter { $0.isPromotion && !$0.phase.isOver }
+        let promotions = snapshot.operations.filter { $0.course.origin == .standbyCopy && !$0.phase.isOver }
         let lineages = snapshot.indexed(VolumeCopies.self, by: VolumeIndex.node, nodeID).filter { copies in
             copies.primaryID == nodeID && copies.settings.failsOver
                 && !promotions.contains { $0.concerns(lineage: copies.id) }
@@ -66,11 +66,11 @@ public struct Failover: Sendable {
     /// Begins the promotions of volumes whose node is down, and lets those go on whose leases have ended. No lease is granted from the
     /// moment that a promotion is in the state, so the two steps are different transactions.
     func plan(_ transaction: inout Transaction, at now: Duration) throws {
-        for var promotion in transaction.snapshot.operations where promotion.isPromotion && promotion.phase == .waiting
-        {
+        for var promotion in transaction.snapshot.operations
+        where promotion.course.origin == .standbyCopy && promotion.phase == .waiting {
             guard promotion.volumes.allSatisfy({ hasLeaseEnded($0, at: now) }) else { continue }
             promotion.error = promotion.kind == .promotion(isAutomatic: true) ? tooOld(promotion, at: now) : nil
-            promotion.phase = promotion.error == nil ? .finishing : .failed
+            if promotion.error == nil { promotion.advance() } else { promotion.phase = .failed }
             try transaction.put(promotion)
         }
         for copies in transaction.snapshot.all(

@@ -31,21 +31,18 @@ enum OperationPlanner {
     }
 
     private static func advance(_ operation: inout VolumeOperation, _ draft: inout Draft) {
-        // `Failover` lets a promotion go on.
-        guard !operation.isPromotion else { return }
         let snapshot = draft.snapshot
-        if operation.isMove {
-            prepare(move: &operation, snapshot)
-        } else if operation.phase == .waiting {
-            operation.phase = operation.isRecovery ? .copying : .stopping
-        } else if operation.hasCopied {
-            operation.phase = .stopping
+        switch operation.kind {
+        // `Failover` lets a promotion go on.
+        case .promotion: return
+        case .move: prepare(move: &operation, snapshot)
+        case .restore, .recovery: if operation.phase == .waiting || operation.hasCopied { operation.advance() }
         }
         guard operation.phase == .stopping else { return }
         let tasks = VolumeGroup(of: operation, snapshot).tasks
         for task in tasks where task.mainTask == nil { draft.desire(.shutdown, of: task) }
-        if tasks.isEmpty || operation.isRecovery && hasLostSource(operation, snapshot, at: draft.now) {
-            operation.phase = .finishing
+        if tasks.isEmpty || operation.course.origin == .backup && hasLostSource(operation, snapshot, at: draft.now) {
+            operation.advance()
         }
     }
 
@@ -53,14 +50,16 @@ enum OperationPlanner {
     private static func prepare(move: inout VolumeOperation, _ snapshot: Snapshot) {
         let (sourceID, targetID) = (move.sourceID, move.targetID)
         if move.phase == .waiting {
-            let isBusy = snapshot.operations.contains { $0.isMove && $0.sourceID == sourceID && $0.isUnderWay }
-            if !isBusy { move.phase = .copying }
+            let isBusy = snapshot.operations.contains {
+                $0.course.origin == .source && $0.sourceID == sourceID && $0.isUnderWay
+            }
+            if !isBusy { move.advance() }
         } else if move.hasCopied,
             [sourceID, targetID].allSatisfy({ snapshot.read(Node.self, $0, \.status.state) == .ready })
         {
             // The copy may have taken hours.
             move.error = objection(to: move, snapshot)
-            move.phase = move.error == nil ? .stopping : .failed
+            if move.error == nil { move.advance() } else { move.phase = .failed }
         }
     }
 
@@ -92,18 +91,19 @@ enum OperationPlanner {
             if step.phase == .finishing { return "\(target) has lost the volume again" }
         }
         guard snapshot.isUp(operation.targetID) else { return "\(target) is down" }
-        guard !operation.isRecovery else { return nil }
-        let (source, records) = (
-            snapshot.hostname(of: operation.sourceID),
-            operation.volumes.map { snapshot.volume($0.name, on: operation.sourceID) }
-        )
-        let hasData = records.allSatisfy { $0?.state == .present }
-        guard !operation.isPromotion else {
+        let source = snapshot.hostname(of: operation.sourceID)
+        let hasData = operation.volumes.allSatisfy {
+            snapshot.volume($0.name, on: operation.sourceID)?.state == .present
+        }
+        switch operation.course.origin {
+        case .backup: return nil
+        case .standbyCopy:
             let isBack = hasData && snapshot.read(Node.self, operation.sourceID, \.status.state) == .ready
             return isBack ? "\(source) has returned, and keeps its data" : nil
+        case .source, .snapshot:
+            guard snapshot.isUp(operation.sourceID) else { return "\(source) is down" }
+            return hasData ? nil : "the volume is no longer on \(source)"
         }
-        guard snapshot.isUp(operation.sourceID) else { return "\(source) is down" }
-        return hasData ? nil : "the volume is no longer on \(source)"
     }
 
     /// A round may be committed in part, so each write here is right with only those before it, and can be made again.
@@ -140,9 +140,6 @@ extension VolumeOperation {
 
     /// Whether the target has reported the end of the phase `copying`, which is still the present one.
     fileprivate var hasCopied: Bool { phase == .copying && steps[targetID]?.phase == .copying }
-
-    /// Whether no task may start with its volumes.
-    var holdsTasks: Bool { phase == .stopping || phase == .finishing || phase == .waiting && isPromotion }
 }
 
 extension Snapshot {
