@@ -63,6 +63,8 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     /// True if the node knows the volume, and does not find its data.
     public var isLost: Bool?
     public var setAside: SetAside?
+    /// For a folder of the node; nil until the node has reported it.
+    public var folderKind: FolderKind?
 
     public init(name: String, mounting: String? = nil, owner: String? = nil, labels: [String: String]? = nil) {
         self.labels = labels
@@ -82,6 +84,7 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case options = "Options"
         case isLost = "Lost"
         case setAside = "SetAside"
+        case folderKind = "FolderKind"
     }
 
     /// The driver's name.

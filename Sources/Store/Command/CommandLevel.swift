@@ -2,7 +2,7 @@
 /// announces its own; a kind is proposed only once all of them have reached its level, or one that does not know it would stop.
 public enum CommandLevel {
     /// This version's. Raised by whoever adds a kind, and given to that kind.
-    public static let current = 13
+    public static let current = 14
     /// Of the first version whose managers seal their keys when the state says so; another would drop the word of it.
     public static let autolock = 3
     /// Of the first version whose managers hold tokens to the labels in their policies.
@@ -59,6 +59,8 @@ public enum CommandLevel {
     public static let templates = 13
     /// The level from which managers keep the settings of Consul's autopilot.
     public static let autopilot = 13
+    /// The level from which managers keep records of the nodes' folders, and run drills of backups.
+    public static let folders = 14
     /// The level of managers that announce none.
     public static let first = 1
 }
