@@ -31,12 +31,14 @@ public actor NodeAgent {
             engine: engine.containers, images: images, networking: networking, loop: loop)
         if let other = self.worker { return other }
         self.worker = worker
-        await passAnonymousVolumes(of: worker)
+        await passAnonymousVolumes()
         return worker
     }
 
-    /// Earlier versions created the containers of stacks without an owner for their anonymous volumes. The youngest task of a slot has the data.
-    private func passAnonymousVolumes(of worker: Worker) async {
+    /// Gives an owner to the anonymous volumes of containers that were created without one: by an earlier version, or before their service
+    /// had a single replica. The youngest task of a slot has the data.
+    func passAnonymousVolumes() async {
+        guard let worker else { return }
         let tasks = await worker.machines.values.map(\.task).filter(\.passesAnonymousVolumes)
         for task in tasks.sorted(by: { $0.createdAt > $1.createdAt }) {
             guard let record = try? await engine.containers.record(task.containerID), record.startedAt != nil,

@@ -77,6 +77,9 @@ public struct Schema: Sendable {
         TableSchema(
             of: VolumeCopies.self, uniqueNames: false, level: CommandLevel.volumes,
             indexes: [VolumeIndex.node: { $0.standbys.map(\.nodeID) + [$0.primaryID].compactMap(\.self) }]),
+        TableSchema(
+            of: FolderProbe.self, uniqueNames: false, level: CommandLevel.folders,
+            indexes: [VolumeIndex.node: { [$0.nodeID] }, VolumeIndex.name: { [$0.path] }]),
         TableSchema(of: VolumeOperation.self, uniqueNames: false, level: CommandLevel.volumes),
         TableSchema(
             of: CSIVolume.self, level: CommandLevel.volumes, indexes: [VolumeIndex.node: { $0.claims.map(\.nodeID) }]),

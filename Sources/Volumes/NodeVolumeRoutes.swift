@@ -14,7 +14,8 @@ public struct NodeVolumeRoutes: Sendable {
     /// Whether a path is one of these routes.
     public static func serves(_ path: String) -> Bool {
         path.hasPrefix("/volumes/")
-            || [VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path].contains(path)
+            || [VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path, DataPlace.writtenPath]
+                .contains(path)
     }
 
     public var router: Router {
@@ -33,10 +34,22 @@ public struct NodeVolumeRoutes: Sendable {
         }
         router.change(.post, "/volumes/{name}/clone") { try await clone($0) }
         router.change(.delete, "/volumes/{name}") { request in
-            try await parts.volumes.remove(try request.capture("name"))
+            let name = try request.capture("name")
+            if NodeVolume.isFolder(name) {
+                try await parts.folders.remove(name)
+            } else {
+                try await parts.volumes.remove(name)
+            }
             return HTTPResponse(.noContent)
         }
         // These end when the leader closes the connection.
+        router.get(DataPlace.writtenPath) { _ in
+            var written: [String: Int64] = [:]
+            for container in await parts.containers.list() where container.isAlive && !container.isStandalone {
+                written[container.id] = await parts.containers.writtenBytes(container.id)
+            }
+            return try .json(written)
+        }
         router.post(ControllerCall.path) {
             try .json(await work.csi.plugins.perform(try await $0.decode(ControllerCall.self)))
         }

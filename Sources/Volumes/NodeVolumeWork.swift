@@ -75,6 +75,7 @@ public actor NodeVolumeWork {
 
     /// Takes the leader's orders. The work goes on beside the caller.
     public func take(_ orders: VolumeOrders) async {
+        if orders.folders != self.orders?.folders { parts.volumes.store.wakeListener() }
         self.orders = orders
         let ids = Set(orders.operations.map(\.id))
         (steps, memories) = (steps.filter { ids.contains($0.key) }, memories.filter { ids.contains($0.key) })
@@ -85,6 +86,8 @@ public actor NodeVolumeWork {
         for (name, holder) in parts.volumes.holds where !isHoldWanted(by: holder) {
             try? await parts.volumes.release(name, from: holder)
         }
+        let unwanted = Set(parts.folders.store.all.compactMap(\.value.hold).filter { !isHoldWanted(by: $0) })
+        await parts.folders.release(where: unwanted.contains)
     }
 
     private func isHoldWanted(by holder: String) -> Bool {
@@ -108,7 +111,9 @@ public actor NodeVolumeWork {
 
     /// Serves a connection with the purpose `volumes`.
     public nonisolated func serve(_ stream: any ByteStream, to peerID: String) async {
-        let sender = VolumeSender(volumes: parts.volumes, pool: parts.pool, rsync: parts.rsync, loop: parts.loop) {
+        let sender = VolumeSender(
+            volumes: parts.volumes, folders: parts.folders, pool: parts.pool, rsync: parts.rsync, loop: parts.loop
+        ) {
             await self.orders
         }
         do { try await sender.serve(stream, to: peerID) } catch {
@@ -143,6 +148,7 @@ public actor NodeVolumeWork {
         var report = await volumes()
         report.steps = steps.isEmpty ? nil : steps
         if case let own = await csi.report, own != CSIReport() { report.csi = own }
+        report.folders = try? await parts.folders.report(orders?.folders ?? FolderOrders())
         let indexes = try? await parts.pool.indexes()
         for (place, volume) in report.volumes.enumerated() {
             guard let lineage = volume.lineage, indexes?[lineage] == nil || !Files.exists(parts.pool.data(of: lineage))
@@ -156,6 +162,9 @@ public actor NodeVolumeWork {
         }
         return report
     }
+
+    /// Bytes of the files in a folder of the host; nil if it is no data.
+    public nonisolated func size(ofFolder path: String) async -> Int64? { await parts.folders.size(of: path) }
 
     /// Without the volumes that are being created or converted.
     private func standbys(among indexes: [String: SnapshotIndex]) -> [String: SnapshotIndex] {

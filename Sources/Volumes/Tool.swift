@@ -15,6 +15,7 @@ struct Tool: Sendable {
     static let mount = Tool(name: "mount", package: "mount")
     static let findmnt = Tool(name: "findmnt", package: "util-linux")
     static let find = Tool(name: "find", package: "findutils")
+    static let rm = Tool(name: "rm", package: "coreutils")
     static let du = Tool(name: "du", package: "coreutils")
 
     /// Some tools read every file of a volume, and transfers have a limit on silence instead.

@@ -8,6 +8,8 @@ public struct VolumeHost: Sendable {
     let runDirectory: String
     /// The control group above the processes that outlive the daemon.
     let cgroup: String
+    /// Directories whose content is the same on all nodes.
+    public var sharedPaths: [String] = []
     /// Whether the node belongs to a cluster, connected or not.
     let isMember: @Sendable () -> Bool
 

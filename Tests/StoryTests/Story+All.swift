@@ -24,6 +24,7 @@ extension Story {
         Story("earlier-data", seconds: 30, needs: "cc", fitsProcessor: isX86),
         Story("encryption", seconds: 25, needs: "wg", "wireguard-go", "tcpdump"),
         Story("failures", seconds: 25),
+        Story("folders", seconds: 80, needs: "rsync", "restic"),
         Story("full-disk", seconds: 40),
         Story("git-push", seconds: 80, needs: "git", "haproxy", "python3"),
         Story("health", seconds: 20, needs: "docker"),

@@ -26,7 +26,11 @@ extension ContainerSpecification {
         isRootReadOnly = spec.readOnly ?? false
         // The task's limit names the sources before their placeholders are filled in.
         mounts = zip(spec.mounts ?? [], task.spec.containerSpec?.mounts ?? []).map { expanded, written in
-            ContainerMount(expanded, use: VolumeUse(written, of: task))
+            var mount = ContainerMount(expanded, use: VolumeUse(written, of: task))
+            if task.data?.createdMounts?.contains(written.target) == true { mount.createsSource = true }
+            mount.copiedFrom = task.data?.copies?[written.target]
+            if mount.copiedFrom != nil { mount.volume?.skipsImageContent = true }
+            return mount
         }
         imageVolumeUse = VolumeUse(nil, of: task)
         volumeOwner = task.passesAnonymousVolumes ? task.slotName : nil

@@ -1,4 +1,4 @@
-public import Engine
+import Engine
 public import Model
 public import Platform
 public import Volumes
@@ -20,14 +20,19 @@ public struct EngineVolumes: NodeVolumes {
     /// Containers that a report names for each volume.
     private static let namedContainers = 5
 
-    private let engine: NodeEngine
+    private let agent: NodeAgent
+    private var engine: NodeEngine { agent.engine }
 
     public let work: NodeVolumeWork?
 
-    public init(_ engine: NodeEngine, work: NodeVolumeWork? = nil) { (self.engine, self.work) = (engine, work) }
+    public init(of agent: NodeAgent, work: NodeVolumeWork? = nil) {
+        self.agent = agent
+        self.work = work
+    }
 
     /// Lists the volumes with the containers that mount them, the standby copies, and the steps of operations.
     public func report() async -> VolumeReport {
+        await agent.passAnonymousVolumes()
         guard let work else { return await listVolumes() }
         return await work.report(listVolumes)
     }
@@ -48,6 +53,7 @@ public struct EngineVolumes: NodeVolumes {
             var described = NodeVolume(
                 name: volume.name, mounting: NodeVolume.mounting(driver: volume.driver, options: volume.options),
                 owner: volume.owner, labels: labels.isEmpty ? nil : labels)
+            described.target = volume.ownerTarget
             described.containers = users[volume.name].map { Array($0.sorted().prefix(Self.namedContainers)) }
             (described.lineage, described.setAside) = (volume.lineage, volume.setAside)
             if volume.lineage != nil { described.options = volume.options }
@@ -58,6 +64,7 @@ public struct EngineVolumes: NodeVolumes {
 
     /// Counts the bytes of a volume on a thread of its own.
     public func size(of name: String) async -> Int64? {
+        guard !NodeVolume.isFolder(name) else { return await work?.size(ofFolder: name) }
         guard let volume = engine.containers.volumes.volume(name) else { return nil }
         return await engine.containers.volumes.size(volume)
     }

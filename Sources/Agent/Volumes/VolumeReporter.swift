@@ -33,6 +33,8 @@ struct VolumeReporter {
         var report = await volumes.report()
         let known = await sizes.byName
         for index in report.volumes.indices { report.volumes[index].size = known[report.volumes[index].name] }
+        let folders = report.folders?.folders ?? []
+        for index in folders.indices { report.folders?.folders[index].size = known[folders[index].name] }
         try await connection.send(.volumes(report))
     }
 
@@ -66,16 +68,19 @@ struct VolumeReporter {
     private actor Sizes {
         private(set) var byName: [String: Int64] = [:]
 
-        /// - Returns: whether there is any volume.
+        /// - Returns: whether there is anything to report.
         func count(_ volumes: any NodeVolumes) async throws -> Bool {
-            let names = await volumes.report().volumes.map(\.name)
+            let report = await volumes.report()
+            let names = (report.volumes + (report.folders?.folders ?? [])).map(\.name)
             var counted: [String: Int64] = [:]
             for name in names {
                 try Task.checkCancellation()
                 counted[name] = await volumes.size(of: name)
             }
+            // A folder that is gone is noticed only here.
+            let hadAny = !byName.isEmpty
             byName = counted
-            return !names.isEmpty
+            return hadAny || !names.isEmpty || report.folders?.findings.isEmpty == false
         }
     }
 }

@@ -92,7 +92,8 @@ actor AgentRole {
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
                 whereabouts: whereabouts,
                 search: search),
-            volumes: EngineVolumes(engine, work: environment.volumes), proxy: proxy, onManagers: onManagers,
+            volumes: EngineVolumes(of: environment.agent, work: environment.volumes), proxy: proxy,
+            onManagers: onManagers,
             onRenewal: onRenewal,
             onConnection: { changes in
                 await network.report(to: changes)

@@ -152,6 +152,13 @@ extension DaemonConfiguration {
             $0.sharesImages = try isOn($1, "share-images")
         },
         Flag(
+            name: "shared-path", value: "DIR",
+            help:
+                "Directory whose content is the same on all nodes. Folders below it keep no task on this node, and are not backed up. May be repeated"
+        ) {
+            $0.sharedPaths.append(FolderPath.normalized(try absolute($1, "shared-path")))
+        },
+        Flag(
             name: "registry-addr", value: "IP:PORT|off",
             help:
                 "Address to serve the cluster's image registry on, such as 0.0.0.0:5000, for docker push and pull. On managers only (default off)"

@@ -60,6 +60,8 @@ public struct DaemonConfiguration: Sendable {
     public var registryAddress: SocketAddress?
     /// Whether nodes get images from each other, and services' images their digests.
     public var sharesImages = true
+    /// Directories whose content is the same on all nodes, so that it keeps no task on this one.
+    public var sharedPaths: [String] = []
     /// `runc`, `crun`, `runsc` or a path; nil takes the quickest that works.
     public var runtime: String?
     /// Whether containers get a user namespace unless an administrator opts out.

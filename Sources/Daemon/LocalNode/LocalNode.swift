@@ -63,7 +63,8 @@ actor LocalNode {
         settings.addressPools[0] = configuration.gatewaySubnets
         settings.nameServers = HostNetwork.nameServers
         let identity = IdentityFile(dataDirectory: configuration.dataDirectory).path
-        let host = VolumeHost(settings) { Files.exists(identity) }
+        var host = VolumeHost(settings) { Files.exists(identity) }
+        host.sharedPaths = configuration.sharedPaths
         let drivers = VolumeDrivers(host, loop: loops.agent)
         settings.volumeDrivers = drivers.byName
         let engine = try await NodeEngine.open(settings, loop: loops.agent)

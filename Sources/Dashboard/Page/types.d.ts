@@ -149,6 +149,10 @@ declare namespace Api {
     Name: string; Driver: string; NodeID: string; Node: string; Size?: number; Status: string; Users: string[];
     Labels?: Labels; Copies?: { Node: string; Age?: number; Status: string }[]; Warning?: string;
   }
+  interface DataPlace {
+    Service: string; Path: string; Kind: string; Source?: string; Node?: string; Size?: number; Copies: string[];
+    LastBackup?: string; NotSaved?: string; LastDrill?: string; DrillPassed?: boolean;
+  }
   interface VolumeOperation {
     ID: string; Kind: string; Volumes: string[]; Slots: string[]; Source: string; Target: string;
     Phase: 'waiting' | 'copying' | 'stopping' | 'finishing' | 'done' | 'failed';

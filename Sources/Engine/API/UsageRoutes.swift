@@ -159,7 +159,7 @@ private struct EngineUsage: Encodable {
 
 extension ContainerEngine {
     /// Bytes of the files that a container has written or changed.
-    nonisolated func writtenBytes(_ id: String) async -> Int64 {
+    package nonisolated func writtenBytes(_ id: String) async -> Int64 {
         let upper = paths(id).upper
         return (try? await runOnThread(named: "size") { try TreeSize.bytes(of: upper) }) ?? 0
     }

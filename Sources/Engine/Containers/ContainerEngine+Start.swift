@@ -47,11 +47,13 @@ extension ContainerEngine {
     }
 
     private func mountVolumes(of record: ContainerRecord) async throws {
+        try folders.refuseHeld(by: record.specification)
         try await checkBindSources(of: record.specification, createsMissing: true)
         // The daemon may have ended before it created them.
         if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
         let mounts = try await containerVolumes.mountForRun(
             of: record.specification, cgroup: cgroupPath(record.id, record.specification.hostOptions))
+        if record.startedAt == nil { try await copyFormerData(into: mounts) }
         if mounts != record.specification.mounts { try update(record.id) { $0.mounts = mounts } }
     }
 

@@ -79,6 +79,7 @@ public actor ContainerEngine {
     public nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
     /// The volumes of this node.
     public nonisolated var volumes: VolumeStore { containerVolumes.store }
+    package nonisolated let folders: FolderStore
     nonisolated var time: any TimeSource { loop.time }
 
     /// Probes the runtime and conmon, opens the records and adopts what still runs.
@@ -116,6 +117,7 @@ public actor ContainerEngine {
             plugins: VolumePlugins(directories: configuration.pluginDirectories, loop: loop),
             drivers: configuration.volumeDrivers, time: loop.time)
         containerVolumes = ContainerVolumes(volumes, directories: directories, events: events)
+        folders = try FolderStore(file: configuration.dataDirectory + "/folders.json")
         exits = try ExitWatcher(directories, loop: loop)
         execSessions = ExecSessions(time: loop.time)
         logForwarders = LogForwarders(loop: loop)

@@ -48,7 +48,7 @@ extension ContainerEngine {
         let binds = specification.mounts.filter { $0.type == "bind" }
         if binds.isEmpty { return }
         let sockets = APISockets(paths: configuration.apiSockets)
-        try await runOnThread(named: "binds") {
+        try await runOnThread(named: "binds") { [volumes] in
             for mount in binds {
                 guard let source = mount.source, access(source, F_OK) != 0 else { continue }
                 // A directory in the place of a socket would keep the daemon from listening there.
@@ -58,7 +58,9 @@ extension ContainerEngine {
                         "invalid mount config for type \"bind\": bind source path does not exist: \(source.prefix(500))"
                     )
                 }
-                if createsMissing { try Files.createDirectories(source) }
+                guard createsMissing else { continue }
+                try Files.createDirectories(source)
+                volumes.wakeListener()
             }
         }
     }

@@ -47,6 +47,8 @@ public struct ContainerMount: Codable, Sendable, Equatable {
     public var tmpfsOptions: [String]?
     /// For `volume`; nil takes all defaults.
     public var volume: VolumeUse?
+    /// A volume or folder whose files are copied here before the first start, if the source is empty.
+    public var copiedFrom: String?
     /// For `image`.
     public var image: ImageUse?
 

@@ -39,6 +39,8 @@ public struct Volume: Codable, Sendable, Equatable {
     public var isAnonymous: Bool { labels[Self.anonymousLabel] != nil }
     /// The owner of an anonymous volume that passes from one container to the next.
     public var owner: String? { isAnonymous ? labels[Self.ownerLabel] : nil }
+    /// The path at which the containers of that owner mount it.
+    public var ownerTarget: String? { owner == nil ? nil : labels[Self.targetLabel] }
 
     /// The description of a second volume with the same data. It keeps its team, and belongs to no slot or stack.
     public func independent(named name: String) -> Volume {

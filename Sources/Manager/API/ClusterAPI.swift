@@ -52,6 +52,7 @@ public struct ClusterAPI: Sendable {
         TokenRoutes.register(in: &leader)
         PlacementRoutes.register(in: &leader)
         ClusterVolumeRoutes.register(in: &leader)
+        DataRoutes.register(in: &leader)
         VolumeOperationRoutes.register(in: &leader)
         CSIVolumeRoutes.register(in: &leader)
         BackupRoutes.register(in: &leader)

@@ -16,7 +16,8 @@ struct ClusterVolumeRoutes: Sendable {
             let snapshot = overview.snapshot
             let records = node.map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
             return try .json(
-                records.filter { view.shows($0) && snapshot.counts($0) }.map(overview.summary)
+                records.filter { view.shows($0) && snapshot.counts($0) && $0.volume.folderKind?.isData != false }.map(
+                    overview.summary)
                     + (node == nil
                         ? overview.orphans(where: view.shows) + CSIVolumeOverview(snapshot, for: request).summaries
                         : []))

@@ -224,11 +224,12 @@ struct ServiceRoutes: Sendable {
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
-            try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkNewMounts()
+            let volumes = VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot)
+            try volumes.checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
                 ServiceWarnings.list(for: kept, after: service) + Self.routerWarnings(of: kept, transaction.snapshot)
-                + VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).lostBinding
+                + volumes.lostBinding + volumes.dataWarnings
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "

@@ -16,6 +16,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         leader.post("/cluster/nodes/{id}/move-volumes", .write(.volume, .all, reach: .never)) {
             try await Self($0, $1).moveAll()
         }
+        leader.post("/cluster/volumes/replace", write) { try await Self($0, $1).replace() }
         leader.post("/cluster/volumes/{name}/move", write) { try await Self($0, $1).move() }
         leader.post("/cluster/volumes/{name}/promote", write) { try await Self($0, $1).promote() }
         leader.delete("/cluster/volumes/{name}", write) { try await Self($0, $1).remove() }
@@ -80,7 +81,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
                 let begun = trial.snapshot.operations.first {
                     $0.course.origin == .source && !$0.phase.isOver && $0.concerns(record.volume.name, on: node.id)
                 }
-                let move = try begun ?? rules(trial.snapshot).move(record, body)
+                let move = try begun ?? rules(trial.snapshot).unnamedMove(record, body)
                 try trial.put(move)
                 return move
             }
@@ -122,6 +123,16 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         return HTTPResponse(.noContent)
     }
 
+    /// Notes the decision in each record whose data is mounted under that name (`DataChange`).
+    private func replace() async throws -> HTTPResponse {
+        let given = try await request.decode(VolumeReplacement.self)
+        try await api.update { transaction in
+            let rules = try rules(transaction.snapshot)
+            for record in try rules.records(noting: given) { try transaction.put(record) }
+        }
+        return HTTPResponse(.noContent)
+    }
+
     // MARK: Requests for the volume's node
 
     private func clone() async throws -> HTTPResponse {
@@ -139,6 +150,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
             try await api.update { $0.delete(ClusterVolume.self, record.id) }
             return HTTPResponse(.noContent)
         }
+        if let record = try? record(rules), record.volume.isFolder { return try await forget(record) }
         guard (try? record(rules, for: .read)) == nil,
             let copies = try? rules.copies(named: try request.capture("name"), on: request.query["node"])
         else { return try await ask(try record(rules), .delete, []) }
@@ -155,6 +167,13 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
             try transaction.put(copies)
         }
         return HTTPResponse(.noContent)
+    }
+
+    /// An absent folder would count as lost, so its record is deleted here.
+    private func forget(_ folder: ClusterVolume) async throws -> HTTPResponse {
+        let response = try await ask(folder, .delete, [])
+        try await api.update { $0.delete(ClusterVolume.self, folder.id) }
+        return response
     }
 
     private func relay(

@@ -9,6 +9,7 @@ extension OperationRules {
     /// their other volumes with them.
     func recovery(of backup: VolumeBackup, _ request: OperationRequest) throws -> VolumeOperation {
         let snapshot = view.snapshot
+        try checkRights(forFolders: [backup.volume])
         let named = snapshot.volumes(named: backup.volume.name).filter(snapshot.counts)
         let own = named.filter { backup.isOf($0) && $0.isReleased != true && view.shows($0) }
         let home = own.first { $0.slots.contains(where: backup.slots.contains) } ?? own.first
@@ -47,6 +48,7 @@ extension OperationRules {
         {
             throw Refusal(.invalid, obstacle)
         }
+        try checkFolders(group.records.map(\.volume), on: target)
         try refuseBusy(group.names, on: target.id)
         if let name = group.names.first(where: { name in
             view.snapshot.operations.contains { !$0.phase.isOver && $0.concerns(name, on: group.nodeID) }
@@ -69,6 +71,7 @@ extension OperationRules {
             )
         }
         try checkTarget(node, for: record.volume)
+        if record.volume.isFolder { try checkFolders(of: group, on: node) }
         if group.records.allSatisfy({ $0.state == .present }), let obstacle = group.obstacle {
             throw Refusal(.invalid, "\(obstacle). --as restores it under a new name")
         }
@@ -90,6 +93,8 @@ extension OperationRules {
                 throw Refusal(.invalid, "a volume \(name) exists already")
             }
             (volume.name, volume.owner, volume.options) = (name, nil, volume.options?.filter { $0.key == "size" })
+            volume.folderKind = nil
+            volume.target = nil
             volume.labels = volume.labels?.filter { !VolumeLabel.isReserved($0.key) && $0.key != StackLabel.name }
         }
         try view.check(.write, .volume, with: volume.labels)
@@ -104,6 +109,7 @@ extension OperationRules {
             throw Refusal(.invalid, "no node can take the volume \(name). Name one to see the reason")
         }
         try checkTarget(target, for: volume)
+        try checkFolders([volume], on: target)
         guard view.snapshot.volume(name, on: target.id) == nil else {
             throw Refusal(
                 .invalid,

@@ -153,6 +153,7 @@ final class ControlPlane: Sendable {
         let draft = Phase.schedule.measure {
             reconciler.plan(
                 store.snapshot, scope, triesAll: hasRoom, storesVolumes: proposer.reaches(level: CommandLevel.volumes),
+                folders: proposer.reaches(level: CommandLevel.folders) ? .asking : .ignored,
                 plansRoutes: proposer.reaches(level: CommandLevel.routes), now: now, monotonic: monotonic,
                 identifiers: identifiers)
         }

@@ -21,12 +21,13 @@ struct Reconciler {
     ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
     mutating func plan(
         _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
-        plansRoutes: Bool = true,
+        folders: FolderSurvey.Mode = .asking, plansRoutes: Bool = true,
         now: Timestamp, monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
         draft.storesVolumes = storesVolumes
+        draft.folders = storesVolumes ? folders : .ignored
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))
@@ -63,6 +64,7 @@ struct Reconciler {
             VolumeBinder.plan(id, &draft)
         }
         ClaimPlanner.release(&draft)
+        FolderSurvey.prune(&draft)
         draft.finish()
         return draft
     }

@@ -48,7 +48,7 @@ extension Scope {
             for volume in [change.before(CSIVolume.self), change.after(CSIVolume.self)] {
                 nodes.formUnion(volume?.claims.map(\.nodeID) ?? [])
             }
-        case VolumeOperation.table, VolumeCopies.table, CSINode.table: hasVolumeChanges = true
+        case VolumeOperation.table, VolumeCopies.table, CSINode.table, FolderProbe.table: hasVolumeChanges = true
         case Cluster.table, ProxyConfiguration.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.

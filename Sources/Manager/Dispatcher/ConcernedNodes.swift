@@ -35,6 +35,8 @@ enum ConcernedNodes: Equatable {
                 return
             // What others see of it is in the networks, which are compared from plan to plan.
             case Node.table: add(change.id)
+            case FolderProbe.table:
+                if let probe = change.after(FolderProbe.self) ?? change.before(FolderProbe.self) { add(probe.nodeID) }
             case Service.table where change.changesLocalPorts:
                 self = .all
                 return

@@ -90,7 +90,9 @@ struct TeamVolumes {
 
     /// Refuses a name that others use, unless the team has a volume of that name too.
     private func checkNames(in service: Service) throws(Refusal) {
-        let names = { (task: ClusterTask) in task.localVolumeNames(nodeID: "", nil) { !$0.uses(".Node.") } }
+        let names = { (task: ClusterTask) in
+            task.localVolumeNames(nodeID: "", nil) { $0.type != .bind && !$0.uses(".Node.") }
+        }
         // Their tasks may not have created the volumes yet.
         let others = snapshot.all(Service.self) {
             $0.id != service.id && $0.spec.taskTemplate.hasLocalVolume && !team.owns($0.spec.labels)

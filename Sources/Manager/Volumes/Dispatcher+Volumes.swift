@@ -56,6 +56,7 @@ extension Snapshot {
         var orders = VolumeOrders(nodeID: nodeID)
         if count(VolumeOperation.self) > 0 { orders.operations = operations.filter { awaits(nodeID, in: $0) } }
         orders.csi = csiOrders(for: nodeID)
+        orders.folders = folderOrders(for: nodeID)
         if count(VolumeCopies.self) > 0 {
             let lineages =
                 indexed(VolumeCopies.self, by: VolumeIndex.node, nodeID).map(\.id)

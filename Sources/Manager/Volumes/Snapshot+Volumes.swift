@@ -38,6 +38,20 @@ extension Snapshot {
             || taskSet(onNode: record.nodeID).contains { $0.mayUseVolumes && record.slots.contains($0.slotName) }
     }
 
+    /// The first folder with data that the only task of a service writes to. Its updates stop the old task first. The service alone does
+    /// not tell such a folder from a share or a socket.
+    func exclusiveFolder(of service: Service) -> String? {
+        guard service.spec.replicas == 1, !service.spec.allowsSharedVolumes, !service.spec.leavesDataBehind else {
+            return nil
+        }
+        let written = service.spec.taskTemplate.containerSpec?.mounts?.filter { $0.writableFolder != nil }.map(\.target)
+        guard let written, !written.isEmpty else { return nil }
+        let slot = service.example(slot: 1).slotName
+        return volumes(boundTo: slot).first { record in
+            record.uses?.contains { $0.slot == slot && written.contains($0.target) } == true
+        }?.volume.name
+    }
+
     /// Whether the task, or the main task of its group, runs on its node or nowhere.
     func isBound(_ task: ClusterTask) -> Bool {
         guard let main = task.mainTask else { return task.boundVolumes != nil }
@@ -54,8 +68,10 @@ extension ClusterTask {
 }
 
 extension TaskSpec {
-    /// Whether it mounts a named volume that is a folder of its node.
-    var hasLocalVolume: Bool { containerSpec?.mounts?.contains { $0.localVolumeName != nil } ?? false }
+    /// Whether it mounts a named volume whose data is on its node, or writes to a folder there.
+    var hasLocalVolume: Bool {
+        containerSpec?.mounts?.contains { $0.localVolumeName != nil || $0.writableFolder != nil } ?? false
+    }
 }
 
 extension Node {

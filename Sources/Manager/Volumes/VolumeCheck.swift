@@ -57,8 +57,34 @@ struct VolumeCheck {
                 + "\(VolumeLabel.allowsOverlap)=true")
     }
 
+    /// The mounts whose data stays behind or is copied, for the first slot.
+    private var changes: [DataChange] {
+        guard !spec.isGlobal, !spec.isJob, !spec.isOneTimeCommand,
+            mounts != former?.spec.taskTemplate.containerSpec?.mounts
+        else { return [] }
+        return DataChange.all(of: service.example(slot: 1), snapshot)
+    }
+
+    /// Warns of data that the first slot leaves behind, or takes along.
+    var dataWarnings: [String] {
+        let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
+        let task = service.example(slot: 1)
+        let kept = task.dataMounts(nodeID: "", nil).map(\.source) + mounts.compactMap(\.folder)
+        let dropped = task.formerUses(in: snapshot).filter { _, use in
+            before.contains { $0.target == use.target && $0.source?.isEmpty == false && !$0.uses("{{") }
+                && !kept.contains(use.source) && !changes.contains { $0.use == use }
+        }
+        return changes.compactMap(\.warning)
+            + dropped.map {
+                "\($0.use.slot) no longer mounts \($0.use.source), whose data stays on \($0.record.hostname)"
+            }
+    }
+
     /// Checks the mounts of volumes that the service did not have in this form.
     func checkNewMounts() throws {
+        for change in changes where change.outcome == .undecided {
+            try Refusal.naming(.mount(change.use.target)) { throw Refusal(.invalid, change.refusal) }
+        }
         let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
         for mount in mounts where !before.contains(mount) {
             let earlier = before.filter { $0.volumeName != nil && $0.source == mount.source }
@@ -121,7 +147,18 @@ struct VolumeCheck {
     /// - Parameter after: the state once the change is complete.
     func notes(after: Snapshot) -> [String] {
         let names = Set(mounts.compactMap { $0.uses("{{") ? nil : $0.localVolumeName }).sorted()
-        return names.compactMap { note(on: $0, after: after) } + [anonymousNote(after: after)].compactMap(\.self)
+        return names.compactMap { note(on: $0, after: after) }
+            + [anonymousNote(after: after), overlapNote].compactMap(\.self)
+            + dataWarnings
+    }
+
+    private var overlapNote: String? {
+        guard spec.asksForOverlap, spec.exclusiveVolume == nil, let folder = snapshot.exclusiveFolder(of: service)
+        else {
+            return nil
+        }
+        return "updates stop the old task first, because both would write to the folder \(folder). The label "
+            + "\(VolumeLabel.allowsOverlap)=true lets both run"
     }
 
     /// Services that share a volume get the same words, which clients print once.

@@ -132,11 +132,15 @@ struct VolumeChoices {
             )
         }
         let absent = names.filter { name in !known.contains { $0.volume.name == name && $0.state == .present } }
+        let areAllFolders = absent.allSatisfy(NodeVolume.isFolder)
         guard absent.isEmpty || allowsEmpty || !node.reportsVolumes else {
             throw Refusal(
                 .invalid,
-                "\(host) has no volume \(absent.joined(separator: ", ")). 'clusterctl volume ls --cluster' shows the copies. "
-                    + "Use --empty to start there without the data")
+                areAllFolders
+                    ? "the managers know of no \(absent.joined(separator: ", ")) on \(host). With --empty, the task starts there "
+                        + "with whatever the node has at that path"
+                    : "\(host) has no volume \(absent.joined(separator: ", ")). 'clusterctl volume ls --cluster' shows the copies. "
+                        + "Use --empty to start there without the data")
         }
         for var record in known where absent.contains(record.volume.name) {
             (record.state, record.volume.size) = (.requested, nil)

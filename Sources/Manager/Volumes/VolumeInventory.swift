@@ -20,14 +20,17 @@ struct VolumeInventory {
     /// Does nothing while a manager of an earlier version is left: agents repeat their reports.
     func write(to store: Store, through proposer: any Proposer, clock: any TimeSource) async throws {
         guard proposer.reaches(level: CommandLevel.volumes) else { return }
-        while try await !store.update(through: proposer, at: clock.wall, write(to:)).value {}
+        var report = report
+        if !proposer.reaches(level: CommandLevel.folders) { report.folders = nil }
+        let inventory = VolumeInventory(report: report, nodeID: nodeID, isFirst: isFirst)
+        while try await !store.update(through: proposer, at: clock.wall, inventory.write(to:)).value {}
     }
 
     /// - Returns: false if more is to be written than fits the transaction.
     func write(to transaction: inout Transaction) throws -> Bool {
         guard let node = transaction.get(Node.self, nodeID) else { return true }
         return try noteCopies(in: &transaction) && noteVolumes(on: node, in: &transaction)
-            && noteSteps(in: &transaction) && noteCSI(in: &transaction)
+            && noteFolders(on: node, in: &transaction) && noteSteps(in: &transaction) && noteCSI(in: &transaction)
     }
 
     private func noteVolumes(on node: Node, in transaction: inout Transaction) throws -> Bool {
@@ -39,14 +42,15 @@ struct VolumeInventory {
         // A full report may have left some out.
         guard volumes.count < VolumeReport.limit else { return true }
         let names = Set(volumes.map(\.name))
-        for record in transaction.snapshot.volumes(onNode: nodeID) where !names.contains(record.volume.name) {
+        for record in transaction.snapshot.volumes(onNode: nodeID)
+        where !names.contains(record.volume.name) && !record.volume.isFolder {
             guard transaction.count < Limits.writes else { return false }
             try noteAbsence(of: record, in: &transaction)
         }
         return true
     }
 
-    private func note(_ volume: NodeVolume, on node: Node, in transaction: inout Transaction) throws {
+    func note(_ volume: NodeVolume, on node: Node, in transaction: inout Transaction) throws {
         var record =
             transaction.get(ClusterVolume.self, ClusterVolume.id(volume.name, on: nodeID))
             ?? ClusterVolume(volume, on: node, state: .present, at: transaction.now)
@@ -62,6 +66,7 @@ struct VolumeInventory {
         if let former {
             record.slots = Set(record.slots + former.slots).sorted()
             record.isReleased = former.isReleased
+            record.uses = record.uses ?? former.uses
             transaction.delete(ClusterVolume.self, former.id)
             // It could not say that it left. Its tasks would keep their slots for ever.
             if var left = transaction.get(Node.self, former.nodeID) {
@@ -81,7 +86,7 @@ struct VolumeInventory {
         return former.description.hostname == node.description.hostname && former.createdAt < node.createdAt
     }
 
-    private func noteAbsence(of record: ClusterVolume, in transaction: inout Transaction) throws {
+    func noteAbsence(of record: ClusterVolume, in transaction: inout Transaction) throws {
         switch record.state {
         case .missing where record.slots.isEmpty: transaction.delete(ClusterVolume.self, record.id)
         case .requested, .missing: break

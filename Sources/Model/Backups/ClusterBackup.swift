@@ -83,6 +83,8 @@ public struct VolumeBackup: ClusterObject {
         (self.id, backupID, createdAt, updatedAt) = (id, backup.id, backup.createdAt, backup.createdAt)
         (volume, hostname, slots, method) = (record.volume, record.hostname, record.slots, saved.method)
         (volume.size, volume.labels, volume.containers) = (saved.size, saved.labels, nil)
+        // Only the managers know the labels of a folder.
+        if volume.isFolder { volume.labels = record.volume.labels }
     }
 
     /// Whether it is a backup of this volume, which may have moved since.

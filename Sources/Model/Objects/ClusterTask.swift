@@ -45,6 +45,8 @@ public struct ClusterTask: ClusterObject {
     public var replaces: String?
     /// The volumes that keep it on its node: it has no other place to run. An extra field.
     public var boundVolumes: [String]?
+    /// An extra field.
+    public var data: TaskData?
     /// Copied from its service. An extra field.
     public var volumeLimit: VolumeLimit?
     /// Set on the tasks of a service that belongs to another one. An extra field.
@@ -109,6 +111,7 @@ public struct ClusterTask: ClusterObject {
         case displaces = "Displaces"
         case replaces = "Replaces"
         case boundVolumes = "BoundVolumes"
+        case data = "Data"
         case volumeLimit = "VolumeLimit"
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"

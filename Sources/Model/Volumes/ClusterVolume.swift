@@ -1,6 +1,6 @@
 public import Platform
 
-/// The managers' record of a volume on one node, with the slots that are bound to it. It outlives services and stacks.
+/// The managers' record of a volume or folder on one node, with the slots that are bound to it. It outlives services and stacks.
 public struct ClusterVolume: ClusterObject {
     public static let table = "volume"
 
@@ -13,6 +13,23 @@ public struct ClusterVolume: ClusterObject {
         case present
         /// It was gone when the node came back, although no command removed it.
         case missing
+    }
+
+    /// A mount through which a slot has last used the volume.
+    public struct Use: Codable, Sendable, Equatable {
+        public var slot: String
+        public var serviceID: String
+        /// The volume's name, or a path in the folder.
+        public var source: String
+        /// The path in the container.
+        public var target: String
+
+        public init(of source: String, at target: String, by task: ClusterTask) {
+            slot = task.slotName
+            serviceID = task.serviceID
+            self.source = source
+            self.target = target
+        }
     }
 
     /// See `id(_:on:)`.
@@ -33,6 +50,10 @@ public struct ClusterVolume: ClusterObject {
     public var isReleased: Bool?
     /// After the restore of a cluster: the `VolumeBackup` that another node is to restore in its place.
     public var awaitedBackup: String?
+    /// The mounts of `slots` whose data is here. One ends when a task has run with something else at its target.
+    public var uses: [Use]?
+    /// Users' decisions about mounts that are going to get another source.
+    public var replacements: [VolumeReplacement]?
 
     public var name: String? { nil }
 
@@ -62,5 +83,7 @@ public struct ClusterVolume: ClusterObject {
         case slots = "Slots"
         case isReleased = "Released"
         case awaitedBackup = "AwaitedBackup"
+        case uses = "Uses"
+        case replacements = "Replacements"
     }
 }

@@ -4,7 +4,7 @@ import Platform
 public enum VolumeLabel {
     /// On a service, `true`: an update may run two tasks of a slot on its volumes at the same time.
     public static let allowsOverlap = "martlet.update.share-volumes"
-    /// On a service of a stack: the volumes that must be on one node with its own, separated by commas. `stack deploy` sets it.
+    /// On a service of a stack: the volumes and folders that must be on one node with its own, separated by commas. `stack deploy` sets it.
     public static let group = "martlet.stack.volume-group"
     /// On the same services: the constraints of all of them, which choose that node, one on each line.
     public static let groupConstraints = "martlet.stack.volume-constraints"
@@ -42,7 +42,9 @@ extension ClusterTask {
     public var slotName: String { "\(serviceName.lowercased()).\(slot ?? 0)" }
 
     /// Whether its anonymous volumes pass to the next task of its slot, as they do with Docker Compose. Each run of a job gets new ones.
-    public var passesAnonymousVolumes: Bool { jobIteration == nil && labels?[StackLabel.name] != nil }
+    public var passesAnonymousVolumes: Bool {
+        jobIteration == nil && (labels?[StackLabel.name] != nil || data?.keepsAnonymousVolumes == true)
+    }
 }
 
 extension Mount {

@@ -12,6 +12,8 @@ public struct VolumeOrders: Codable, Sendable, Equatable {
     public var csi: [CSIOrder] = []
     /// Nil unless it is restoring a backup.
     public var backups: BackupRepository?
+    /// Nil if there are none, and for nodes below `DispatchLevel.folders`.
+    public var folders: FolderOrders?
 
     /// A node that sends data.
     public struct Peer: Codable, Sendable, Equatable {

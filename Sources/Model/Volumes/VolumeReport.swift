@@ -15,6 +15,8 @@ public struct VolumeReport: Codable, Sendable, Equatable {
     public var steps: [String: VolumeOperation.Step]?
     /// Nil if it has no plugin, and claims no such volume.
     public var csi: CSIReport?
+    /// Nil below `DispatchLevel.folders`.
+    public var folders: FolderReport?
 
     /// A standby copy on the node.
     public struct Standby: Codable, Sendable, Equatable {
@@ -51,8 +53,10 @@ public struct NodeVolume: Codable, Sendable, Equatable {
     public var mounting: String?
     /// Bytes of its files; nil until they are counted.
     public var size: Int64?
-    /// For an anonymous volume of a stack: the slot whose tasks use it, such as `shop_db.1`.
+    /// For an anonymous volume that outlives its task: the slot whose tasks use it, such as `shop_db.1`.
     public var owner: String?
+    /// For such a volume: its path in the container. Nil below `DispatchLevel.folders`.
+    public var target: String?
     /// Names of some containers that mount it and belong to no service.
     public var containers: [String]?
     /// See `VolumeLabel.reported(_:with:)`; nil for none.
@@ -78,6 +82,7 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case mounting = "Mounting"
         case size = "Size"
         case owner = "Owner"
+        case target = "Target"
         case containers = "Containers"
         case labels = "Labels"
         case lineage = "Lineage"
@@ -87,9 +92,10 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         case folderKind = "FolderKind"
     }
 
-    /// The driver's name.
+    /// The driver's name, or `folder`.
     public var driver: String {
-        mounting.map { String($0.cut(byte: " ").before) } ?? (lineage == nil ? "local" : VolumeSettings.driver)
+        guard !isFolder else { return "folder" }
+        return mounting.map { String($0.cut(byte: " ").before) } ?? (lineage == nil ? "local" : VolumeSettings.driver)
     }
 
     /// The name for messages. That of an anonymous volume has 64 digits.

@@ -3,10 +3,28 @@ internal import Glibc
 
 /// The mounts that this process sees (proc(5), /proc/self/mountinfo).
 public enum Mounts {
+    /// One mount.
+    public struct Entry: Sendable, Equatable {
+        public let point: String
+        /// The type of its file system, such as `ext4` or `fuse.sshfs`.
+        public let type: String
+
+        public init(point: String, type: String) {
+            self.point = point
+            self.type = type
+        }
+    }
+
+    /// All mounts. Of two on one point, the later one is on top.
+    public static func all() throws(SystemError) -> [Entry] { entries(mountinfo: try mountinfo()) }
+
+    private static func mountinfo() throws(SystemError) -> [UInt8] {
+        try Files.read("/proc/self/mountinfo", limit: 64 << 20)
+    }
+
     /// The mount points below a directory, the deepest first, so that they can be detached in this order.
     public static func below(_ directory: String) throws(SystemError) -> [String] {
-        let text = try Files.read("/proc/self/mountinfo", limit: 64 << 20)
-        return points(below: directory, mountinfo: text)
+        points(below: directory, mountinfo: try mountinfo())
     }
 
     /// Mounts a tmpfs for secrets, which is never swapped out where the kernel can promise that (6.4 and later).
@@ -40,14 +58,17 @@ public enum Mounts {
         throw SystemError.last("umount2", path)
     }
 
-    static func points(below directory: String, mountinfo: [UInt8]) -> [String] {
-        let lines = mountinfo.split(separator: UInt8(ascii: "\n"))
-        let paths = lines.compactMap { line -> String? in
-            let fields = line.split(separator: UInt8(ascii: " "), maxSplits: 5)
-            guard fields.count == 6 else { return nil }
-            let path = unescape(fields[4])
-            return path.utf8.starts(with: "\(directory)/".utf8) ? path : nil
+    static func entries(mountinfo: [UInt8]) -> [Entry] {
+        mountinfo.split(separator: UInt8(ascii: "\n")).compactMap { line in
+            let fields = line.split(separator: UInt8(ascii: " "))
+            guard fields.count >= 6 else { return nil }
+            let type = fields.dropFirst(6).drop { $0 != [UInt8(ascii: "-")] }.dropFirst().first
+            return Entry(point: unescape(fields[4]), type: unescape(type ?? []))
         }
+    }
+
+    static func points(below directory: String, mountinfo: [UInt8]) -> [String] {
+        let paths = entries(mountinfo: mountinfo).map(\.point).filter { $0.hasPrefix(bytes: directory + "/") }
         // Of two mounts on one point the later one is on top.
         return paths.reversed().sorted { $0.utf8.count > $1.utf8.count }
     }

@@ -56,7 +56,9 @@ struct BackupPause: Sendable {
     private func writers(of names: [String]) async -> [ContainerRecord] {
         await containers.list().filter { container in
             (container.isAlive || container.state == .starting)
-                && container.specification.mounts.contains { !$0.isReadOnly && names.contains($0.volumeName ?? "") }
+                && container.specification.mounts.contains { mount in
+                    !mount.isReadOnly && names.contains { $0 == mount.volumeName || mount.isWithin($0) }
+                }
         }
     }
 }

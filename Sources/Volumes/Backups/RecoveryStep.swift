@@ -19,6 +19,10 @@ struct RecoveryStep: Sendable {
     /// The lineage for the restored data of a volume of the driver `martlet`.
     private func staging(_ volume: NodeVolume) -> String { VolumeParts.lineage(from: "\(operation.id) \(volume.name)") }
 
+    private func step(for folder: NodeVolume) -> FolderStep {
+        FolderStep(volume: folder, operation: operation, folders: parts.folders)
+    }
+
     /// Restores the files beside the volumes, while their tasks run.
     func fetch(_ snapshots: [String: String], with restic: Restic, meter: @escaping Restic.Meter) async throws {
         var before: Int64 = 0
@@ -26,13 +30,20 @@ struct RecoveryStep: Sendable {
             guard let snapshotID = snapshots[volume.name] else { continue }
             let folder = try await emptyFolder(for: volume)
             try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
-            if volume.lineage == nil { try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder)) }
+            if volume.lineage == nil, !volume.isFolder {
+                try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder))
+            }
             try await FileSystem(path: folder).sync()
             before += volume.size ?? 0
         }
     }
 
     private func emptyFolder(for volume: NodeVolume) async throws -> String {
+        if volume.isFolder {
+            let folder = try await step(for: volume).incoming(startsEmpty: true)
+            try FileSystem(path: folder).requireRoom(for: volume.size ?? 0)
+            return folder
+        }
         try Volume.check(name: volume.name)
         guard volume.lineage != nil else {
             let folder = incoming(volume) + "/_data"
@@ -52,7 +63,8 @@ struct RecoveryStep: Sendable {
 
     /// Makes the restored files the data of the volumes. No container uses these.
     func install() async throws {
-        for wanted in operation.volumes {
+        for wanted in operation.volumes where wanted.isFolder { try await step(for: wanted).install() }
+        for wanted in operation.volumes where !wanted.isFolder {
             guard let own = volumes.store.volume(wanted.name) else {
                 try await create(wanted)
                 continue

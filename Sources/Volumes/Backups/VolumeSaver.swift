@@ -20,6 +20,9 @@ struct VolumeSaver: Sendable {
         static let commandOutput = 300
     }
 
+    /// Names the work folder of a single file.
+    private static let purpose = "backup"
+
     let request: VolumeBackupRequest
     let parts: VolumeParts
     let meter: Restic.Meter
@@ -28,7 +31,8 @@ struct VolumeSaver: Sendable {
 
     func run() async throws -> [SavedVolume] {
         _ = try Tool.restic.command([])
-        var all = try request.items.map(find)
+        var all: [Part] = []
+        for item in request.items { all.append(try await find(item)) }
         for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
             try await run(command, in: container)
         }
@@ -55,14 +59,11 @@ struct VolumeSaver: Sendable {
         return try all.map(result)
     }
 
-    private func find(_ item: VolumeBackupRequest.Item) throws -> Part {
-        guard let volume = parts.volumes.store.volume(item.name), let folder = parts.volumes.store.folder(of: volume),
-            Files.exists(folder)
-        else { throw EngineError(.notFound, "the node no longer has the volume \(item.name)") }
-        guard parts.volumes.holds[item.name] == nil else {
-            throw EngineError(.conflict, "the volume \(item.name) is being moved or replaced")
-        }
-        return Part(item: item, volume: volume, folder: folder)
+    private func find(_ item: VolumeBackupRequest.Item) async throws -> Part {
+        let (volume, folder) = try parts.source(named: item.name)
+        guard NodeVolume.isFolder(item.name) else { return Part(item: item, volume: volume, folder: folder) }
+        return Part(
+            item: item, volume: volume, folder: try await parts.folders.folder(at: folder).readable(for: Self.purpose))
     }
 
     private func run(_ command: String, in container: String) async throws {
@@ -100,8 +101,9 @@ struct VolumeSaver: Sendable {
         -> Restic.Summary
     {
         // restic's own choice of a parent could be the first pass of a backup that has failed.
-        try await restic.save(
-            folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"],
+        let leftOut = NodeVolume.isFolder(part.item.name) ? HostFolder.leftOut.map { "--exclude=_data/\($0)" } : []
+        return try await restic.save(
+            folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"] + leftOut,
             isChanging: isChanging, meter: meter)
     }
 
@@ -117,12 +119,17 @@ struct VolumeSaver: Sendable {
             for lineage in all.compactMap(\.volume.lineage) {
                 try? await parts.pool.change(lineage) { try await $0.deleteBackupSnapshot() }
             }
+            for name in all.map(\.item.name) where NodeVolume.isFolder(name) {
+                try? await parts.folders.folder(at: name).cleanUp(after: Self.purpose)
+            }
         }.value
     }
 
     private func result(of part: Part) throws -> SavedVolume {
         // restic does not notice that a folder was emptied before it got there.
-        guard let summary = part.summary, try find(part.item).volume.createdAt == part.volume.createdAt else {
+        guard let summary = part.summary, case let now = try parts.source(named: part.item.name).volume,
+            now.createdAt == part.volume.createdAt, now.arrivedBy == part.volume.arrivedBy
+        else {
             throw EngineError(.conflict, "the volume \(part.item.name) was replaced during the backup")
         }
         let labels = part.volume.labels

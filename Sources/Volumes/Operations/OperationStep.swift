@@ -31,6 +31,10 @@ struct OperationStep: Sendable {
     private var volumes: ContainerVolumes { parts.volumes }
     private var incoming: String { "\(volumes.incomingDirectory)/\(operation.id)" }
 
+    private func step(for folder: NodeVolume) -> FolderStep {
+        FolderStep(volume: folder, operation: operation, folders: parts.folders)
+    }
+
     func run() async throws {
         switch (operation.phase, operation.kind) {
         case (.copying, .recovery(let snapshots)):
@@ -62,7 +66,12 @@ struct OperationStep: Sendable {
     }
 
     private func takeOver() async throws {
-        for source in operation.volumes where volumes.store.volume(source.name)?.arrivedBy != operation.id {
+        for source in operation.volumes where source.isFolder {
+            if !step(for: source).hasArrived { _ = try await copy(source, isFinal: true) }
+            try await step(for: source).install()
+        }
+        for source in operation.volumes
+        where !source.isFolder && volumes.store.volume(source.name)?.arrivedBy != operation.id {
             try refuseOther(named: source.name)
             try await parts.discardData(of: source.lineage, preparedBy: operation.id)
             let labels = operation.course.origin == .source ? try await copy(source, isFinal: true) : nil
@@ -100,7 +109,7 @@ struct OperationStep: Sendable {
 
     /// - Returns: the labels of a plain volume.
     private func copy(_ source: NodeVolume, isFinal: Bool) async throws -> [String: String]? {
-        guard let receiver else { throw EngineError(.conflict, "the address of the source is not known") }
+        guard var receiver else { throw EngineError(.conflict, "the address of the source is not known") }
         let request = TransferRequest(
             name: source.name, lineage: source.lineage, operationID: operation.id, isFinal: isFinal)
         if let lineage = source.lineage {
@@ -115,6 +124,9 @@ struct OperationStep: Sendable {
             try await pool.change(lineage, describedAs: volume) {
                 if !Files.exists($0.data) { try await $0.createData() }
             }
+        } else if source.isFolder {
+            folder = try await step(for: source).incoming()
+            receiver.rsync.leftOut = HostFolder.leftOut
         } else {
             try Volume.check(name: source.name)
             try Files.createDirectories(incoming, mode: 0o700)
@@ -123,7 +135,9 @@ struct OperationStep: Sendable {
         let offer = try await receiver.copyFolder(
             request, into: folder, syncedAt: memory.syncedAt.withLock { $0[source.name] }
         ) {
-            if volume.lineage == nil {
+            if source.isFolder, let limit = operation.folderLimit, $0 > limit {
+                throw EngineError(.invalid, "\(source.name) is very large. Move it with 'clusterctl volume move'")
+            } else if volume.lineage == nil {
                 try FileSystem(path: folder).requireRoom(for: $0)
             } else {
                 try await pool.grow(adding: $0)
@@ -156,7 +170,8 @@ struct OperationStep: Sendable {
     /// The node that does not have the data now sets its volumes aside.
     private func cleanUp() async throws {
         let (isDone, isTarget) = (operation.phase == .done, operation.targetID == nodeID)
-        for source in operation.volumes {
+        for source in operation.volumes where source.isFolder { try await step(for: source).cleanUp(on: nodeID) }
+        for source in operation.volumes where !source.isFolder {
             let own = volumes.store.volume(source.name)
             if isDone && !isTarget, own != nil, own?.lineage == source.lineage {
                 try await volumes.hold(source.name, by: operation.id)

@@ -12,9 +12,28 @@ struct VolumeParts: Sendable {
     let host: VolumeHost
     let loop: EventLoop
 
+    var folders: NodeFolders { NodeFolders(containers: containers, host: host, loop: loop) }
     var pause: BackupPause { BackupPause(containers: containers, host: host, time: loop.time) }
 
     func restic(_ repository: BackupRepository) -> Restic { Restic(repository: repository, host: host, loop: loop) }
+
+    /// A volume that a backup may read, and the path of its data. A folder of the host is described like a plain volume.
+    func source(named name: String) throws(EngineError) -> (volume: Volume, path: String) {
+        var volume = volumes.store.volume(name)
+        var path = volume.flatMap(volumes.store.folder)
+        if let entry = folders.store[name], entry.kind.isData {
+            volume = Volume(name: name)
+            volume?.arrivedBy = entry.arrivedBy
+            path = name
+        }
+        guard let volume, let path, Files.exists(path) else {
+            throw EngineError(.notFound, "the node no longer has the volume \(name)")
+        }
+        guard volumes.holds[name] == nil, folders.store[name]?.hold == nil else {
+            throw EngineError(.conflict, "the volume \(name) is being moved or replaced")
+        }
+        return (volume, path)
+    }
 
     /// Deletes the data that an operation has made for a volume which it could not install. The node keeps its standby copy.
     func discardData(of lineage: String?, preparedBy operationID: String) async throws {

@@ -24,6 +24,8 @@ struct Rsync: Sendable {
 
     let runDirectory: String
     let loop: EventLoop
+    /// Patterns of names at the top of the folder that are not copied.
+    var leftOut: [String] = []
 
     func send(_ folder: String, over link: ProgramLink) async throws {
         let file = runDirectory + "/rsyncd.conf"
@@ -67,9 +69,10 @@ struct Rsync: Sendable {
         // Without --modify-window, a change of the same size within one second is lost.
         let options = ["-aHAX", "--numeric-ids", "--delete", "--modify-window=-1", "--no-whole-file", "--timeout=100"]
         var command = try Tool.rsync.command(
-            options + (hasHoles ? ["--sparse"] : []) + (inPlace ? ["--inplace"] : []) + [
-                "--", "rsync://source/volume/", ".",
-            ])
+            options + leftOut.map { "--exclude=/\($0)" } + (hasHoles ? ["--sparse"] : [])
+                + (inPlace ? ["--inplace"] : []) + [
+                    "--", "rsync://source/volume/", ".",
+                ])
         command.workingDirectory = folder
         // The second `cat` would keep rsync from noticing the end of the connection.
         let connection = ProgramLink.descriptor

@@ -10,7 +10,7 @@ struct VolumeReceiver: Sendable {
     let source: VolumeOrders.Peer
     let dial: NodeVolumeWork.Dial
     let pool: PoolVolumes
-    let rsync: Rsync
+    var rsync: Rsync
     let loop: EventLoop
     var onReceived: @Sendable (Int) -> Void = { _ in }
 

@@ -7,6 +7,7 @@ struct VolumeSender: Sendable {
     private static let requestLimit: Duration = .seconds(30)
 
     let volumes: ContainerVolumes
+    let folders: NodeFolders
     let pool: PoolVolumes
     let rsync: Rsync
     let loop: EventLoop
@@ -30,10 +31,7 @@ struct VolumeSender: Sendable {
         _ request: TransferRequest, for peerID: String
     ) async throws -> (TransferReply.Offer, (any ByteStream) async throws -> Void) {
         let bandwidth = try await orders().flatMap { $0.bandwidth(for: request, of: peerID) }.orNotOrdered()
-        guard let volume = volumes.store.volume(request.name), volume.lineage == request.lineage,
-            let folder = volumes.store.folder(of: volume)
-        else { throw EngineError(.notFound, "it has no volume \(request.name.prefix(255))") }
-        if request.isFinal, let id = request.operationID { try await volumes.hold(volume.name, by: id) }
+        let (volume, folder) = try await source(of: request)
         _ = try await pool.indexes()
         var offer = TransferReply.Offer(labels: volume.labels)
         if request.wantsSize { offer.size = try await size(of: folder) }
@@ -65,6 +63,19 @@ struct VolumeSender: Sendable {
                 guard output.status.isSuccess else { throw Tool.btrfs.failure(output) }
             }
         )
+    }
+
+    /// The volume and the directory with its data. The last request of a move holds it.
+    private func source(of request: TransferRequest) async throws -> (Volume, String) {
+        if let kind = folders.store[request.name]?.kind, let id = request.operationID {
+            if request.isFinal { try await folders.hold(request.name, as: kind, by: id) }
+            return (Volume(name: request.name), try await folders.folder(at: request.name).readable(for: id))
+        }
+        guard let volume = volumes.store.volume(request.name), volume.lineage == request.lineage,
+            let folder = volumes.store.folder(of: volume)
+        else { throw EngineError(.notFound, "it has no volume \(request.name.prefix(255))") }
+        if request.isFinal, let id = request.operationID { try await volumes.hold(volume.name, by: id) }
+        return (volume, folder)
     }
 
     /// Holes do not count. `du` fails for files that are deleted meanwhile, and counts the others.

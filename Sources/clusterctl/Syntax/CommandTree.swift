@@ -4,7 +4,8 @@ import Platform
 /// Every command, in the order the help shows them.
 enum CommandTree {
     static let commands: [any Command.Type] = [
-        Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, Doctor.self, Version.self,
+        Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, DataList.self, Doctor.self,
+        Version.self,
         Completion.self,
         Login.self, Logout.self, DashboardCommand.self,
         ContainerRun.self, ContainerExec.self, ContainerAttach.self, ContainerCopy.self, Logs.self, Top.self,
@@ -36,7 +37,8 @@ enum CommandTree {
         ContainerRename.self, ContainerUpdate.self, ContainerRemove.self, ContainerWait.self, ContainerPort.self,
         ContainerDiff.self, ContainerExport.self, ContainerPrune.self,
         VolumeList.self, VolumeCreate.self, VolumeInspect.self, VolumeRemove.self, VolumePrune.self,
-        VolumeBind.self, VolumeRelease.self, VolumeMove.self, VolumePromote.self, VolumeSnapshots.self,
+        VolumeBind.self, VolumeReplace.self, VolumeRelease.self, VolumeMove.self, VolumePromote.self,
+        VolumeSnapshots.self,
         VolumeClone.self, VolumeUpdate.self, VolumeDetach.self,
         BackupConfigure.self, BackupRun.self, BackupList.self, BackupVerify.self, BackupRestore.self,
         BackupRecover.self,

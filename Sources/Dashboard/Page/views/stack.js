@@ -1,4 +1,4 @@
-// One stack: its services, logs and releases.
+// One stack: its services, logs, releases and data.
 
 import { actionButton } from '../actions/dialog.js';
 import { rollBackStack, rollbackTargets } from '../actions/stack.js';
@@ -12,6 +12,7 @@ import { header, link, muted, notFound, preformatted, status, tabs, time } from 
 import { table } from '../ui/table.js';
 import { alertConcerns, concernList } from './parts/concerns.js';
 import { connectionSection } from './parts/connections.js';
+import { dataTable } from './parts/data-table.js';
 import { serviceTable } from './parts/service-table.js';
 import { deployLink } from './stacks.js';
 
@@ -31,10 +32,12 @@ export function stackView(stack, part) {
         mayChange && deployLink(stack),
       ],
     }),
-    tabs(href('stacks', stack), part, [['', 'Services', 'o'], ['logs', 'Logs', 'l'], ['releases', 'Releases', 'v']]),
+    tabs(href('stacks', stack), part,
+      [['', 'Services', 'o'], ['logs', 'Logs', 'l'], ['releases', 'Releases', 'v'], ['data', 'Data', 'a']]),
     !part && [concernList(own), serviceTable(services), connectionSection('stack', stack)],
     part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`)),
     part === 'releases' && [lastFailure(stack), releaseTable(stack, mayRollBack)],
+    part === 'data' && dataTable(stack),
   ];
 }
 

@@ -122,9 +122,10 @@ struct ServiceGroups: Sendable {
 
     /// Whether the task, or what runs beside it, keeps data on its node.
     func hasLocalVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        task.boundVolumes != nil || task.spec.hasLocalVolume || membersHaveLocalVolumes(task.serviceID, snapshot)
+        task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder
+            || membersHaveLocalVolumes(task.serviceID, snapshot)
             // Only nodes know of anonymous volumes, which an image may declare.
-            || task.passesAnonymousVolumes && task.slot != nil
+            || task.jobIteration == nil && (task.slot == 1 || task.slot != nil && task.passesAnonymousVolumes)
                 && (!snapshot.volumes(boundTo: task.slotName).isEmpty
                     || !snapshot.volumes(ownedBy: task.slotName).isEmpty
                         && snapshot.read(Service.self, task.serviceID, \.spec.isBoundByAnonymousVolumes) == true)

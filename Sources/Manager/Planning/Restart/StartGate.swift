@@ -17,7 +17,8 @@ enum StartGate {
         let orphaned = Set(tasks.filter { $0.status.state == .orphaned }.compactMap(Slot.key))
         // Only a node knows the volumes that an image declares. It reports them before it says that the task is ready.
         let main = draft.groups.main(of: service.id).flatMap { draft.snapshot.get(Service.self, $0) } ?? service
-        let awaitsVolumeReport = main.spec.isBoundByAnonymousVolumes && !main.spec.leavesDataBehind
+        let awaitsVolumeReport =
+            main.spec.stack != nil && main.spec.isBoundByAnonymousVolumes && !main.spec.leavesDataBehind
         for task in waiting where Succession.predecessor(of: task, in: draft.snapshot) == nil {
             if let notBefore = task.notBefore, isAhead(notBefore, of: task, in: service, draft.now) {
                 draft.wake(service.id, at: notBefore)

@@ -62,7 +62,7 @@ struct SchedulingPass {
         guard !waiting.isEmpty else { return }
         pass.discountPredecessors(of: waiting)
         var unplaced = pass.placeMembers(waiting, &draft)
-        unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }, at: draft.now), &draft)
+        unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }, &draft), &draft)
         if hold == nil { DisplacementPass.plan(unplaced, context, &draft) }
     }
 
@@ -76,6 +76,8 @@ struct SchedulingPass {
         var note: String?
         /// The message of a task that waits for the node of its data, in place of the scheduler's reason.
         var wait: String?
+        /// The only nodes that have the folders of a task without a home; nil for all nodes.
+        var nodeIDs: Set<String>?
         /// False for a task that waits whatever room the nodes have.
         var isPlaceable = true
         /// When such a task is tried again, if nothing changes before.
@@ -104,10 +106,10 @@ struct SchedulingPass {
     /// The groups in the order in which they are placed: by priority, then who needs no other's company, then who has data on a node, so
     /// that nobody takes the room that the task before left there, then the oldest first, so that who has waited longest gets what
     /// becomes free.
-    private func groups(of waiting: [ClusterTask], at now: Timestamp) -> [Group] {
+    private func groups(of waiting: [ClusterTask], _ draft: inout Draft) -> [Group] {
         var groups: [Group] = []
         var known: [Version: Int] = [:]
-        var volumes = VolumePlacement(snapshot, context, at: now)
+        var volumes = VolumePlacement(snapshot, context, folders: draft.folders, at: draft.now)
         for task in waiting {
             let version = Version(task, context)
             if let index = version.flatMap({ known[$0] }) {
@@ -122,6 +124,7 @@ struct SchedulingPass {
             volumes.prefer(&group, load: load)
             groups.append(group)
         }
+        for probe in volumes.newProbes where !draft.snapshot.has(FolderProbe.self, probe.id) { draft.put(probe) }
         for index in groups.indices where !groups[index].isSorted {
             groups[index].tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         }
@@ -148,7 +151,7 @@ struct SchedulingPass {
     /// Places members of groups first, in the room that is kept for them. From then on nobody else gets what others of them still need.
     private mutating func placeMembers(_ waiting: [ClusterTask], _ draft: inout Draft) -> [Group] {
         let members = waiting.filter { $0.mainTask != nil }
-        let unplaced = place(groups(of: members, at: draft.now), &draft)
+        let unplaced = place(groups(of: members, &draft), &draft)
         for task in members {
             guard let placed = draft.snapshot.get(ClusterTask.self, task.id), placed.status.state == .assigned,
                 let index = placed.nodeID.flatMap({ indices[$0] })
@@ -168,11 +171,11 @@ struct SchedulingPass {
             explain(group.wait ?? "", to: group.tasks, &draft)
             if let retry = group.retry { draft.wake(group.tasks[0].serviceID, at: retry) }
         }
-        let hasClusterMounts = { (group: Group) in !group.tasks[0].spec.clusterMounts.isEmpty }
-        for group in groups where group.isPlaceable && hasClusterMounts(group) {
-            for task in group.tasks { placeWithCSIVolumes(task, of: group, &draft) }
+        let isLimited = { (group: Group) in group.nodeIDs != nil || !group.tasks[0].spec.clusterMounts.isEmpty }
+        for group in groups where group.isPlaceable && isLimited(group) {
+            for task in group.tasks { placeAmongSomeNodes(task, of: group, &draft) }
         }
-        let groups = groups.filter { $0.isPlaceable && !hasClusterMounts($0) }
+        let groups = groups.filter { $0.isPlaceable && !isLimited($0) }
         // The scheduler would look at every node all the same.
         guard !groups.isEmpty else { return [] }
         let placements = Scheduler.place(
@@ -196,11 +199,15 @@ struct SchedulingPass {
         return unplaced
     }
 
-    /// Such tasks are placed one at a time, because the claims of each decide on the next one.
-    private mutating func placeWithCSIVolumes(_ task: ClusterTask, of group: Group, _ draft: inout Draft) {
-        let volumes = CSIPlacement(task: task, snapshot: draft.snapshot)
-        let nodes: Set<String>
-        do { nodes = try volumes.nodes() } catch { return explain(error.description, to: [task], &draft) }
+    /// Places a task with CSI volumes, or with folders that only some nodes have. The claims of each such task decide on the next one.
+    private mutating func placeAmongSomeNodes(_ task: ClusterTask, of group: Group, _ draft: inout Draft) {
+        let volumes = task.spec.clusterMounts.isEmpty ? nil : CSIPlacement(task: task, snapshot: draft.snapshot)
+        var nodes: Set<String>
+        do { nodes = try volumes?.nodes() ?? group.nodeIDs ?? [] } catch {
+            return explain(error.description, to: [task], &draft)
+        }
+        if let having = group.nodeIDs { nodes.formIntersection(having) }
+        let need = volumes == nil ? "have its folders and files" : "can mount its volumes"
         let allowed = nodes.sorted().compactMap { indices[$0].map { loads[$0] } }
         let placement = Scheduler.place(
             [PendingGroup(group.pending, count: 1)], on: allowed, seed: Self.seed(for: [task]))[0]
@@ -209,10 +216,10 @@ struct SchedulingPass {
             ?? Succession.inheritedNode(of: task, asking: group.pending, context, draft.snapshot)
         guard let nodeID = chosen, nodes.contains(nodeID) else {
             return explain(
-                group.wait ?? "among the nodes that can mount its volumes: \(placement.explanation ?? "")", to: [task],
+                group.wait ?? "among the nodes that \(need): \(placement.explanation ?? "")", to: [task],
                 &draft)
         }
-        volumes.claim(on: nodeID, &draft)
+        volumes?.claim(on: nodeID, &draft)
         assign(task, to: nodeID, note: group.note, &draft)
         // `placeMembers` counts members itself.
         if task.mainTask == nil, let index = indices[nodeID] { loads[index].add(group.pending) }
@@ -245,6 +252,7 @@ struct SchedulingPass {
     private func assign(_ task: ClusterTask, to nodeID: String, note: String?, _ draft: inout Draft) {
         var task = task
         task.nodeID = nodeID
+        if draft.folders != .ignored { task.prepareData(on: nodeID, snapshot) }
         task.genericResources = GenericAssignment.choose(for: task, on: nodeID, in: draft.snapshot)
         task.status.state = .assigned
         task.status.timestamp = draft.now

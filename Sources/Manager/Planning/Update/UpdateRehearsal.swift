@@ -72,7 +72,7 @@ struct UpdateRehearsal {
         var (reconciler, waits) = (Reconciler(), 0)
         for _ in 0..<Limits.rounds {
             let draft = reconciler.plan(
-                state, .services([service.id]), triesAll: false, now: now, monotonic: now - begin,
+                state, .services([service.id]), triesAll: false, folders: .known, now: now, monotonic: now - begin,
                 identifiers: stage.identifiers)
             let moved = step(draft.snapshot, at: now)
             state = moved ?? draft.snapshot

@@ -28,7 +28,9 @@ struct UpdateSupervisor {
         {
             return
         }
-        let mayOverlap = draft.groups.exclusiveVolume(beside: serviceID, draft.snapshot) == nil
+        let mayOverlap =
+            draft.groups.exclusiveVolume(beside: serviceID, draft.snapshot) == nil
+            && draft.snapshot.exclusiveFolder(of: service) == nil
         let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
         if mayOverlap || service.serving != nil, supervisor.isSideBySide(draft) {
             supervisor.advanceSideBySide(&draft)

@@ -7,7 +7,7 @@ extension ServiceSpec {
 
     /// Whether anonymous volumes keep its task on its node. A service that can run twice is taken to keep no state in them.
     var isBoundByAnonymousVolumes: Bool {
-        stack != nil && replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil)
+        replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil)
     }
 
     /// Whether its settings ask for updates in which old and new tasks run at the same time.

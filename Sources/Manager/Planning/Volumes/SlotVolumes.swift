@@ -2,7 +2,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// The local volumes that a task of a numbered slot needs, with those of the members that run beside it.
+/// The local volumes and the folders that a task of a numbered slot needs, with those of the members that run beside it.
 struct SlotVolumes {
     private enum Limits {
         /// Slots of a job that are bound. A job may have a hundred thousand, and a record lists its slots.
@@ -55,8 +55,14 @@ struct SlotVolumes {
         snapshot.volumes(boundTo: slot).filter { $0.volume.mounting == nil && mounts($0) && mayUse($0) }
     }
 
+    /// The former places whose data the task takes along (`DataChange`).
+    var copied: [ClusterVolume] {
+        tasks.flatMap { DataChange.all(of: $0, snapshot) }.filter { $0.outcome == .copy }.map(\.record)
+    }
+
     /// False for a volume that its node would refuse, because it is not the team's. It is neither the slot's data nor bound to it.
     func mayUse(_ record: ClusterVolume) -> Bool {
+        guard !record.volume.isFolder else { return true }
         if let task = tasks.first(where: { $0.slotName == record.volume.owner }) {
             return task.team(mounting: nil)?.mayMount(record.volume) ?? true
         }
@@ -90,23 +96,6 @@ struct SlotVolumes {
     }
 }
 
-extension ClusterTask {
-    /// The anonymous volumes that earlier tasks of its slot have left on all nodes, without those of other teams.
-    func anonymousVolumes(in snapshot: Snapshot) -> [ClusterVolume] {
-        snapshot.volumes(ownedBy: slotName).filter { team(mounting: nil)?.mayMount($0.volume) ?? true }
-    }
-
-    /// The names of its local volumes on a node, with placeholders filled in.
-    func localVolumeNames(
-        nodeID: String, _ node: NodeDescription?, where isWanted: (Mount) -> Bool = { _ in true }
-    ) -> [String] {
-        (spec.containerSpec?.mounts ?? []).filter(isWanted).compactMap { mount in
-            guard let name = mount.localVolumeName, mount.uses("{{") else { return mount.localVolumeName }
-            return (try? TaskPlaceholders(self, nodeID: nodeID, node: node).expand(name)) ?? name
-        }
-    }
-}
-
 extension Service {
     /// A task as the service would have it in a slot.
     func example(slot: Int?) -> ClusterTask {
@@ -116,6 +105,7 @@ extension Service {
         task.labels = spec.labels
         task.volumeLimit = volumeLimit
         task.ports = endpoint.ports
+        if spec.stack == nil, spec.isBoundByAnonymousVolumes { task.changeData { $0.keepsAnonymousVolumes = true } }
         return task
     }
 }

@@ -24,6 +24,7 @@ enum VolumeHome: Equatable {
             // Managers that were restored from an older backup know the volumes from reports, but not the binding.
             let owned = bound.isEmpty ? volumes.anonymous.filter { $0.isReleased != true } : []
             if !owned.isEmpty { needs.append(owned) }
+            needs += volumes.copied.map { [$0] }
         }
         let records = needs.flatMap(\.self)
         let nodes = Set(records.map(\.nodeID)).filter { id in needs.allSatisfy { $0.contains { $0.nodeID == id } } }
@@ -48,15 +49,18 @@ enum VolumeHome: Equatable {
     /// The copies of a volume among which a slot without one must choose; none if it may start with an empty one.
     private static func copies(of name: String, for volumes: SlotVolumes, _ snapshot: Snapshot) -> [ClusterVolume] {
         let service = volumes.service
-        let all = snapshot.volumes(named: name).filter {
-            $0.volume.mounting == nil && $0.isReleased != true && snapshot.counts($0) && volumes.mayUse($0)
-        }
         let others = { (record: ClusterVolume) in
             record.slots.compactMap(snapshot.service(ofSlot:)).filter { $0.id != service.id }
         }
         let isOfStack = { (other: Service) in service.spec.stack != nil && other.spec.stack == service.spec.stack }
         let fits = { (record: ClusterVolume) in
             snapshot.read(Node.self, record.nodeID) { ConstraintEnforcer.fits(service, on: $0) } ?? true
+        }
+        // Any node may have a folder at the path, so the constraints choose among them.
+        let isLocal = NodeVolume.isFolder(name) && !service.spec.volumeGroup.contains(name)
+        let all = snapshot.volumes(named: name).filter {
+            $0.volume.mounting == nil && $0.isReleased != true && snapshot.counts($0) && volumes.mayUse($0)
+                && (!isLocal || fits($0))
         }
         let shared = all.filter { others($0).contains { isOfStack($0) && $0.spec.hasOneSlot } }
         if shared.count == 1 { return shared }

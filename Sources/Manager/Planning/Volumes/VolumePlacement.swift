@@ -19,7 +19,17 @@ struct VolumePlacement {
     /// The time at which the youngest service of each stack was created.
     private var creations: [String: Timestamp] = [:]
 
-    init(_ snapshot: Snapshot, _ context: PlacementContext, at now: Timestamp) {
+    private let asksForFolders: Bool
+    /// By service and folders: all new replicas of a service ask the same.
+    private var surveys: [[String]: FolderSurvey] = [:]
+
+    /// The questions to nodes that the tasks so far wait for, and that are not in the state yet.
+    var newProbes: [FolderProbe] {
+        surveys.values.flatMap(\.newProbes).sorted { ($0.id, $0.serviceID) < ($1.id, $1.serviceID) }
+    }
+
+    init(_ snapshot: Snapshot, _ context: PlacementContext, folders: FolderSurvey.Mode, at now: Timestamp) {
+        asksForFolders = folders == .asking
         self.now = now
         self.snapshot = snapshot
         self.context = context
@@ -34,6 +44,8 @@ struct VolumePlacement {
         if case let records = awaitedVolumes(of: group.tasks[0]), !records.isEmpty {
             return group.hold(VolumeWait.text(for: group.tasks[0].slotName, at: records, snapshot))
         }
+        let survey = survey(for: group.tasks[0])
+        if let (path, hostname) = survey?.awaited { return group.hold("asking \(hostname) whether it has \(path)") }
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
         let home = VolumeHome(volumes, snapshot)
         let operation = operations.first { operation in
@@ -41,7 +53,9 @@ struct VolumePlacement {
         }
         if let operation { return group.hold(VolumeWait.text(for: operation, snapshot)) }
         switch home {
-        case .anywhere: chooseFirstNode(&group, volumes)
+        case .anywhere:
+            group.nodeIDs = survey?.nodeIDs
+            chooseFirstNode(&group, volumes)
         case .undecided(let records): group.hold(VolumeWait.text(for: volumes.slot, among: records))
         case .node(let records):
             guard let node = snapshot.get(Node.self, records[0].nodeID), let load = load(node.id),
@@ -53,6 +67,29 @@ struct VolumePlacement {
             }
             direct(&group, to: node, load: load, volumes, records)
         }
+    }
+
+    /// Nil if the task has no folder whose place is open.
+    private mutating func survey(for task: ClusterTask) -> FolderSurvey? {
+        guard asksForFolders, context.hasLocalVolume(task), let service = snapshot.get(Service.self, task.serviceID),
+            !service.spec.leavesDataBehind
+        else { return nil }
+        var paths: [String] = []
+        if task.nodeID == nil, let volumes = context.volumes(of: task) {
+            let bound = volumes.bound.filter(snapshot.counts).map(\.volume.name)
+            paths = volumes.fixedNames + (bound.isEmpty ? service.spec.volumeGroup : [])
+            paths.removeAll(where: bound.contains)
+        } else if task.slot == nil, task.mainTask == nil, service.spec.stack != nil {
+            // The answers show whether a missing path stands for a directory, which the node then creates.
+            paths = task.localVolumeNames(nodeID: "", nil) { !$0.uses(".Node.") }.filter {
+                snapshot.volumes(named: $0).isEmpty
+            }
+        }
+        paths = Set(paths.filter(NodeVolume.isFolder)).sorted()
+        guard !paths.isEmpty else { return nil }
+        let key = [service.id] + paths
+        if surveys[key] == nil { surveys[key] = FolderSurvey(of: paths, for: service, snapshot, at: now) }
+        return surveys[key]
     }
 
     /// The volumes of a restored cluster that the task waits for. That includes tasks which would otherwise start without their data.
@@ -126,14 +163,15 @@ struct VolumePlacement {
             group.retry = end
             return group.hold("waiting for the other services of the stack, which may share its volumes")
         }
-        for name in spec.volumeGroup + volumes.ownNames {
+        let isData = { [snapshot] (name: String) in !NodeVolume.isFolder(name) || !snapshot.isKnownAsNoData(name) }
+        for name in (spec.volumeGroup + volumes.ownNames).filter(isData) {
             let key = "\(stack) \(name)"
             if let first = creators[key], first != volumes.slot {
                 return group.hold(VolumeWait.text(for: name, firstUsedBy: first))
             }
             creators[key] = volumes.slot
         }
-        guard !spec.volumeGroupConstraints.isEmpty else { return }
+        guard !spec.volumeGroupConstraints.isEmpty, spec.volumeGroup.contains(where: isData) else { return }
         var placement = group.pending.placement ?? Placement()
         placement.constraints = (placement.constraints ?? []) + spec.volumeGroupConstraints
         group.pending.placement = placement

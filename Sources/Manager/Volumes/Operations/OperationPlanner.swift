@@ -127,9 +127,12 @@ enum OperationPlanner {
             {
                 (arrived.slots, arrived.isReleased) = (Set(arrived.slots + record.slots).sorted(), nil)
                 arrived.volume.size = arrived.volume.size ?? record.volume.size
+                arrived.uses = record.uses ?? arrived.uses
+                if arrived.volume.isFolder { arrived.volume.labels = record.volume.labels }
                 draft.put(volume: arrived)
             }
             (record.slots, record.isReleased) = ([], true)
+            record.uses = nil
             if record.state == .present { draft.put(volume: record) } else { draft.delete(volume: record.id) }
         }
     }

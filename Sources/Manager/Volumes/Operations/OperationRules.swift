@@ -13,6 +13,7 @@ struct OperationRules {
     ///
     /// - Parameter node: the node that has it, if the caller has named one.
     func record(named name: String, on node: String?, for access: AccessPolicy.Access) throws -> ClusterVolume {
+        let name = NodeVolume.isFolder(name) ? FolderPath.normalized(name) : name
         let former = snapshot.awaitedVolumes.first { $0.volume.shortName == name && $0.hostname == node }?.nodeID
         // A token that may not read nodes knows the ID from its list of volumes.
         let listed = snapshot.volumes(named: name).first { $0.nodeID == node && view.shows($0) }?.nodeID
@@ -35,6 +36,7 @@ struct OperationRules {
             throw Refusal(.invalid, "several nodes have a volume \(name): \(hosts). Choose one with --node")
         }
         try view.check(access, record)
+        if access != .read { try checkRights(forFolders: [record.volume]) }
         return record
     }
 
@@ -61,6 +63,9 @@ struct OperationRules {
             let node = [snapshot.get(Node.self, record.nodeID), target].first(where: { $0?.has(.rsync) == false })
         {
             throw Refusal(.invalid, "\(node?.description.hostname ?? "") lacks rsync. Run 'apt install rsync' there")
+        }
+        for node in [snapshot.get(Node.self, record.nodeID), target].compactMap(\.self) {
+            try checkFolders(group.records.map(\.volume), on: node, besides: group.records)
         }
         try refuseBusy(group.names, on: target.id)
         if let options = request.options { try checkConversion(of: record.volume, in: group, on: target, to: options) }
@@ -126,8 +131,9 @@ struct OperationRules {
             throw Refusal(
                 .invalid, "the volume \(volume.name) has the driver martlet already. Change its options in the service")
         }
-        guard volume.owner == nil else {
-            throw Refusal(.invalid, "an anonymous volume cannot be converted. Use a named one")
+        guard volume.owner == nil, !volume.isFolder else {
+            throw Refusal(
+                .invalid, "an anonymous volume or a folder cannot be converted. Mount a named volume in its place")
         }
         for service in group.services {
             for mount in service.spec.taskTemplate.containerSpec?.mounts ?? []
@@ -257,6 +263,7 @@ struct OperationRules {
     }
 
     func checkRights(for group: VolumeGroup) throws(Refusal) {
+        try checkRights(forFolders: group.records.map(\.volume))
         guard view.policy?.allows(.write, .volume) == false else { return }
         guard group.records.allSatisfy({ view.allows(.write, $0) }),
             group.services.allSatisfy({ view.allows(.write, $0) })

@@ -65,11 +65,23 @@ struct VolumeGroup {
         let (own, description) = (Set(tasks.map(\.id)), snapshot.read(Node.self, nodeID, \.description))
         let others = snapshot.taskSet(onNode: nodeID).filter { task in
             !task.status.state.isTerminal && !own.contains(task.id)
-                && task.localVolumeNames(nodeID: nodeID, description).contains(where: names.contains)
+                && (task.localVolumeNames(nodeID: nodeID, description).contains(where: names.contains)
+                    || mountsFolder(task))
         }
         return others.first.map {
             "the service \($0.serviceName) uses the same volume, and its task cannot leave the node"
         }
+    }
+
+    /// Only the node knows whether a folder that no slot is bound to has content.
+    private func isInTheWay(_ record: ClusterVolume) -> Bool {
+        snapshot.counts(record) && !(record.volume.isFolder && record.slots.isEmpty && record.volume.mounting == nil)
+    }
+
+    /// Whether the task mounts a path in one of the folders, even if that does not bind it.
+    private func mountsFolder(_ task: ClusterTask) -> Bool {
+        task.spec.containerSpec?.mounts?.contains { $0.folder.flatMap { FolderPath.root(of: $0, among: names) } != nil }
+            == true
     }
 
     /// Why a node cannot take the volumes and run their tasks; nil if it can.
@@ -82,7 +94,10 @@ struct VolumeGroup {
         if records.contains(where: { $0.volume.lineage != nil }), !target.hasBtrfs {
             return "\(host) lacks the package btrfs-progs"
         }
-        if let name = names.first(where: { snapshot.volume($0, on: target.id).map(snapshot.counts) == true }) {
+        if let name = names.first(where: { snapshot.volume($0, on: target.id).map(isInTheWay) == true }) {
+            if NodeVolume.isFolder(name) {
+                return "\(host) has \(name) already. Rename or remove it there, or choose another node"
+            }
             return
                 "\(host) has a volume \(name.prefix(40)) already. Remove it with 'clusterctl volume rm --node \(host)', or choose another node"
         }

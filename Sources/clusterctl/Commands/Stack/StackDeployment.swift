@@ -39,7 +39,7 @@ struct StackDeployment {
                     "\(stack.name) was deployed from git. Until its next push, it lacks the route and the labels that a push adds"
                 ])
             }
-            if release.source == nil { StackFolders.create(for: release.stack, session) }
+            if release.source == nil { await StackFolders.create(for: release.stack, session) }
             for name in check.changes.leftOver.compactMap(\.name) where !release.prunes {
                 session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
             }

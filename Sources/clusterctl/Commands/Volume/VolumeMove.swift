@@ -10,7 +10,8 @@ enum VolumeMove: Command {
     static let syntax = Syntax(
         path: ["volume", "move"], summary: "Move a volume and its tasks to another node",
         positionals: [
-            .init("VOLUME", "Volume name"), .init("NODE", "The node that gets it (default one that fits)", .optional),
+            .init("VOLUME", "Volume name, or the path of a folder"),
+            .init("NODE", "The node that gets it (default one that fits)", .optional),
         ],
         options: [
             OperationWait.nodeOption, bandwidthOption,

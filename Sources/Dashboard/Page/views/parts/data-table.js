@@ -1,0 +1,49 @@
+// The places in which the services of a stack keep data.
+
+import { query } from '../../cluster/query.js';
+import { volumeHref } from '../../ui/address.js';
+import { bytes } from '../../ui/format.js';
+import { link, loaded, muted, status, time } from '../../ui/parts.js';
+import { table } from '../../ui/table.js';
+
+/** The nodes count the files of their containers for each answer. */
+const REFRESH_MS = 60000;
+
+/** @param {string} stack */
+export function dataTable(stack) {
+  /** @type {Query<Api.DataPlace[]>} */
+  const places = query(`/cluster/data?${new URLSearchParams({ stack })}`, { everyMs: REFRESH_MS });
+  return loaded(places, (rows) => table({
+    name: 'Data', rows, key: ({ Service, Path, Node }) => `${Service} ${Path} ${Node}`,
+    whenEmpty: 'The services of this stack keep no data.',
+    columns: [
+      { title: 'Service', width: 9, cell: ({ Service }) => Service },
+      { title: 'Path', class: 'wrap', cell: ({ Path }) => Path },
+      { title: 'Kind', class: 'minor wrap', cell: (place) => [`${place.Kind} `, source(place)] },
+      { title: 'Node', width: 7, cell: ({ Node }) => Node },
+      { title: 'Size', width: 6, class: 'number minor', cell: ({ Size }) => bytes(Size) },
+      { title: 'Copies', width: 7, class: 'minor', cell: ({ Copies }) => Copies.join(', ') },
+      { title: 'Last backup', width: 10, class: 'wrap', cell: lastBackup },
+      { title: 'Last drill', width: 10, class: 'minor wrap', cell: lastDrill },
+    ],
+  }));
+}
+
+/** @param {Api.DataPlace} place */
+function source({ Kind, Source, Node }) {
+  const hasPage = Kind === 'volume' || Kind === 'folder' || Kind === 'file';
+  return Source && Node && hasPage ? link(volumeHref({ Name: Source, Node }), Source) : Source;
+}
+
+/** @param {Api.DataPlace} place */
+function lastBackup({ NotSaved, LastBackup }) {
+  if (NotSaved) return muted(`not saved: ${NotSaved}`);
+  return LastBackup ? time(LastBackup) : muted('never');
+}
+
+/** @param {Api.DataPlace} place */
+function lastDrill({ LastDrill, DrillPassed }) {
+  if (!LastDrill) return muted('never');
+  const result = status(DrillPassed ? { tone: 'good', text: 'passed' } : { tone: 'bad', text: 'failed' });
+  return [result, ' ', time(LastDrill)];
+}

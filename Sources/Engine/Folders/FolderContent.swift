@@ -1,0 +1,64 @@
+package import Platform
+
+/// Changes the content of a directory that cannot be renamed itself. Each function can be called again after a crash.
+package struct FolderContent: Sendable {
+    /// Begins the names of the daemon's own work folders. They do not count as content, and are neither moved nor saved.
+    package static let workPrefix = ".martlet-"
+    /// Made by `mkfs` at the top of a file system.
+    package static let lostAndFound = "lost+found"
+    private static let longestRun: Duration = .seconds(30 * 86_400)
+
+    private let directory: String
+    private let loop: EventLoop
+
+    package init(of directory: String, loop: EventLoop) {
+        self.directory = directory
+        self.loop = loop
+    }
+
+    /// Whether a directory has no content. Blocks, and reads only the directory itself.
+    package static func isEmpty(_ directory: String) throws(SystemError) -> Bool {
+        try Files.list(directory).allSatisfy { $0.hasPrefix(bytes: workPrefix) || $0 == lostAndFound }
+    }
+
+    /// Moves the content to another directory of the same file system, which also gets this one's owner and mode.
+    package func move(to target: String) async throws {
+        for program in ["chown", "chmod"] { try await run(program, "--reference=\(directory)", "--", target) }
+        try await run(
+            "find", directory + "/", "-mindepth", "1", "-maxdepth", "1", "!", "-name", Self.workPrefix + "*", "!",
+            "-name", Self.lostAndFound, "-exec", "mv", "--no-clobber", "--target-directory=\(target)", "--", "{}", "+")
+        guard try Self.isEmpty(directory) else {
+            throw EngineError(.invalid, "\(target) has files with the same names as \(directory)")
+        }
+        try await run("sync", "--", directory, target)
+    }
+
+    /// Copies the content of another directory here, unless this one has some. It appears only when the copy is complete.
+    func fill(from source: String) async throws {
+        let incomplete = "\(directory)/\(Self.workPrefix)copying"
+        let complete = "\(directory)/\(Self.workPrefix)copied"
+        if !Files.exists(complete) {
+            guard try Self.isEmpty(directory) else { return }
+            try await run("rm", "-rf", "--one-file-system", "--", incomplete)
+            do {
+                try await run("cp", "-a", "--reflink=auto", "--no-target-directory", "--", source + "/.", incomplete)
+                try await run("sync", "--file-system", "--", directory)
+            } catch {
+                try? await run("rm", "-rf", "--one-file-system", "--", incomplete)
+                throw error
+            }
+            try Files.rename(incomplete, to: complete)
+        }
+        try await FolderContent(of: complete, loop: loop).move(to: directory)
+        try await run("rm", "-rf", "--one-file-system", "--", complete)
+    }
+
+    private func run(_ program: String, _ arguments: String...) async throws {
+        let command = ChildProcess.Command(
+            try ChildProcess.find(program), arguments, environment: ["PATH": "/usr/bin:/bin", "LC_ALL": "C"])
+        let output = try await ChildProcess.run(command, timeout: Self.longestRun, loop: loop)
+        guard !output.status.isSuccess else { return }
+        throw EngineError(
+            .runtime, output.stderrText.lines.first.map { "\($0.prefix(300))" } ?? "\(program) has failed")
+    }
+}

@@ -1,0 +1,47 @@
+/// The managers' decisions about the data of one task. Nodes below `DispatchLevel.folders` ignore them.
+public struct TaskData: Codable, Sendable, Equatable {
+    /// The targets of the bind mounts whose source the node creates if it is missing.
+    public var createdMounts: [String]?
+    /// The volume or folder whose files the node copies into an empty mount before the start, by the mount's target.
+    public var copies: [String: String]?
+    /// True if the task's anonymous volumes pass to the next one, although its service belongs to no stack.
+    public var keepsAnonymousVolumes: Bool?
+
+    public init() {}
+
+    enum CodingKeys: String, CodingKey {
+        case createdMounts = "CreatedMounts"
+        case copies = "Copies"
+        case keepsAnonymousVolumes = "KeepsAnonymousVolumes"
+    }
+}
+
+extension ClusterTask {
+    /// Changes `data`, which is nil while it says nothing.
+    public mutating func changeData(_ change: (inout TaskData) -> Void) {
+        var changed = data ?? TaskData()
+        change(&changed)
+        data = changed == TaskData() ? nil : changed
+    }
+}
+
+/// The body of `POST /cluster/volumes/replace`.
+public struct VolumeReplacement: Codable, Sendable, Equatable {
+    /// The volume or folder that a service mounts, and the one that it is going to mount in its place.
+    public var former: String
+    public var next: String
+    /// Whether the task takes the files along.
+    public var copies: Bool
+
+    public init(of former: String, by next: String, copies: Bool) {
+        self.former = former
+        self.next = next
+        self.copies = copies
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case former = "Old"
+        case next = "New"
+        case copies = "Copy"
+    }
+}

@@ -1,0 +1,15 @@
+internal import Glibc
+
+extension Files {
+    /// The absolute path without symbolic links (realpath(3)); nil if the file does not exist.
+    public static func resolved(_ path: String) -> String? {
+        guard let found = realpath(path, nil) else { return nil }
+        defer { free(found) }
+        return String(cString: found)
+    }
+
+    /// Whether a path is a directory itself or lies below it. Both are absolute and end without a slash. No file is read.
+    public static func isWithin(_ path: String, _ directory: String) -> Bool {
+        directory == "/" || path.hasSameBytes(as: directory) || path.hasPrefix(bytes: directory + "/")
+    }
+}

@@ -1,0 +1,95 @@
+import Engine
+import Model
+import Platform
+
+/// A node's part in a move or restore, for one folder of the host. Each function can be repeated after a crash.
+struct FolderStep: Sendable {
+    let volume: NodeVolume
+    let operation: VolumeOperation
+    let folders: NodeFolders
+
+    private var path: String { volume.name }
+    private var kind: FolderKind { volume.folderKind == .file ? .file : .directory }
+    private var folder: HostFolder { get async throws { try await folders.folder(at: path) } }
+
+    /// Whether the data is complete on this node, and may have been installed in part.
+    var hasArrived: Bool { folders.store[path]?.arrivedBy == operation.id }
+
+    /// Creates the directory that collects the data, and returns it.
+    ///
+    /// - Throws: `EngineError` if a move finds content at the path. A restore sets that aside later.
+    func incoming(startsEmpty: Bool = false) async throws -> String {
+        let folder = try await folder
+        try check(folder)
+        if startsEmpty { try await folder.cleanUp(after: operation.id) }
+        try folder.createIncoming(for: operation.id)
+        return folder.incoming(for: operation.id)
+    }
+
+    private func check(_ folder: HostFolder) throws(EngineError) {
+        guard operation.course.origin == .source, folder.hasContent else { return }
+        throw EngineError(.invalid, "\(path) exists there and is not empty. Rename or remove it first")
+    }
+
+    /// Makes the collected data the folder's content.
+    func install() async throws {
+        if !hasArrived {
+            try check(try await folder)
+            try await folders.hold(path, as: kind, by: operation.id)
+            try await setAside(as: .replaced)
+            await folders.store.change { entries in
+                entries[path] = FolderStore.Entry(kind)
+                entries[path]?.hold = operation.id
+                entries[path]?.arrivedBy = operation.id
+            }
+        }
+        try await folder.install(from: operation.id, isFile: kind == .file)
+        // The tasks may start before this node hears that the operation is done.
+        await folders.store.change { $0[path]?.hold = nil }
+    }
+
+    /// Leaves the folder on the node that has the data now, and sets it aside on the other one.
+    func cleanUp(on nodeID: String) async throws {
+        // A path that cannot take data has got none.
+        guard let folder = try? await folder else { return await folders.release { $0 == operation.id } }
+        let isDone = operation.phase == .done
+        let isInPlace = operation.sourceID == operation.targetID
+        if isDone, nodeID != operation.targetID {
+            try await giveUp(as: operation.course.formerData)
+        } else if !isDone, isInPlace, hasArrived || Files.exists(folder.asidePath(at: operation.createdAt)) {
+            // A part of the former content is set aside already. The tasks must not start without either.
+            try await install()
+        } else if !isDone, hasArrived, folder.kind == .mountPoint || !hasIncoming(folder) {
+            try await install()
+            try await giveUp(as: .moved, at: operation.createdAt + .seconds(1))
+        } else if !isDone, hasArrived {
+            await folders.store.change { $0[path] = nil }
+        }
+        await folders.release { $0 == operation.id }
+        try await folder.cleanUp(after: operation.id)
+    }
+
+    private func hasIncoming(_ folder: HostFolder) -> Bool {
+        (try? FolderContent.isEmpty(folder.incoming(for: operation.id))) == false
+    }
+
+    private func giveUp(as reason: NodeVolume.SetAside, at time: Timestamp? = nil) async throws {
+        guard folders.store[path] != nil else { return }
+        try await folders.hold(path, as: kind, by: operation.id)
+        try await setAside(as: reason, at: time)
+        await folders.store.change { $0[path] = nil }
+    }
+
+    /// The entry comes first, so that no crash leaves data that nobody lists.
+    ///
+    /// - Parameter time: for its name; nil for the beginning of the operation.
+    private func setAside(as reason: NodeVolume.SetAside, at time: Timestamp? = nil) async throws {
+        let (folder, time) = (try await folder, time ?? operation.createdAt)
+        guard folder.hasContent else { return }
+        var entry = FolderStore.Entry(folder.kind == .unchangedFile ? .file : .directory)
+        entry.setAside = reason
+        await folders.store.change { $0[folder.asidePath(at: time)] = entry }
+        try await folder.setAside(at: time)
+        Logger("volumes").info("folder set aside", ["folder": path, "reason": reason.rawValue])
+    }
+}

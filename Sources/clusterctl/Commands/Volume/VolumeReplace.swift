@@ -1,0 +1,33 @@
+import APIClient
+import HTTP
+import Model
+
+/// Decides what happens to the data of a mount that is going to get another source.
+enum VolumeReplace: Command {
+    static let syntax = Syntax(
+        path: ["volume", "replace"],
+        summary: "Allow services to mount another volume or folder in place of one with data",
+        positionals: [
+            .init("OLD", "The volume or folder that they mount now"),
+            .init("NEW", "The volume or folder that the next deployment names"),
+        ],
+        options: [
+            .flag("copy", "Copy the files to NEW before the first task starts with it, if it is empty"),
+            .flag("empty", "Copy nothing. Tasks start with what NEW has"),
+        ],
+        notes: ["Nothing changes until you deploy the service. OLD keeps its files."],
+        examples: [.init("clusterctl volume replace --copy shop_db shop_database", "Rename a volume")])
+
+    static func run(_ arguments: Arguments, in session: Session) async throws {
+        guard arguments.flag("copy") != arguments.flag("empty") else {
+            throw arguments.usage("give either --copy or --empty")
+        }
+        let choice = VolumeReplacement(
+            of: arguments.positionals[0], by: arguments.positionals[1], copies: arguments.flag("copy"))
+        try await session.engine.call(.post, ["cluster", "volumes", "replace"], json: choice)
+        session.console.line(
+            choice.copies
+                ? "the next deployment copies \(choice.former) to \(choice.next)"
+                : "the next deployment uses \(choice.next) without the files of \(choice.former)")
+    }
+}
