@@ -112,13 +112,14 @@ public final class Manager: Sendable {
                 members: members.members(), failover: (dispatcher.failover, clock.monotonic),
                 proxies: dispatcher.proxyStatus)
         }
+        let drills = nodeClient.map { DrillLoop(store: store, proposer: proposer, clock: clock, client: $0) }
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
         }
         let loops: [@Sendable () async -> Void] = [
             planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run, releases.run,
-            { await backups?.run() }, { await controllers?.run() }, alerts.run,
+            { await backups?.run() }, { await controllers?.run() }, alerts.run, { await drills?.run() },
         ]
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = loops.map { loop in Task { await loop() } }

@@ -89,6 +89,7 @@ public struct Schema: Sendable {
         TableSchema(
             of: VolumeBackup.self, uniqueNames: false, level: CommandLevel.volumes,
             indexes: [VolumeIndex.name: { [$0.volume.name] }]),
+        TableSchema(of: Drill.self, uniqueNames: false, level: CommandLevel.folders),
         TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
         TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
         TableSchema(

@@ -13,9 +13,11 @@ public struct NodeVolumeRoutes: Sendable {
 
     /// Whether a path is one of these routes.
     public static func serves(_ path: String) -> Bool {
-        path.hasPrefix("/volumes/")
-            || [VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path, DataPlace.writtenPath]
-                .contains(path)
+        let paths = [
+            VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path, DataPlace.writtenPath,
+            DrillCheckRequest.path,
+        ]
+        return path.hasPrefix("/volumes/") || paths.contains(path)
     }
 
     public var router: Router {
@@ -55,6 +57,9 @@ public struct NodeVolumeRoutes: Sendable {
         }
         router.post(VolumeBackupRequest.path) {
             try .json(try await work.backUp(try await $0.decode(VolumeBackupRequest.self)))
+        }
+        router.post(DrillCheckRequest.path) {
+            try .json(try await $0.decode(DrillCheckRequest.self).run(in: parts.containers))
         }
         router.post(BackupRepository.unlockPath) {
             try await parts.restic(try await $0.decode(BackupRepository.self)).removeStaleLocks()

@@ -163,7 +163,13 @@ declare namespace Api {
     BackupID: string; Hostname: string; Method: string; Volume: { Size?: number };
   }
   interface Backup { ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[] }
-  interface Backups { Settings?: { Schedule?: string }; NextAt?: string; Backups: Backup[]; Warnings: string[] }
+  interface Backups {
+    Settings?: { Schedule?: string; WeeklyDrills?: boolean }; NextAt?: string; Backups: Backup[]; Warnings: string[];
+  }
+  interface Drill {
+    ID: string; Stack: string; KeptAs?: string; BackupID?: string; Phase: string; Time: string; Result?: string;
+    Reason?: string; Notes: string[]; RestoreSeconds?: number;
+  }
 
   interface Image { Id: string; RepoTags: string[]; Size: number; Nodes: string[] }
   interface DiskUse {

@@ -56,6 +56,7 @@ public struct ClusterAPI: Sendable {
         VolumeOperationRoutes.register(in: &leader)
         CSIVolumeRoutes.register(in: &leader)
         BackupRoutes.register(in: &leader)
+        DrillRoutes.register(in: &leader)
         ProxyRoutes.register(in: &leader)
         ReleaseRoutes.register(in: &leader)
         StackSettingsRoutes.register(in: &leader)

@@ -79,6 +79,7 @@ struct BackupRoutes: VolumeRecordRoutes {
         let (changes, former) = (try await request.decode(BackupSettings.self), api.snapshot.backupConfiguration)
         var next = former ?? BackupConfiguration(createdAt: api.now())
         next.settings = try next.settings.updated(by: changes)
+        next.settings.hasWeeklyDrills = try DrillRoutes.setting(changes, after: former?.settings, api)
         let (old, new) = (former?.settings ?? BackupSettings(), next.settings)
         if changes.target != nil || changes.passphrase != nil, let target = new.target, let passphrase = new.passphrase
         {

@@ -15,7 +15,7 @@ struct BackupSelection {
     var volumes: [ClusterVolume] {
         snapshot.all(ClusterVolume.self) {
             $0.volume.mounting == nil && $0.volume.setAside == nil && $0.isReleased != true
-                && ($0.state == .present || $0.state == .missing)
+                && ($0.state == .present || $0.state == .missing) && $0.volume.drillID == nil
         }
     }
 

@@ -50,7 +50,7 @@ struct ServiceReach: Sendable {
     }
 
     /// - Parameter guessesNames: whether a volume name with placeholders counts as every volume that it may stand for.
-    private func outline(of spec: ServiceSpec, guessesNames: Bool) -> ContainerOutline {
+    func outline(of spec: ServiceSpec, guessesNames: Bool) -> ContainerOutline {
         var outline = ContainerOutline()
         outline.isOnHostNetwork = spec.isOnHostNetwork
         outline.logOptions = spec.taskTemplate.logDriver?.options ?? [:]

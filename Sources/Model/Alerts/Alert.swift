@@ -17,6 +17,7 @@ public struct Alert: Codable, Sendable, Equatable {
         case releaseFailed = "release-failed"
         case repositoryProblem = "repository-problem"
         case backupFailed = "backup-failed"
+        case drillFailed = "drill-failed"
         case copyTooOld = "copy-too-old"
         case volumeProblem = "volume-problem"
         case certificateNotRenewed = "certificate-not-renewed"

@@ -22,6 +22,8 @@ public struct BackupSettings: Codable, Sendable, Equatable {
     /// Whether only the volumes with the label `martlet.backup=true` are backed up.
     public var needsLabel: Bool?
     public var isEnabled: Bool?
+    /// Whether each stack gets a `Drill` every week. Nil in settings from before drills existed, until the user has chosen.
+    public var hasWeeklyDrills: Bool?
 
     public init() {}
 
@@ -36,6 +38,7 @@ public struct BackupSettings: Codable, Sendable, Equatable {
         case keep = "Keep"
         case needsLabel = "OnlyLabelled"
         case isEnabled = "Enabled"
+        case hasWeeklyDrills = "WeeklyDrills"
     }
 }
 

@@ -5,6 +5,7 @@ import { h } from '../ui/element.js';
 import { bytes } from '../ui/format.js';
 import { command, empty, facts, header, loaded, status, time, warnings } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { drills } from './parts/drills.js';
 
 export function backupsView() {
   /** @type {Query<Api.Backups>} */
@@ -25,6 +26,7 @@ export function backupsView() {
           { title: 'Failures', class: 'minor wrap', cell: (backup) => backup.Failures.join('; ') },
         ],
       }),
+      drills(Settings.WeeklyDrills),
     ];
   })];
 }

@@ -21,7 +21,7 @@ struct ClusterSurvey {
 
     mutating func findings(in snapshot: Snapshot, _ reports: Reports, at now: Timestamp) -> [Finding] {
         refresh(from: snapshot, at: now)
-        var findings = stored
+        var findings = stored + snapshot.drillFindings
         NodeFindings.addQuorum(of: reports.members, in: snapshot, to: &findings)
         findings += VolumeFindings.reported(VolumeOverview(snapshot, reports.failover, at: now))
         findings +=
@@ -50,7 +50,7 @@ struct ClusterSurvey {
         (stamps, time) = (present, SurveyTime(now))
         stored = NodeFindings.all(in: snapshot) + VolumeFindings.stored(in: snapshot, at: now)
         let nodes = snapshot.nodesWithTakenPorts
-        for service in snapshot.all(Service.self) {
+        for service in snapshot.all(Service.self) where service.spec.drillID == nil {
             stored += ServiceFindings(service: service, snapshot: snapshot, nodesWithTakenPorts: nodes).all(&time)
         }
         StackFindings.add(in: snapshot, to: &stored, &time)

@@ -16,6 +16,7 @@ enum BackupConfigure: Command {
             ),
             .value("volumes", "all|labelled", "labelled saves only volumes with martlet.backup=true (default all)"),
             .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
+            .value("drills", "weekly|off", "Whether each stack gets a 'backup drill' every week (default weekly)"),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
             .flag("disable", "Turn backups off. Restores still work"),
         ],
@@ -49,6 +50,7 @@ enum BackupConfigure: Command {
             ["schedule", "\(settings.schedule ?? "") (\(settings.timeZone ?? ""))"],
             ["keep", kept.joined(separator: ", ")], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
             ["bandwidth", settings.target?.bandwidth.map { "\(ByteSize.decimal($0))/s" } ?? "no limit"],
+            ["drills", settings.drillText],
             ["next", listing.nextAt.map { "\($0)" } ?? "none, backups are off"],
         ]
         session.console.write(FieldList.text(rows))
@@ -73,6 +75,7 @@ enum BackupConfigure: Command {
             settings.keep = (settings.keep ?? [:]).merging([String(period): count]) { $1 }
         }
         settings.needsLabel = try arguments.choice("volumes", of: ["all", "labelled"]).map { $0 == "labelled" }
+        settings.hasWeeklyDrills = try arguments.choice("drills", of: ["weekly", "off"]).map { $0 == "weekly" }
         settings.isEnabled = arguments.flag("enable") ? true : arguments.flag("disable") ? false : nil
         return settings
     }

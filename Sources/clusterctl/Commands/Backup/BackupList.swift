@@ -53,6 +53,7 @@ enum BackupList: Command {
             "BACKUP": "ID", "CREATED": "CreatedAt", "STATUS": "Status", "VOLUMES": "Volumes", "SIZE": "Size",
         ]
         try show(Listing(columns, rows: rows), arguments, in: session)
+        if !arguments.flag("quiet") { try await BackupDrill.list(after: listing, in: session) }
         if !arguments.flag("quiet") { session.console.warn(of: listing.warnings) }
     }
 

@@ -78,6 +78,11 @@ enum Status: Command {
                 "\(Timestamp(seconds: $0.createdAt.seconds))"
             }
             rows.append(["backups", "last: \(last ?? "none"), next: \(backups.nextAt.map { "\($0)" } ?? "none")"])
+            if backups.settings?.hasWeeklyDrills == nil,
+                managers.allSatisfy({ $0.reaches(dispatchLevel: DispatchLevel.folders) })
+            {
+                rows.append(["drills", BackupSettings.drillQuestion])
+            }
         }
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)

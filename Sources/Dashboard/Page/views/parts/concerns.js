@@ -36,7 +36,7 @@ export function serviceConcerns() {
 /** @param {Api.Alert} alert @returns {Concern} */
 function ofAlert(alert) {
   const { Type, ID, Name } = alert.Object;
-  const address = {
+  const address = alert.Kind === 'drill-failed' ? href('backups') : {
     service: href('services', Name), node: href('nodes', ID), stack: href('stacks', Name, 'releases'),
     volume: filteredHref('volumes', Name), route: filteredHref('routes', Name),
   }[Type] ?? href(alert.Kind.startsWith('backup') ? 'backups' : 'nodes');

@@ -1,0 +1,65 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// Questions about drills.
+extension Snapshot {
+    /// Oldest first.
+    var drills: [Drill] { all(Drill.self).sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) } }
+
+    /// The last drill of a stack that has a result: its `time`, `result` and `restoreSeconds`. Cancelled drills and second stacks do not count.
+    func lastDrill(of stack: String) -> DrillSummary? {
+        let decided = all(Drill.self) {
+            $0.stack == stack && $0.keptName == nil && $0.outcome.map { $0.result != .cancelled } == true
+        }
+        return decided.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }.map(DrillSummary.init)
+    }
+
+    /// The names of the stacks of users, sorted.
+    var stackNames: [String] {
+        Set(all(Service.self) { $0.spec.drillID == nil }.compactMap(\.spec.stack)).sorted()
+    }
+
+    /// An alert for each stack whose last drill has failed.
+    var drillFindings: [Finding] {
+        Set(all(Drill.self) { $0.outcome?.result == .failed }.map(\.stack)).sorted().compactMap { stack in
+            guard let drill = lastDrill(of: stack), drill.result == .failed,
+                contains(Service.self, where: { $0.spec.stack == stack })
+            else { return nil }
+            let alert = Alert(
+                .drillFailed, about: Alert.Object("stack", name: stack, stack: stack),
+                reason: "the drill of \(stack) has failed: \(drill.reason ?? "")",
+                advice: ("Correct it, make a backup, and repeat the drill", "clusterctl backup drill \(stack)"))
+            return Finding(alert, for: .volume)
+        }
+    }
+
+    /// The complete backup with this ID, or the newest one.
+    func completeBackup(_ id: String?) throws(Refusal) -> ClusterBackup {
+        _ = try backupRepository(.volumes)
+        if let backup = backups.last(where: { $0.phase == .done && $0.id == id ?? $0.id }) { return backup }
+        guard let id else { throw Refusal(.invalid, "there is no backup yet. Run 'clusterctl backup run'") }
+        throw Refusal(.notFound, "there is no complete backup \(id.prefix(40)). 'clusterctl backup ls' lists them")
+    }
+}
+
+extension Drill {
+    /// On its restored volumes: the ID of the drill.
+    static let volumeLabel = "martlet.drill"
+
+    /// The ID of one of its objects. It is the same in each round, so a round that was committed in part can be repeated.
+    func objectID(_ key: String) -> String {
+        String((id + Digest.hex(Digest.sha256(key))).prefix(Identifier.length))
+    }
+
+    /// The name of the stack's service that a service of the copy stands for.
+    func originalName(of service: Service) -> String {
+        service.spec.labels?[ServiceCopy.originalLabel] ?? service.name ?? service.id
+    }
+
+    /// Decides the result. A second stack stays once its services were started, so that the user can look at it.
+    mutating func decide(_ result: Result, _ reason: String? = nil, at now: Timestamp) {
+        let outcome = Outcome(result, reason: reason, at: now)
+        phase = keptName != nil && restoreSeconds != nil ? .ended(outcome) : .removing(outcome)
+    }
+}
