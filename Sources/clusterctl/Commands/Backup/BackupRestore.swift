@@ -10,11 +10,12 @@ enum BackupRestore: Command {
     static let syntax = Syntax(
         path: ["backup", "restore"], summary: "Restore a volume from a backup",
         positionals: [
-            .init("VOLUME", "Volume name"),
+            .init("VOLUME", "Volume name", .optional),
             .init("NODE", "The node that gets it (default its own, or one that fits)", .optional),
         ],
         options: [
             BackupArguments.backup, nodeOption, .value("as", "NAME", "Restore into a new volume, and stop no task"),
+            .value("stack", "STACK", "With --as: restore all its data as a second, isolated stack"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),
@@ -30,7 +31,12 @@ enum BackupRestore: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let name = arguments.positionals[0]
+        if let stack = arguments.value("stack"), let name = arguments.value("as"), arguments.positionals.isEmpty {
+            return try await SecondStack.restore(stack, as: name, arguments, in: session)
+        }
+        guard let name = arguments.positionals.first, arguments.value("stack") == nil else {
+            throw arguments.usage("give a volume, or --stack with --as")
+        }
         if arguments.flag("cancel") {
             let cancelled = try await OperationWait.cancel("recovery", of: arguments.value("as") ?? name, in: session)
             guard !cancelled.isEmpty else { throw Failure("the volume \(name) is not being restored") }
