@@ -29,7 +29,7 @@ enum ServiceWarnings {
     static func list(for service: Service, after former: Service?) -> [String] {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
             + canaries(service, after: former) + stopsFirst(service.spec)
-            + PolicyValidation.warnings(about: service.spec)
+            + PolicyValidation.warnings(about: service.spec) + DatabaseVersion.warnings(for: service, after: former)
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {
