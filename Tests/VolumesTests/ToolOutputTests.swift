@@ -41,6 +41,28 @@ import Testing
         #expect(finals == [true, false])
     }
 
+    @Test func onlyRegularFilesOfAListingCanBeDownloaded() async throws {
+        let listing = Array(
+            """
+            {"paths":["/run/_data"],"struct_type":"snapshot"}
+            {"name":"sub","type":"dir","path":"/_data/sub"}
+            {"name":"file","type":"file","path":"/_data/sub/file","size":3}
+            {"name":"link","type":"symlink","path":"/_data/sub/link"}
+            """.utf8)
+        #expect(try Restic.size(ofFile: "/_data/sub/file", in: listing) == 3)
+        let messages = ["sub", "sub/link", "other"].map { path in
+            #expect(throws: EngineError.self) { try Restic.size(ofFile: "/_data/" + path, in: listing) }?.description
+        }
+        #expect(
+            messages == [
+                "sub is a folder. It has: file, link", "sub/link is a link or a special file",
+                "the backup has no file other. The path . lists the top folder",
+            ])
+        try await Mutator([listing], spice: [Array("-9".utf8), [10]], seed: 31).feed { bytes, _ in
+            #expect((try? Restic.size(ofFile: "/_data/sub/file", in: bytes)) ?? 0 >= 0)
+        }
+    }
+
     @Test func damagedAnswersOfResticAndOfPluginsAreHarmless() async throws {
         let answer = ProtobufWriter.message {
             $0.message(1) { $0.message(1) { $0.integer(1, 9) } }

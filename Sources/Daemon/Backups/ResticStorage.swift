@@ -68,14 +68,18 @@ struct ResticStorage: BackupStorage {
         return failures
     }
 
-    func saveState(to repository: BackupRepository, tag: String) async throws {
+    func saveState(to repository: BackupRepository, tags: [String]) async throws {
         var bytes: [UInt8] = []
         for try await piece in try await state() { bytes += piece }
-        try await volumes.restic(repository).save(bytes, as: BackupTag.state, tags: [tag, BackupTag.state])
+        try await volumes.restic(repository).save(bytes, as: BackupTag.state, tags: tags + [BackupTag.state])
     }
 
     func verify(_ snapshotID: String, in repository: BackupRepository) async throws {
         try await volumes.restic(repository).verify(snapshotID)
+    }
+
+    func file(_ path: String, in snapshotID: String, of repository: BackupRepository) async throws -> HTTPBody {
+        try await volumes.restic(repository).file(path, in: snapshotID)
     }
 
     func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws {

@@ -162,7 +162,9 @@ declare namespace Api {
   interface VolumeBackup extends Stored {
     BackupID: string; Hostname: string; Method: string; Volume: { Size?: number };
   }
-  interface Backup { ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[] }
+  interface Backup {
+    ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[]; LeftOut?: string[];
+  }
   interface Backups {
     Settings?: { Schedule?: string; WeeklyDrills?: boolean }; NextAt?: string; Backups: Backup[]; Warnings: string[];
   }

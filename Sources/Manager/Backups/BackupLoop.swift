@@ -13,14 +13,14 @@ public actor BackupLoop {
     private enum Limits {
         static let interval: Duration = .seconds(1)
         static let nodesAtOnce = 4
-        /// How long a backup waits for a node that is not down to connect, as after a change of the leader.
-        static let connection: Duration = .seconds(60)
+        /// How long a backup waits for a node to connect, for the end of a move, or for the start of a task with a command.
+        static let readiness: Duration = .seconds(60)
+        /// How often it looks for volumes that have moved, or were created, while it saved the others.
+        static let rounds = 4
         static let failures = 100
         /// Failed backups that stay in the list.
         static let failedBackups = 20
     }
-
-    private typealias Saved = (record: ClusterVolume, volume: SavedVolume)
 
     nonisolated let storage: any BackupStorage
     private let store: Store
@@ -30,8 +30,7 @@ public actor BackupLoop {
     private let log = Logger("backups")
     /// What is being saved, by the ID of the node that does it. The leader's own work has an empty key.
     private(set) var subjects: [String: String] = [:]
-    private var saved: [Saved] = []
-    private var failures: [ClusterBackup.Failure] = []
+    private var progress = BackupProgress(ClusterBackup(id: "", at: .zero))
 
     init(_ storage: any BackupStorage, store: Store, proposer: any Proposer, clock: any TimeSource, nodes: Nodes) {
         (self.storage, self.store, self.proposer, self.clock, self.nodes) = (storage, store, proposer, clock, nodes)
@@ -60,15 +59,16 @@ public actor BackupLoop {
             try await store.update(through: proposer, at: now) { try Self.begin(in: &$0, volumeID: nil) }
             return
         }
-        (saved, failures) = ([], [])
+        progress = BackupProgress(backup)
         defer { subjects = [:] }
         do { try await save(backup) } catch {
             try Task.checkCancellation()
             log.error("a backup has failed", ["backup": backup.id, "error": "\(error)"])
             return try await change(backup) { ($0.phase, $0.failures) = (.failed, [.init("\(error)")]) }
         }
-        log.info("backup made", ["backup": backup.id, "volumes": saved.count, "failures": failures.count])
-        for failure in failures.prefix(Limits.failures) {
+        let failures = store.snapshot.get(ClusterBackup.self, backup.id)?.failures ?? []
+        log.info("backup made", ["backup": backup.id, "volumes": progress.count, "failures": failures.count])
+        for failure in failures {
             log.warning("a part of a backup has failed", ["backup": backup.id, "error": failure.message])
         }
         subjects = [:]
@@ -135,32 +135,36 @@ public actor BackupLoop {
         subjects[""] = "opening \(cluster.target.url ?? "")"
         // Each run of restic begins with half a second of key derivation, so those that do not depend on each other run at once.
         async let earlierSnapshots = storage.snapshots(in: volumes)
+        async let clusterSnapshots = storage.snapshots(in: cluster)
         async let unlocked: Void = removeStaleLocks(in: volumes)
         try await removeStaleLocks(in: cluster)
         try await unlocked
+        let ownership = TargetOwnership(store.snapshot, stored: try await clusterSnapshots)
+        try ownership.check()
         let before = Set(try await earlierSnapshots.map(\.id))
         subjects[""] = nil
-        await saveVolumes(of: backup, stored: before)
+        for _ in 0..<Limits.rounds { await save(progress.nextGroups(BackupSelection(store.snapshot)), stored: before) }
         subjects[""] = "images"
         async let missingImages = saveImages(of: backup, to: cluster)
-        let after = saved.isEmpty ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
-        let rows = saved.compactMap { row(for: $0, in: backup, among: after) }
+        let after = progress.count == 0 ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
+        let rows = progress.rows(among: after)
         try await write { for row in rows { try $0.put(row) } }
-        failures += try await missingImages.map { .init($0) }
+        let imageFailures = try await missingImages.map { ClusterBackup.Failure($0) }
 
         subjects[""] = "the state of the managers"
         let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
         let selection = BackupSelection(snapshot)
-        let earlier = selection.volumes.filter { record in
-            !selection.excludes(record) && !rows.contains { $0.isOf(record) }
-        }
-        .compactMap { snapshot.backups(of: $0).last { stored.contains($0.id) } }
+        let earlier = selection.volumes.filter { !selection.excludes($0) && !progress.has($0, selection) }
+            .compactMap { snapshot.backups(of: $0).last { stored.contains($0.id) } }
+        let failures = progress.failures(selection) + imageFailures
+        let leftOut = progress.leftOut(selection).prefix(Limits.failures)
         try await change(backup) {
-            ($0.volumeBackups, $0.failures) = (
-                Set((rows + earlier).map(\.id)).sorted(), Array(failures.prefix(Limits.failures))
-            )
+            $0.volumeBackups = Set((rows + earlier).map(\.id)).sorted()
+            $0.failures = Array(failures.prefix(Limits.failures))
+            $0.leftOut = leftOut.isEmpty ? nil : Array(leftOut)
+            $0.foreignBackupID = ownership.recentForeignBackupID
         }
-        try await storage.saveState(to: cluster, tag: backup.tag)
+        try await storage.saveState(to: cluster, tags: [backup.tag] + ownership.tags)
         try await change(backup) { $0.phase = .done }
     }
 
@@ -170,59 +174,38 @@ public actor BackupLoop {
         return images.isEmpty ? [] : try await storage.save(images, to: repository, tag: backup.tag)
     }
 
-    /// Nil if the leader does not find the snapshot that a node has made.
-    private func row(for saved: Saved, in backup: ClusterBackup, among stored: [StoredSnapshot]) -> VolumeBackup? {
-        let tag = BackupTag.volume + saved.record.volume.name
-        guard let found = stored.first(where: { $0.id.hasPrefix(saved.volume.snapshotID) && $0.has(tag) }) else {
-            fail(
-                [saved.record],
-                "the leader does not find its snapshot. A folder as the target must be shared by all nodes")
-            return nil
-        }
-        return VolumeBackup(id: found.id, of: saved.record, saved.volume, in: backup)
-    }
-
-    private func fail(_ group: [ClusterVolume], _ reason: String) {
-        failures.append(
-            .init("\(VolumeWait.names(group)) on \(group.first?.hostname ?? ""): \(reason)", volumeIDs: group.map(\.id))
-        )
-    }
-
-    private func saveVolumes(of backup: ClusterBackup, stored: Set<String>) async {
-        let groups = BackupSelection(store.snapshot).groups(only: backup.volumeID)
-        if backup.volumeID == nil {
-            for node in store.snapshot.all(Node.self) where !node.takesVolumeOrders && node.status.state == .ready {
-                failures.append(
-                    .init("the volumes of \(node.description.hostname): it runs an earlier version of clusterd"))
-            }
-        }
+    private func save(_ groups: [[ClusterVolume]], stored: Set<String>) async {
         let queues = Dictionary(grouping: groups) { $0.first?.nodeID ?? "" }.sorted { $0.key < $1.key }
         await withTaskGroup(of: Void.self) { tasks in
             for (number, queue) in queues.enumerated() {
                 if number >= Limits.nodesAtOnce { await tasks.next() }
                 tasks.addTask {
-                    for group in queue.value { await self.save(group, on: queue.key, of: backup, stored: stored) }
+                    for group in queue.value { await self.save(group, on: queue.key, stored: stored) }
                 }
             }
         }
     }
 
-    private func save(_ group: [ClusterVolume], on nodeID: String, of backup: ClusterBackup, stored: Set<String>) async
-    {
-        subjects[nodeID] = "\(VolumeWait.names(group)) on \(group.first?.hostname ?? "")"
+    private func save(_ planned: [ClusterVolume], on nodeID: String, stored: Set<String>) async {
+        subjects[nodeID] = "\(VolumeWait.names(planned)) on \(planned.first?.hostname ?? "")"
         defer { subjects[nodeID] = nil }
         let (store, storage, clock, nodes) = (store, storage, clock, nodes)
         let down = Refusal(.invalid, "the node is down")
         do {
-            try await clock.poll(every: Limits.interval, within: Limits.connection) {
-                await nodes.isConnected(nodeID) || !store.snapshot.isUp(nodeID)
+            try await clock.poll(every: Limits.interval, within: Limits.readiness) {
+                await nodes.isConnected(nodeID) && !BackupSelection(store.snapshot).isChanging(planned)
+                    || !store.snapshot.isUp(nodeID)
             }
-            guard let node = store.snapshot.get(Node.self, nodeID), store.snapshot.isUp(nodeID) else { throw down }
-            guard node.takesVolumeOrders else { return }
-            // A volume may have been removed while earlier ones were saved.
-            let group = group.filter { store.snapshot.has(ClusterVolume.self, $0.id) }
+            let selection = BackupSelection(store.snapshot)
+            // A volume may have moved, or was removed, while earlier ones were saved.
+            let group = selection.remaining(of: planned)
             guard !group.isEmpty else { return }
-            let request = try BackupSelection(store.snapshot).request(for: group, in: backup, stored: stored)
+            guard let node = store.snapshot.get(Node.self, nodeID), store.snapshot.isUp(nodeID) else { throw down }
+            guard node.takesVolumeOrders, node.savesFolders || !group.contains(where: \.volume.isFolder) else {
+                throw Refusal(.invalid, "the node runs an earlier version of clusterd")
+            }
+            let request = try selection.request(
+                for: group, in: progress.backup, only: progress.namedID(in: selection.snapshot), stored: stored)
             let volumes = try await withThrowingTaskGroup(of: [SavedVolume].self) { tasks in
                 tasks.addTask { try await storage.backUp(request, on: node) }
                 // The connection of a host that has lost power stays open.
@@ -234,8 +217,20 @@ public actor BackupLoop {
                 return try await tasks.next() ?? []
             }
             guard volumes.count == group.count else { throw Refusal(.invalid, "the node's answer is not complete") }
-            saved += zip(group, volumes).map { ($0, $1) }
-        } catch { fail(group, "\(error)") }
+            progress.note(volumes, of: group, selection)
+            for (record, volume) in zip(group, volumes) where volume.isTooLarge == true {
+                await note(size: volume.size, of: record.id)
+            }
+        } catch { progress.fail(planned, "\(error)") }
+    }
+
+    /// Lets `status` name a large folder before its node reports the size. If this fails, the next backup counts it again.
+    private func note(size: Int64, of recordID: String) async {
+        _ = try? await store.update(through: proposer, at: clock.wall) { transaction in
+            guard var record = transaction.get(ClusterVolume.self, recordID) else { return }
+            record.volume.size = size
+            try transaction.put(record)
+        }
     }
 
     // MARK: Removing
@@ -254,6 +249,8 @@ public actor BackupLoop {
         )
         // The target was changed meanwhile, and these lists say nothing about the new one.
         guard try store.snapshot.backupRepository(.cluster) == cluster else { return }
+        let ownership = TargetOwnership(store.snapshot, stored: stored.cluster)
+        try ownership.check()
         let retention = {
             BackupRetention(snapshot: self.store.snapshot, cluster: stored.cluster, volumes: stored.volumes)
         }
@@ -263,6 +260,7 @@ public actor BackupLoop {
                 try transaction.put(backup)
             }
         }
+        guard ownership.mayRemove(at: clock.wall) else { return }
         let plan = retention()
         for repository in [cluster, volumes] {
             let ids = plan.snapshotIDs(in: repository.name)

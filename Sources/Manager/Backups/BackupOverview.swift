@@ -21,12 +21,18 @@ struct BackupOverview {
             return BackupListing.Entry(backup, saved: rows.filter { $0.backupID == backup.id })
         }
         if let timetable {
-            listing.warnings = failures(in: backups)
+            listing.warnings = failures(in: backups) + Self.shortened(BackupSelection.warnings(in: snapshot))
+            if let id = backups.last(where: { $0.phase == .done })?.foreignBackupID {
+                listing.warnings.append(
+                    "another cluster has written the backup \(id) to the target, and 'backup recover' takes the newest backup of "
+                        + "either. Run 'clusterctl backup configure --disable' on that cluster")
+            }
             if let due = timetable.overdueSince {
                 listing.warnings.append("the backup that was due at \(due) is overdue")
             }
         } else {
             listing.warnings = ["backups are off. Turn them on with 'clusterctl backup configure --enable'"]
+            listing.warnings += Self.shortened(configuration.recoveryWarnings ?? [])
         }
         listing.warnings += Self.shortened(failedChecks(in: configuration))
         var waits: [String] = []
@@ -55,12 +61,19 @@ struct BackupOverview {
     private func openFailures(of backup: ClusterBackup) -> [String] {
         let open = backup.failures.filter { failure in
             failure.volumeIDs.isEmpty
-                || failure.volumeIDs.compactMap { snapshot.get(ClusterVolume.self, $0) }.contains {
+                || failure.volumeIDs.flatMap({ records(of: $0, after: backup) }).contains {
                     snapshot.backups(of: $0).last?.createdAt ?? .zero < backup.createdAt
                 }
         }
         let verb = backup.phase == .failed ? "has failed:" : "has not saved"
         return open.map { "the backup \(backup.id) \(verb) \($0.message)" }
+    }
+
+    /// The record with this ID, and those that the volume may have got since by a move.
+    private func records(of id: String, after backup: ClusterBackup) -> [ClusterVolume] {
+        snapshot.volumes(named: String(id.cut(byte: "/").after ?? "")).filter {
+            ($0.id == id || $0.createdAt > backup.createdAt) && $0.isReleased != true
+        }
     }
 
     /// The failed checks of subjects that still have a backup.

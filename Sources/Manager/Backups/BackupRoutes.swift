@@ -6,6 +6,8 @@ internal import Store
 
 /// `/cluster/backups` and `/cluster/volume-backups`. Docker has no such routes.
 struct BackupRoutes: VolumeRecordRoutes {
+    private static let auditedCharacters = 1_000
+
     let api: ClusterAPI
     let request: HTTPRequest
 
@@ -19,6 +21,13 @@ struct BackupRoutes: VolumeRecordRoutes {
         leader.post("/cluster/volume-backups/{id}/verify", all) { try await Self($0, $1).verifyVolume() }
         leader.post("/cluster/volume-backups/{id}/restore", .write(.volume, .byLabels, reach: .never)) {
             try await Self($0, $1).restore()
+        }
+        leader.post("/cluster/volume-backups/restore", .write(.volume, .byLabels, reach: .never)) {
+            try await Self($0, $1).restoreAll()
+        }
+        // Whoever may read a volume's files may also change them, as with the files of a container.
+        leader.get("/cluster/volume-backups/{id}/file", .write(.volume, .byLabels, reach: .never)) {
+            try await Self($0, $1).download()
         }
     }
 
@@ -36,17 +45,24 @@ struct BackupRoutes: VolumeRecordRoutes {
         return try .json(listing)
     }
 
-    /// The query's `name` and `backup` narrow the list.
+    /// The query's `name`, `stack`, `service` and `backup` narrow the list.
     private func listVolumes() throws -> HTTPResponse {
         let view = try api.view(for: request)
         let ids = try request.query["backup"].map { Set(try backup($0).volumeBackups) }
         let name = request.query["name"]
-        let rows = view.all(VolumeBackup.self).filter {
-            ids?.contains($0.id) ?? true && (name == nil || name == $0.volume.name || name == $0.volume.shortName)
+        let expired = Set(view.snapshot.backups.filter { $0.phase == .expired }.map(\.id))
+        let kept = Set(view.snapshot.backups.filter { $0.phase == .done }.flatMap(\.volumeBackups))
+        let rows = view.all(VolumeBackup.self).filter { row in
+            guard ids?.contains(row.id) ?? (kept.contains(row.id) || !expired.contains(row.backupID)) else {
+                return false
+            }
+            return name.map(row.isCalled) ?? true && scope.includes(row)
         }
         return try .json(
             rows.sorted { ($0.createdAt, $0.volume.name, $0.hostname) < ($1.createdAt, $1.volume.name, $1.hostname) })
     }
+
+    private var scope: BackupScope { BackupScope(stack: request.query["stack"], service: request.query["service"]) }
 
     private func backup(_ id: String) throws(Refusal) -> ClusterBackup {
         guard let backup = api.snapshot.get(ClusterBackup.self, id), backup.phase == .done else {
@@ -61,9 +77,7 @@ struct BackupRoutes: VolumeRecordRoutes {
             let record = try request.query["volume"].map {
                 try rules.record(named: $0, on: request.query["node"], for: .write)
             }
-            if let record,
-                record.awaitedBackup != nil || !BackupSelection(transaction.snapshot).volumes.contains(record)
-            {
+            if let record, record.awaitedBackup != nil || !BackupSelection(transaction.snapshot).hasData(record) {
                 throw Refusal(
                     .invalid,
                     "the volume \(record.volume.name) cannot be backed up. It is set aside or released, or its data is not on its node"
@@ -74,7 +88,7 @@ struct BackupRoutes: VolumeRecordRoutes {
         return try .json(BackupListing.Entry(backup, saved: []), status: .created)
     }
 
-    /// Nothing is written unless restic can use the target.
+    /// Nothing is written unless restic can use the target. The query's `takeOver` claims a target that another cluster uses too.
     private func update() async throws -> HTTPResponse {
         let (changes, former) = (try await request.decode(BackupSettings.self), api.snapshot.backupConfiguration)
         var next = former ?? BackupConfiguration(createdAt: api.now())
@@ -88,6 +102,7 @@ struct BackupRoutes: VolumeRecordRoutes {
                 clusterID: api.snapshot.all(Cluster.self).first?.id ?? "")
             next.nodeKey = try await loop().storage.prepare(repository, nodeKey: former?.nodeKey)
         }
+        next.takeover = try await takeover(for: next, changing: old)
         if (old.schedule, old.timeZone, old.isEnabled) != (new.schedule, new.timeZone, new.isEnabled) {
             next.scheduledSince = api.now()
         }
@@ -102,9 +117,31 @@ struct BackupRoutes: VolumeRecordRoutes {
             }
             if isNewTarget { written.failedChecks = [] }
             (written.settings, written.nodeKey, written.scheduledSince) = (new, next.nodeKey, next.scheduledSince)
+            written.takeover = next.takeover
+            if new.isEnabled == true { written.recoveryWarnings = nil }
             try transaction.put(written)
         }
         return try await list()
+    }
+
+    /// The claim to the target after a change of the settings.
+    ///
+    /// - Throws: `Refusal` if backups would begin in a target that is another cluster's.
+    private func takeover(for next: BackupConfiguration, changing old: BackupSettings) async throws
+        -> BackupConfiguration.Takeover?
+    {
+        var takeover = next.takeover
+        let isNewTarget = old.target?.url != next.settings.target?.url
+        if isNewTarget { takeover?.backupID = nil }
+        let begins = next.settings.isEnabled == true && (old.isEnabled != true || isNewTarget)
+        guard request.query.flag("takeOver") || begins && takeover != nil else { return takeover }
+        var trial = Transaction(api.snapshot, at: api.now())
+        try trial.put(next)
+        let stored = try await loop().storage.snapshots(in: try trial.snapshot.backupRepository(.cluster))
+        let ownership = TargetOwnership(trial.snapshot, stored: stored)
+        if request.query.flag("takeOver") { return ownership.confirmed(at: api.now()) }
+        try ownership.check()
+        return takeover
     }
 
     private func verifyState() async throws -> HTTPResponse {
@@ -118,19 +155,48 @@ struct BackupRoutes: VolumeRecordRoutes {
         return HTTPResponse(.noContent)
     }
 
-    private func restore() async throws -> HTTPResponse {
-        let body = try await request.decode(OperationRequest.self)
-        let operation = try await api.update { transaction in
-            let view = try AccessView(transaction.snapshot, for: request)
-            let backup = try view.find(VolumeBackup.self, try request.capture("id"), for: .write)
-            let operation = try OperationRules(view: view, now: transaction.now).recovery(of: backup, body)
-            if body.isPlan != true { try transaction.put(operation) }
-            return operation
+    private func download() async throws -> HTTPResponse {
+        let view = try api.view(for: request)
+        let backup = try view.find(VolumeBackup.self, try request.capture("id"), for: .write)
+        if backup.volume.isFolder {
+            try view.check(.admin, .service, with: backup.volume.labels, for: "the files of a folder of a node")
         }
-        var response = try HTTPResponse.json([await api.volumeOverview().summary(of: operation)])
-        let names = operation.volumes.map(\.name).joined(separator: ", ")
+        guard let path = request.query["path"].flatMap(backup.relativePath) else {
+            throw Refusal(.invalid, "give the path of a file, without '..'")
+        }
+        let body = try await loop().storage.file(path, in: backup.id, of: try api.snapshot.backupRepository(.volumes))
+        var headers: HTTPHeaders = ["Content-Type": "application/octet-stream"]
+        headers[RouteRights.auditedObjectHeader] = PercentCoding.encodePath("\(backup.volume.name)/\(path)")
+        return HTTPResponse(.ok, headers: headers, body: body)
+    }
+
+    private func restore() async throws -> HTTPResponse {
+        try await restore { rules, body in
+            try RestorePlan(try rules.view.find(VolumeBackup.self, try request.capture("id"), for: .write), body, rules)
+        }
+    }
+
+    /// Restores all data of the query's `stack` or `service`, from its `backup` or the newest one that has all of it.
+    private func restoreAll() async throws -> HTTPResponse {
+        let chosen = try request.query["backup"].map { try backup($0) }
+        return try await restore { rules, body in try RestorePlan(scope, from: chosen, body, rules) }
+    }
+
+    private func restore(_ make: (OperationRules, OperationRequest) throws -> RestorePlan) async throws -> HTTPResponse
+    {
+        let body = try await request.decode(OperationRequest.self)
+        let plan = try await api.update { transaction in
+            let view = try AccessView(transaction.snapshot, for: request)
+            let plan = try make(OperationRules(view: view, now: transaction.now), body)
+            for operation in plan.operations where body.isPlan != true { try transaction.put(operation) }
+            return plan
+        }
+        var response = try HTTPResponse.json(plan.summaries(await api.volumeOverview()))
+        let places = plan.operations.map {
+            "\($0.volumes.map { PercentCoding.encodePath($0.name) }.joined(separator: ", ")) on \(api.snapshot.hostname(of: $0.targetID))"
+        }
         response.headers[RouteRights.auditedObjectHeader] =
-            "\(body.isPlan == true ? "plan for " : "")\(names) on \(api.snapshot.hostname(of: operation.targetID))"
+            (body.isPlan == true ? "plan for " : "") + places.joined(separator: "; ").prefix(Self.auditedCharacters)
         return response
     }
 }

@@ -1,3 +1,4 @@
+public import HTTP
 public import Model
 
 /// The work that backups need from restic, on the leader and on other nodes.
@@ -19,7 +20,12 @@ public protocol BackupStorage: Sendable {
     /// - Returns: a message for each image that could not be fetched. The others are saved.
     func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) async throws -> [String]
 
-    func saveState(to repository: BackupRepository, tag: String) async throws
+    func saveState(to repository: BackupRepository, tags: [String]) async throws
     func verify(_ snapshotID: String, in repository: BackupRepository) async throws
     func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws
+
+    /// The content of a regular file in the backup of a volume.
+    ///
+    /// - Parameter path: relative to the root of the volume.
+    func file(_ path: String, in snapshotID: String, of repository: BackupRepository) async throws -> HTTPBody
 }

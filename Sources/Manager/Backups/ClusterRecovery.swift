@@ -5,6 +5,7 @@ public import Store
 /// Changes the state of a backup into that of a new cluster. Each change can be made again after a part of it was written.
 public struct ClusterRecovery: Sendable {
     private static let attempts = 20
+    private static let warningLimit = 100
 
     private let backupID: String
     private let request: RecoveryRequest
@@ -21,6 +22,7 @@ public struct ClusterRecovery: Sendable {
     {
         for attempt in 1...attempts {
             var transaction = Transaction(store.snapshot, at: now)
+            try recovery?.noteGaps(in: &transaction)
             try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
             try recovery?.forgetNodes(in: &transaction)
             do {
@@ -36,6 +38,7 @@ public struct ClusterRecovery: Sendable {
     static func turnBackupsOff(in transaction: inout Transaction, restored backupID: String?) throws {
         guard var configuration = transaction.snapshot.backupConfiguration else { return }
         configuration.settings.isEnabled = false
+        configuration.takeover = .init(since: transaction.now, backupID: backupID)
         try transaction.put(configuration)
         for var backup in transaction.snapshot.backups where backup.phase == .running {
             backup.phase = .done
@@ -45,6 +48,35 @@ public struct ClusterRecovery: Sendable {
                 transaction.delete(ClusterBackup.self, backup.id)
             }
         }
+    }
+
+    /// Records the data that does not come back as of the backup's time. It needs the records and the settings as the backup has them.
+    private func noteGaps(in transaction: inout Transaction) throws {
+        let snapshot = transaction.snapshot
+        guard var configuration = snapshot.backupConfiguration, configuration.takeover?.since != transaction.now,
+            let backup = snapshot.get(ClusterBackup.self, backupID)
+        else { return }
+        var warnings: [String] = []
+        if let former = configuration.takeover, let origin = former.backupID, former.mayBeTrial(at: backup.createdAt) {
+            warnings.append(
+                "the backup \(backupID) is of a cluster that was itself recovered from the backup \(origin). If that was a trial, "
+                    + "recover on a new host with '--backup \(origin)', or with a later backup of the real cluster")
+        }
+        warnings += backup.failures.filter(\.volumeIDs.isEmpty).map {
+            "the recovered backup \(backupID) has not saved \($0.message)"
+        }
+        let selection = BackupSelection(snapshot)
+        let saved = Set(backup.volumeBackups)
+        for record in selection.volumes {
+            if let row = snapshot.backup(of: record, among: saved) {
+                if row.backupID != backupID { warnings.append(row.ageWarning(against: backupID)) }
+            } else if selection.includes(record) {
+                warnings.append(
+                    "the recovered backup \(backupID) has not saved \(record.volume.shortName) of \(record.hostname)")
+            }
+        }
+        configuration.recoveryWarnings = warnings.isEmpty ? nil : Array(warnings.prefix(Self.warningLimit))
+        try transaction.put(configuration)
     }
 
     /// Removes all former nodes, and has their volumes wait to be restored. The leader would otherwise call the nodes of the cluster
@@ -75,7 +107,7 @@ public struct ClusterRecovery: Sendable {
         let saved = Set(snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? [])
         let used = Set(selection.volumes.map(\.id))
         for var record in snapshot.all(ClusterVolume.self) {
-            record.awaitedBackup = snapshot.backups(of: record).last { saved.contains($0.id) }?.id
+            record.awaitedBackup = snapshot.backup(of: record, among: saved)?.id
             (record.state, record.volume.containers) = (.missing, nil)
             // A task whose volume should have a backup and has none waits for a decision. It must not start empty.
             if used.contains(record.id),

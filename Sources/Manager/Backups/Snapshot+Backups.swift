@@ -24,8 +24,22 @@ extension Snapshot {
             .sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
     }
 
+    /// The newest backup of a volume among those with these IDs. Another volume of its name may have been on its host, so slots count first.
+    func backup(of record: ClusterVolume, among ids: Set<String>) -> VolumeBackup? {
+        let all = backups(of: record).filter { ids.contains($0.id) }
+        return all.last { $0.slots.contains(where: record.slots.contains) } ?? all.last
+    }
+
     /// The volumes that wait to be restored after the restore of the cluster.
     var awaitedVolumes: [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.awaited, VolumeIndex.awaited) }
+}
+
+extension VolumeBackup {
+    /// The warning that it is restored in the place of a later backup.
+    func ageWarning(against laterID: String) -> String {
+        "\(displayName) of \(hostname) gets its data of \(Timestamp(seconds: createdAt.seconds)) from the earlier backup "
+            + "\(backupID), because the backup \(laterID) has not saved it"
+    }
 }
 
 extension BackupSettings {

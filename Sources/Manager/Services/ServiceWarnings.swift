@@ -20,7 +20,7 @@ enum ServiceWarnings {
             GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
             UpdateLabel.maxErrors, RouteLabels.main, BackupLabel.include, BackupLabel.pause, BackupLabel.command,
             CSILabel.plugin, CSILabel.type, LifetimeLabel.stopped, LifetimeLabel.command, LifetimeLabel.commandService,
-            BackupLabel.check,
+            BackupLabel.check, BackupLabel.exclude,
         ] + groupsOfLabels).sorted()
 
     private static let groupsOfLabels: [String] = ScaleLabel.all + PolicyLabels.names + Isolation.labelNames

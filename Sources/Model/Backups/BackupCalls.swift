@@ -10,6 +10,8 @@ public struct VolumeBackupRequest: Codable, Sendable, Equatable {
         public var parent: String?
         /// Whether its containers may be paused.
         public var mayPause: Bool
+        /// For a folder: the node counts its bytes first, and reads no file if there are more. Needs `DispatchLevel.folders`.
+        public var sizeLimit: Int64?
 
         public init(name: String, tags: [String], parent: String?, mayPause: Bool) {
             (self.name, self.tags, self.parent, self.mayPause) = (name, tags, parent, mayPause)
@@ -35,6 +37,8 @@ public struct SavedVolume: Codable, Sendable, Equatable {
     public var size: Int64
     public var labels: [String: String]
     public var method: VolumeBackup.Method
+    /// True if the size exceeds the item's `sizeLimit`. There is no snapshot then.
+    public var isTooLarge: Bool?
 
     public init(snapshotID: String, size: Int64, labels: [String: String], method: VolumeBackup.Method) {
         (self.snapshotID, self.size, self.labels, self.method) = (snapshotID, size, labels, method)
@@ -64,13 +68,19 @@ public struct BackupListing: Codable, Sendable, Equatable {
         public var volumes: Int
         public var size: Int64
         public var failures: [String]
+        /// See `ClusterBackup.leftOut`.
+        public var leftOut: [String]?
 
         public init(_ backup: ClusterBackup, saved: [VolumeBackup]) {
             (id, createdAt, phase, failures) = (
                 backup.id, backup.createdAt, backup.phase, backup.failures.map(\.message)
             )
             (volumes, size) = (saved.count, saved.compactMap(\.volume.size).reduce(0, &+))
+            leftOut = backup.leftOut
         }
+
+        /// Whether it has all data that no label excludes.
+        public var isComplete: Bool { phase == .done && failures.isEmpty && leftOut == nil }
 
         enum CodingKeys: String, CodingKey {
             case id = "ID"
@@ -79,6 +89,7 @@ public struct BackupListing: Codable, Sendable, Equatable {
             case volumes = "Volumes"
             case size = "Size"
             case failures = "Failures"
+            case leftOut = "LeftOut"
         }
     }
 

@@ -57,6 +57,22 @@ public struct BackupConfiguration: ClusterObject {
         }
     }
 
+    /// The claim of a restored cluster to a target that the cluster before it may still use.
+    public struct Takeover: Codable, Sendable, Equatable {
+        /// When the cluster was restored, or the claim was confirmed.
+        public var since: Timestamp
+        /// Whether a user has said that the target is this cluster's.
+        public var isConfirmed: Bool
+        /// The backup in the present target from which the cluster was recovered.
+        public var backupID: String?
+
+        public init(since: Timestamp, isConfirmed: Bool = false, backupID: String? = nil) {
+            self.since = since
+            self.isConfirmed = isConfirmed
+            self.backupID = backupID
+        }
+    }
+
     public static let onlyID = "backups"
 
     public var id = Self.onlyID
@@ -74,6 +90,10 @@ public struct BackupConfiguration: ClusterObject {
     public var restoresToSameHosts = false
     /// After the restore of a cluster: the labels of the former nodes that have not joined again, by host name.
     public var formerNodeLabels: [String: [String: String]] = [:]
+    /// Nil for a cluster that was never restored, and has not taken a target over.
+    public var takeover: Takeover?
+    /// After the restore of a cluster, until backups are turned on: the data that is older than its backup, or is missing.
+    public var recoveryWarnings: [String]?
 
     public var name: String? { nil }
 
@@ -86,6 +106,8 @@ public struct BackupConfiguration: ClusterObject {
 public enum BackupLabel {
     /// `true` or `false`. That of a volume wins over those of its services.
     public static let include = "martlet.backup"
+    /// On a service: the paths in its containers of the mounts that are not backed up, separated by commas.
+    public static let exclude = "martlet.backup.exclude"
     /// `false` reads the files while the tasks run.
     public static let pause = "martlet.backup.pause"
     /// On a service: a shell command that runs in its container before the files are read.
@@ -95,7 +117,7 @@ public enum BackupLabel {
     public static func mistake(inVolumeLabels labels: [String: String]) -> String? {
         for (key, value) in labels.sorted(by: { $0.key < $1.key })
         where key.hasPrefix(bytes: "martlet.") && key.utf8.count < 40 {
-            if key == command { return "the label \(command) belongs on a service, not on a volume" }
+            if key == command || key == exclude { return "the label \(key) belongs on a service, not on a volume" }
             guard let meant = [include, pause].first(where: { Suggestion.distance(key, $0) <= 2 }) else { continue }
             if key != meant { return "the label \(key) of a volume is unknown. Did you mean \(meant)?" }
             if Bool(value) == nil { return "the label \(key) must be true or false, not '\(value.prefix(60))'" }

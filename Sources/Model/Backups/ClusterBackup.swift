@@ -37,6 +37,10 @@ public struct ClusterBackup: ClusterObject {
     /// The IDs of the newest `VolumeBackup` of each volume. Earlier ones stand in for volumes that this backup has not saved.
     public var volumeBackups: [String] = []
     public var failures: [Failure] = []
+    /// A message for each place of data that backups cannot save, or that waits for a label; nil for none. Another attempt would not help.
+    public var leftOut: [String]?
+    /// The ID of a backup that another cluster has written to the target since this cluster's backup before.
+    public var foreignBackupID: String?
     /// Why old backups could not be removed after it.
     public var removalError: String?
 
@@ -63,6 +67,26 @@ public struct VolumeBackup: ClusterObject {
         case live
     }
 
+    /// A service that used the volume when it was saved.
+    public struct Use: Codable, Sendable, Equatable {
+        public var service: String
+        public var stack: String?
+        /// Where its containers mount the volume.
+        public var paths: [String]
+
+        public init(service: String, stack: String?, paths: [String]) {
+            self.service = service
+            self.stack = stack
+            self.paths = paths
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case service = "Service"
+            case stack = "Stack"
+            case paths = "Paths"
+        }
+    }
+
     /// The ID of restic's snapshot.
     public var id: String
     public var version = ObjectVersion()
@@ -76,6 +100,8 @@ public struct VolumeBackup: ClusterObject {
     public var hostname: String
     public var slots: [String]
     public var method: Method
+    /// Nil in backups of earlier versions.
+    public var uses: [Use]?
 
     public var name: String? { nil }
 
@@ -103,6 +129,7 @@ public struct VolumeBackup: ClusterObject {
         case hostname = "Hostname"
         case slots = "Slots"
         case method = "Method"
+        case uses = "Uses"
     }
 }
 
@@ -115,6 +142,17 @@ public enum BackupTag {
     /// These two tell the snapshots in the repository `cluster` apart.
     public static let state = "state"
     public static let images = "images"
+    /// On the state of a cluster with a `BackupConfiguration.Takeover`: its time follows the first, and the second marks a confirmed one.
+    public static let takeover = "takeover="
+    public static let confirmed = "confirmed"
+
+    /// A tag with a value. restic splits tags at commas and trims white space, so such bytes are percent-encoded.
+    public static func make(_ prefix: String, _ value: String) -> String {
+        value.utf8.reduce(into: prefix) { tag, byte in
+            let isPlain = (0x21...0x7E).contains(byte) && byte != UInt8(ascii: ",") && byte != UInt8(ascii: "%")
+            tag += isPlain ? String(Unicode.Scalar(byte)) : "%" + Digest.hex([byte]).uppercased()
+        }
+    }
 }
 
 /// A snapshot as `restic snapshots --json` lists it.

@@ -46,6 +46,9 @@ public struct OperationSummary: Codable, Sendable, Equatable {
     public var age: Double?
     /// Whether both nodes have cleaned up after it.
     public var isSettled = false
+    /// In the answer to the request for a recovery: the `ClusterBackup` that is restored, and the data that does not come from it.
+    public var backupID: String?
+    public var warnings: [String]?
 
     public init(_ operation: VolumeOperation, source: String, target: String) {
         id = operation.id
@@ -71,6 +74,8 @@ public struct OperationSummary: Codable, Sendable, Equatable {
         case received = "Received"
         case age = "Age"
         case isSettled = "Settled"
+        case backupID = "BackupID"
+        case warnings = "Warnings"
     }
 }
 

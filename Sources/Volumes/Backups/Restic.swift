@@ -21,7 +21,7 @@ package struct Restic: Sendable {
     }
 
     /// The name of the folder in each snapshot. Its own owner and mode are saved this way.
-    private static let root = "_data"
+    static let root = "_data"
     /// The exit status of a backup that could not read all files.
     private static let incomplete = ExitStatus.exited(3)
     /// The limit on the first call to a target, which restic would repeat for many minutes. `timeout` keeps restic's messages.
@@ -152,7 +152,7 @@ package struct Restic: Sendable {
     }
 
     @discardableResult
-    private func run(
+    func run(
         _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
     ) async throws -> ChildProcess.Output {
         let output = try await attempt(arguments, through: wrapper, input: input, meter: meter)
@@ -194,7 +194,7 @@ package struct Restic: Sendable {
     }
 
     /// - Parameter secrets: the name of a new folder in the working directory, for the files of the target.
-    private func command(_ arguments: [String], secretsIn secrets: String) throws -> ChildProcess.Command {
+    func command(_ arguments: [String], secretsIn secrets: String) throws -> ChildProcess.Command {
         let (target, work, cache) = (repository.target, host.resticDirectory, host.backupDirectory + "/cache")
         for folder in [work, "\(work)/\(Self.root)", "\(work)/\(secrets)", host.backupDirectory, cache] {
             try Files.createDirectories(folder, mode: 0o700)

@@ -31,8 +31,34 @@ struct VolumeSaver: Sendable {
 
     func run() async throws -> [SavedVolume] {
         _ = try Tool.restic.command([])
-        var all: [Part] = []
-        for item in request.items { all.append(try await find(item)) }
+        var tooLarge: [String: SavedVolume] = [:]
+        var wanted: [Part] = []
+        for item in request.items {
+            let part = try await find(item)
+            if let answer = try await refusal(of: part) {
+                tooLarge[part.item.name] = answer
+            } else {
+                wanted.append(part)
+            }
+        }
+        var saved = try await save(wanted).makeIterator()
+        return request.items.compactMap { tooLarge[$0.name] ?? saved.next() }
+    }
+
+    /// The answer for a folder that exceeds its size limit; nil if it is to be saved.
+    private func refusal(of part: Part) async throws -> SavedVolume? {
+        guard let limit = part.item.sizeLimit else { return nil }
+        let size = try await runOnThread(named: "volume-size") { [path = part.folder] in
+            Files.isDirectory(path) ? try TreeSize.bytes(of: path) : Int64(try Files.size(path))
+        }
+        guard size > limit else { return nil }
+        var answer = SavedVolume(snapshotID: "", size: size, labels: [:], method: .idle)
+        answer.isTooLarge = true
+        return answer
+    }
+
+    private func save(_ wanted: [Part]) async throws -> [SavedVolume] {
+        var all = wanted
         for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
             try await run(command, in: container)
         }

@@ -1,3 +1,4 @@
+import HTTP
 import Model
 import Platform
 import Store
@@ -21,13 +22,24 @@ final class MemoryStorage: BackupStorage {
         var locks: [BackupRepository.Name: Set<String>] = [:]
         var unlocked: [BackupRepository.Name: Set<String>] = [:]
         var damaged: Set<String> = []
+        /// The time of new snapshots.
+        var now = Timestamp.zero
+        /// The bytes that a node counts in a folder, by its path.
+        var sizes: [String: Int64] = [:]
     }
 
     let nodeID = "node1"
     let state = Mutex(State())
     private let store: Store
+    private let read: Reader
 
-    init(of store: Store) { self.store = store }
+    /// Stands in for a node that reads the volumes of a request, and returns the labels of each by its name.
+    typealias Reader = @Sendable (VolumeBackupRequest, Node) async throws -> [String: [String: String]]
+
+    init(of store: Store, read: @escaping Reader = { _, _ in [:] }) {
+        self.store = store
+        self.read = read
+    }
 
     func ids(in name: BackupRepository.Name) -> Set<String> {
         state.withLock { Set(($0.stored[name] ?? []).map(\.id)) }
@@ -64,22 +76,31 @@ final class MemoryStorage: BackupStorage {
         if state.withLock({ $0.damaged.contains(snapshotID) }) { throw Refusal(.invalid, "it is damaged") }
     }
 
-    func backUp(_ request: VolumeBackupRequest, on node: Node) throws -> [SavedVolume] {
-        try call { state in
+    func file(_ path: String, in snapshotID: String, of repository: BackupRepository) -> HTTPBody { HTTPBody(path) }
+
+    func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume] {
+        let labels = try await read(request, node)
+        return try call { state in
             state.requests.append(request)
             return request.items.map { item in
+                if let size = state.sizes[item.name], size > item.sizeLimit ?? .max {
+                    var refusal = SavedVolume(snapshotID: "", size: size, labels: [:], method: .idle)
+                    refusal.isTooLarge = true
+                    return refusal
+                }
                 // The first pass.
                 _ = state.add(item.tags, to: .volumes)
                 let id = state.add(item.tags, to: .volumes)
-                return SavedVolume(snapshotID: String(id.prefix(8)), size: 100, labels: [:], method: .paused)
+                return SavedVolume(
+                    snapshotID: String(id.prefix(8)), size: 100, labels: labels[item.name] ?? [:], method: .paused)
             }
         }
     }
 
-    func saveState(to repository: BackupRepository, tag: String) throws {
+    func saveState(to repository: BackupRepository, tags: [String]) throws {
         try call { state in
-            state.states[tag] = store.snapshot
-            _ = state.add([tag, BackupTag.state], to: .cluster)
+            state.states[tags[0]] = store.snapshot
+            _ = state.add(tags + [BackupTag.state], to: .cluster)
         }
     }
 
@@ -92,8 +113,32 @@ extension MemoryStorage.State {
     mutating func add(_ tags: [String], to name: BackupRepository.Name) -> String {
         number += 1
         let id = Digest.hex(Digest.sha256("\(number)"))
-        stored[name, default: []].append(StoredSnapshot(id: id, time: .zero, tags: tags))
+        // restic splits and trims tags like this.
+        stored[name, default: []].append(
+            StoredSnapshot(id: id, time: now, tags: tags.flatMap { $0.split(byte: ",").map { String($0).trimmed } }))
         return id
+    }
+}
+
+extension World {
+    mutating func setUpBackups() throws {
+        var settings = BackupSettings()
+        settings.target = BackupTarget(url: "/backups")
+        settings.passphrase = "correct horse battery"
+        var configuration = BackupConfiguration(createdAt: now)
+        configuration.settings = try BackupSettings().updated(by: settings)
+        configuration.nodeKey = .init(password: "node")
+        try commit { try $0.put(configuration) }
+        for node in snapshot.all(Node.self) {
+            try change(Node.self, node.id) { $0.dispatchLevel = DispatchLevel.current }
+        }
+    }
+
+    /// Gives each running task a container, as agents do.
+    mutating func nameContainers() throws {
+        for task in snapshot.all(ClusterTask.self) where task.status.state == .running {
+            try change(ClusterTask.self, task.id) { $0.status.containerStatus = .init(containerID: task.slotName) }
+        }
     }
 }
 
@@ -106,12 +151,7 @@ struct BackedUpCluster {
         world = try World.withDatabase(labels: labels)
         storage = MemoryStorage(of: world.store)
         try world.report([NodeVolume(name: "data")], from: "node2")
-        var (configuration, settings) = (BackupConfiguration(createdAt: world.now), BackupSettings())
-        (settings.target, settings.passphrase) = (BackupTarget(url: "/backups"), "correct horse battery")
-        (configuration.settings, configuration.nodeKey) = (
-            try BackupSettings().updated(by: settings), .init(password: "node")
-        )
-        try world.commit { try $0.put(configuration) }
+        try world.setUpBackups()
     }
 
     var listing: BackupListing { BackupOverview(snapshot: world.snapshot, now: world.now).listing }
@@ -123,15 +163,17 @@ struct BackedUpCluster {
 
     /// Backs up all volumes, or only `data`, as a user does a minute later.
     mutating func run(onlyData: Bool = false) async throws {
-        let record = try #require(world.snapshot.volume("data", on: "node2"))
         world.elapsed += .seconds(60)
-        try world.commit { try BackupLoop.begin(in: &$0, volumeID: onlyData ? record.id : nil) }
+        try world.commit {
+            try BackupLoop.begin(in: &$0, volumeID: onlyData ? ClusterVolume.id("data", on: "node2") : nil)
+        }
         await pass(.zero)
     }
 
     /// Lets time pass, and has a new leader do what is due.
     mutating func pass(_ duration: Duration) async {
         world.elapsed += duration
+        storage.state.withLock { [now = world.now] in $0.now = now }
         let loop = BackupLoop(
             storage, store: world.store, proposer: LocalProposer(world.store), clock: HandClock(world.now),
             nodes: .init(isConnected: { _ in true }, lookUpImages: { _, _ in ImageLookup() }))

@@ -65,6 +65,22 @@ import Testing
                 && cluster.world.waits("db").first?.hasSuffix("volume release db.1'") == true)
     }
 
+    @Test func volumeFromAnEarlierBackupIsAWarningAfterItsRestore() async throws {
+        var cluster = try BackedUpCluster()
+        try await cluster.run()
+        try cluster.world.report([NodeVolume(name: "data"), NodeVolume(name: "notes")], from: "node2")
+        try cluster.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
+        try await cluster.recover(on: "node2")
+        try cluster.finishOperation()
+        let backups = cluster.listing.backups
+        #expect(
+            Array(cluster.listing.warnings.dropFirst()) == [
+                "data of node2 gets its data of \(Timestamp(seconds: backups[0].createdAt.seconds)) from the earlier backup "
+                    + "\(backups[0].id), because the backup \(backups[1].id) has not saved it",
+                "the recovered backup \(backups[1].id) has not saved notes of node2",
+            ])
+    }
+
     @Test func teamRestoresOnlyOverItsOwnVolumes() async throws {
         var cluster = try BackedUpCluster()
         await cluster.pass(.seconds(86_400))

@@ -23,7 +23,7 @@ export function backupsView() {
           { title: 'Made', width: 8, cell: (backup) => time(backup.CreatedAt) },
           { title: 'Volumes', width: 6, class: 'number minor', cell: (backup) => backup.Volumes },
           { title: 'Size', width: 7, class: 'number', cell: (backup) => bytes(backup.Size) },
-          { title: 'Failures', class: 'minor wrap', cell: (backup) => backup.Failures.join('; ') },
+          { title: 'Failures', class: 'minor wrap', cell: (backup) => [...backup.Failures, ...backup.LeftOut ?? []].join('; ') },
         ],
       }),
       drills(Settings.WeeklyDrills),
@@ -32,8 +32,8 @@ export function backupsView() {
 }
 
 /** @param {Api.Backup} backup @returns {State} */
-function backupState({ Phase, Failures }) {
-  if (Phase === 'done' && Failures.length) return { tone: 'warning', text: 'incomplete' };
+function backupState({ Phase, Failures, LeftOut }) {
+  if (Phase === 'done' && (Failures.length || LeftOut)) return { tone: 'warning', text: 'incomplete' };
   if (Phase === 'done') return { tone: 'good', text: Phase };
   return { tone: Phase === 'running' ? 'busy' : Phase === 'failed' ? 'bad' : 'idle', text: Phase };
 }

@@ -17,6 +17,10 @@ enum BackupArguments {
         .value("known-hosts", "FILE", "For SFTP: the server's keys, as ssh-keyscan prints them"),
     ]
     static let backup = Syntax.Option.value("backup", "ID", "The backup to use (default the newest)")
+    static let scope: [Syntax.Option] = [
+        .value("stack", "STACK", "All data of this stack"), .value("service", "SERVICE", "All data of this service"),
+    ]
+    static let volume = "Volume name, folder, or SLOT:PATH for an anonymous volume"
 
     private static let fileBytes = 64 << 10
 
@@ -88,10 +92,14 @@ extension Session {
     func backups() async throws -> BackupListing { try await engine.fetch(BackupListing.self, ["cluster", "backups"]) }
 
     /// Oldest first.
-    func volumeBackups(named name: String?, in backupID: String?) async throws -> [Fetched<VolumeBackup>] {
+    func volumeBackups(named name: String?, in backupID: String?, of scope: BackupScope = BackupScope()) async throws
+        -> [Fetched<VolumeBackup>]
+    {
+        // A leader of an earlier version ignores the scope.
         try await engine.fetch(
             [Fetched<VolumeBackup>].self, ["cluster", "volume-backups"],
-            query: [("name", name), ("backup", backupID)].filter { $0.1 != nil })
+            query: ([("name", name), ("backup", backupID)] + scope.query).filter { $0.1 != nil }
+        ).filter { scope.includes($0.value) }
     }
 
     /// The one backup of a volume that `--backup` and `--node` choose.
@@ -101,7 +109,7 @@ extension Session {
         guard let newest = all.last else {
             throw Failure(
                 "there is no such backup of the volume \(name)",
-                hint: "'clusterctl backup ls \(name)' lists its backups.")
+                hint: BackupList.hint)
         }
         // A volume that has moved has one node in each backup.
         let together = Dictionary(grouping: all, by: \.backupID).values.first { $0.count > 1 }
@@ -130,9 +138,19 @@ extension Session {
     }
 }
 
+extension BackupScope {
+    /// The stack or service that `BackupArguments.scope` names.
+    init(_ arguments: Arguments) throws(UsageError) {
+        self.init(stack: arguments.value("stack"), service: arguments.value("service"))
+        guard stack == nil || service == nil else { throw arguments.usage("give --stack or --service") }
+    }
+
+    var query: [(String, String?)] { [("stack", stack), ("service", service)].filter { $0.1 != nil } }
+}
+
 extension VolumeBackup {
     /// `shop_data of host2 from 2026-01-02T03:00:00Z`.
     var title: String {
-        Terminal.harmless("\(volume.shortName) of \(hostname) from \(Timestamp(seconds: createdAt.seconds))")
+        Terminal.harmless("\(displayName) of \(hostname) from \(Timestamp(seconds: createdAt.seconds))")
     }
 }

@@ -18,6 +18,8 @@ enum BackupConfigure: Command {
             .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
             .value("drills", "weekly|off", "Whether each stack gets a 'backup drill' every week (default weekly)"),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
+            .flag(
+                "take-over", "Turn backups on although another cluster uses the target. That cluster stops its backups"),
             .flag("disable", "Turn backups off. Restores still work"),
         ],
         notes: [
@@ -38,7 +40,8 @@ enum BackupConfigure: Command {
         if changes != BackupSettings() {
             listing = try await session.showing("opening the target") { [changes] in
                 try await session.engine.fetch(
-                    BackupListing.self, ["cluster", "backups", "update"], method: .post, json: changes)
+                    BackupListing.self, ["cluster", "backups", "update"],
+                    query: arguments.flag("take-over") ? [("takeOver", "1")] : [], method: .post, json: changes)
             }
         }
         guard let settings = listing.settings else { throw arguments.usage("backups are not set up. Give --target") }
@@ -57,7 +60,8 @@ enum BackupConfigure: Command {
     }
 
     static func settings(from arguments: Arguments) throws -> BackupSettings {
-        guard !(arguments.flag("enable") && arguments.flag("disable")) else {
+        let enables = arguments.flag("enable") || arguments.flag("take-over")
+        guard !(enables && arguments.flag("disable")) else {
             throw arguments.usage("give --enable or --disable")
         }
         var settings = BackupSettings()
@@ -76,7 +80,7 @@ enum BackupConfigure: Command {
         }
         settings.needsLabel = try arguments.choice("volumes", of: ["all", "labelled"]).map { $0 == "labelled" }
         settings.hasWeeklyDrills = try arguments.choice("drills", of: ["weekly", "off"]).map { $0 == "weekly" }
-        settings.isEnabled = arguments.flag("enable") ? true : arguments.flag("disable") ? false : nil
+        settings.isEnabled = enables ? true : arguments.flag("disable") ? false : nil
         return settings
     }
 }

@@ -5,10 +5,13 @@ import Platform
 
 /// Lists the backups of the cluster, or of volumes.
 enum BackupList: Command {
+    static let hint =
+        "'clusterctl backup ls' lists the backups, and 'clusterctl backup ls --backup ID' the data in one."
+
     static let syntax = Syntax(
-        path: ["backup", "ls"], summary: "List the backups of the cluster, or those of a volume",
-        positionals: [.init("VOLUME", "Volume name", .optional)],
-        options: [
+        path: ["backup", "ls"], summary: "List the backups of the cluster, or those of a volume, a service or a stack",
+        positionals: [.init("VOLUME", BackupArguments.volume, .optional)],
+        options: BackupArguments.scope + [
             .value("backup", "ID", "List the volumes that this backup can restore"),
             .flag("quiet", short: "q", "Print only the IDs of the backups"),
         ],
@@ -16,19 +19,26 @@ enum BackupList: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let (name, backupID) = (arguments.positionals.first, arguments.value("backup"))
-        if name == nil, backupID == nil {
+        let scope = try BackupScope(arguments)
+        if name == nil, backupID == nil, scope.title == nil {
             do { return try await listCluster(arguments, in: session) } catch let error as EngineError
                 where error.status == 403
             {}
         }
-        let rows = try await session.volumeBackups(named: name, in: backupID).map { row in
+        let rows = try await session.volumeBackups(named: name, in: backupID, of: scope).map { row in
             let backup = row.value
             let cells = [
-                backup.backupID, "\(Timestamp(seconds: backup.createdAt.seconds))", backup.volume.shortName,
+                backup.backupID, "\(Timestamp(seconds: backup.createdAt.seconds))",
+                Terminal.harmless(backup.displayName),
                 backup.hostname,
                 backup.volume.size.map(ByteSize.decimal) ?? "", backup.method.rawValue, String(backup.id.prefix(8)),
             ]
             return Listing.Row(cells: cells, object: row.raw, id: backup.backupID)
+        }
+        if rows.isEmpty, let subject = name.map({ "the volume \($0)" }) ?? scope.title {
+            throw Failure(
+                (backupID.map { "the backup \($0) has no data" } ?? "there is no backup") + " of \(subject)", hint: hint
+            )
         }
         let columns: KeyValuePairs = [
             "BACKUP": "BackupID", "CREATED": "CreatedAt", "VOLUME": "Volume", "NODE": "Hostname", "SIZE": "Size",
@@ -43,7 +53,7 @@ enum BackupList: Command {
             throw Failure("backups are not set up. Run 'clusterctl backup configure'")
         }
         let rows = try listing.backups.map { backup in
-            let status = backup.phase != .done ? backup.phase.rawValue : backup.failures.isEmpty ? "ok" : "incomplete"
+            let status = backup.phase != .done ? backup.phase.rawValue : backup.isComplete ? "ok" : "incomplete"
             let counts = backup.phase == .done ? ["\(backup.volumes)", ByteSize.decimal(backup.size)] : ["", ""]
             return Listing.Row(
                 cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts,

@@ -1,21 +1,22 @@
 import APIClient
 import HTTP
 import Model
+import Platform
 
-/// Restores a volume from a backup.
+/// Restores a volume, or all data of a stack or a service, from a backup.
 enum BackupRestore: Command {
     static let nodeOption = Syntax.Option.value(
         "node", "HOST", "The node that had the volume, if several had one of that name")
 
     static let syntax = Syntax(
-        path: ["backup", "restore"], summary: "Restore a volume from a backup",
+        path: ["backup", "restore"], summary: "Restore a volume, a service or a stack from a backup",
         positionals: [
-            .init("VOLUME", "Volume name", .optional),
+            .init("VOLUME", BackupArguments.volume, .optional),
             .init("NODE", "The node that gets it (default its own, or one that fits)", .optional),
         ],
-        options: [
-            BackupArguments.backup, nodeOption, .value("as", "NAME", "Restore into a new volume, and stop no task"),
-            .value("stack", "STACK", "With --as: restore all its data as a second, isolated stack"),
+        options: BackupArguments.scope + [
+            BackupArguments.backup, nodeOption,
+            .value("as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),
@@ -24,40 +25,86 @@ enum BackupRestore: Command {
         notes: [
             "The files are fetched while the tasks run. Then the tasks restart with them. The former data is set aside, or kept as a snapshot.",
             "On another node, the other volumes of these tasks are restored too.",
+            "--stack and --service take the newest backup that has all of their data.",
         ],
         examples: [
             .init("clusterctl backup restore shop_data", "Go back to the newest backup"),
             .init("clusterctl backup restore shop_data --as trial", "Look at it first"),
+            .init("clusterctl backup restore --stack shop", "Restore all data of the stack from one backup"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        let scope = try BackupScope(arguments)
         if let stack = arguments.value("stack"), let name = arguments.value("as"), arguments.positionals.isEmpty {
             return try await SecondStack.restore(stack, as: name, arguments, in: session)
         }
-        guard let name = arguments.positionals.first, arguments.value("stack") == nil else {
-            throw arguments.usage("give a volume, or --stack with --as")
-        }
+        if let title = scope.title { return try await restore(scope, called: title, arguments, in: session) }
+        guard let name = arguments.positionals.first else { throw arguments.usage("give VOLUME, --stack or --service") }
         if arguments.flag("cancel") {
-            let cancelled = try await OperationWait.cancel("recovery", of: arguments.value("as") ?? name, in: session)
-            guard !cancelled.isEmpty else { throw Failure("the volume \(name) is not being restored") }
-            return session.console.line("the restore of \(name) is cancelled")
+            let known = try await session.volumeBackups(named: name, in: nil).map(\.value.volume.shortName)
+            let names = arguments.value("as").map { [$0] } ?? known + [name]
+            return try await cancel(names, called: "the volume \(name)", in: session)
         }
         let backup = try await session.volumeBackup(named: name, arguments)
-        var request = OperationRequest(target: arguments.positionals.dropFirst().first)
-        (request.name, request.allowsEmpty, request.isPlan) = (arguments.value("as"), arguments.flag("empty"), true)
-        func send() async throws -> [OperationSummary] {
-            try await session.engine.fetch(
-                [OperationSummary].self, ["cluster", "volume-backups", backup.id, "restore"], method: .post,
-                json: request)
+        if let wanted = arguments.value("backup"), wanted != backup.backupID {
+            session.console.warn(of: [
+                "the backup \(wanted) has not saved \(name). The earlier \(backup.backupID) is used"
+            ])
         }
-        guard let plan = try await send().first else { return }
-        session.console.line("\(plan.plan), from the backup of \(backup.title)")
-        if !plan.source.isEmpty {
-            let warning = plan.source == plan.target ? "" : "If \(plan.source) is lost, turn it off first. "
+        var request = OperationRequest(target: arguments.positionals.dropFirst().first)
+        request.name = arguments.value("as")
+        try await run(
+            request, at: [backup.id, "restore"], from: "the backup of \(backup.title)", arguments, in: session)
+    }
+
+    private static func restore(_ scope: BackupScope, called title: String, _ arguments: Arguments, in session: Session)
+        async throws
+    {
+        guard arguments.positionals.isEmpty, !arguments.flag("as"), !arguments.flag("node") else {
+            throw arguments.usage("VOLUME, NODE and --node are for single volumes, and --as is for a volume or a stack")
+        }
+        guard !arguments.flag("cancel") else {
+            let rows = try await session.volumeBackups(named: nil, in: nil, of: scope)
+            return try await cancel(rows.map(\.value.volume.shortName), called: title, in: session)
+        }
+        try await run(OperationRequest(), at: ["restore"], scope: scope, arguments, in: session)
+    }
+
+    /// Shows the plan, asks before data is replaced, and restores from the backup that the plan has named.
+    private static func run(
+        _ wanted: OperationRequest, at path: [String], scope: BackupScope = BackupScope(), from origin: String? = nil,
+        _ arguments: Arguments, in session: Session
+    ) async throws {
+        func send(isPlan: Bool, backupID: String?) async throws -> [OperationSummary] {
+            var request = wanted
+            request.allowsEmpty = arguments.flag("empty")
+            request.isPlan = isPlan ? true : nil
+            return try await session.engine.fetch(
+                [OperationSummary].self, ["cluster", "volume-backups"] + path,
+                query: scope.query + (backupID.map { [("backup", $0)] } ?? []), method: .post, json: request)
+        }
+        let plans = try await send(isPlan: true, backupID: arguments.value("backup"))
+        for plan in plans {
+            session.console.line(
+                Terminal.harmless("\(plan.plan), from \(origin ?? "the backup \(plan.backupID ?? "")")"))
+            session.console.warn(of: plan.warnings)
+        }
+        let replacing = plans.filter { !$0.source.isEmpty }
+        if !replacing.isEmpty {
+            let lost = Set(replacing.filter { $0.source != $0.target }.map(\.source)).sorted()
+            let warning = lost.map { "If \($0) is lost, turn it off first. " }.joined()
             try await arguments.confirm("\(warning)Go back to this backup?", in: session)
         }
-        request.isPlan = nil
-        let begun = try await send()
+        let begun = try await send(isPlan: false, backupID: plans.first?.backupID)
         if !arguments.flag("detach") { try await OperationWait.run(begun, in: session) }
+    }
+
+    private static func cancel(_ volumes: [String], called title: String, in session: Session) async throws {
+        var count = 0
+        for name in Set(volumes).sorted() {
+            count += try await OperationWait.cancel("recovery", of: name, in: session).count
+        }
+        guard count > 0 else { throw Failure("\(title) is not being restored") }
+        session.console.line("the restore of \(title) is cancelled")
     }
 }

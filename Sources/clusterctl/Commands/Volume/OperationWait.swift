@@ -25,6 +25,7 @@ enum OperationWait {
             open = open.compactMap { first in
                 guard var operation = all.first(where: { $0.id == first.id }) else { return nil }
                 operation.slots = first.slots
+                operation.volumes = first.volumes
                 guard operation.phase.isOver else { return operation }
                 let end = ends[operation.id, default: .now]
                 ends[operation.id] = end
