@@ -1,3 +1,4 @@
+import Glibc
 import Platform
 import TestSupport
 import Testing
@@ -39,6 +40,19 @@ import Testing
         #expect(!Files.exists(folder.file("a")))
         try Files.write(folder.file("file"), [])
         #expect(throws: SystemError.self) { try Files.createDirectories(folder.file("file/x")) }
+    }
+
+    @Test(arguments: [true, false]) func namesThatAreNotUTF8AreRemoved(keepsFolder: Bool) throws {
+        let folder = try TemporaryDirectory()
+        let tree = folder.file("tree")
+        try Files.createDirectories(tree)
+        try Files.write(folder.file("outside"), [])
+        let latin1 = tree.utf8CString.dropLast() + [0x2F, CChar(truncatingIfNeeded: 0xE9)]
+        try #require(mkdir(Array(latin1) + [0], 0o700) == 0)
+        try #require(symlink(folder.path, Array(latin1) + [0x2F, CChar(truncatingIfNeeded: 0xFF), 0]) == 0)
+        if keepsFolder { try Files.empty(tree) } else { try Files.remove(tree) }
+        #expect((try? Files.list(tree)) == (keepsFolder ? [] : nil))
+        #expect(Files.exists(folder.file("outside")))
     }
 
     @Test func errorsNameCallAndObject() throws {

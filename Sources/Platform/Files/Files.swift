@@ -105,8 +105,8 @@ public enum Files {
 
     /// Removes what is in a folder, and not the folder itself.
     public static func empty(_ path: String) throws(SystemError) {
-        // Names further below may not be UTF-8, which `remove` does not find.
-        for name in try list(path) { try removeTree("\(path)/\(name)") }
+        let directory = try open(path, O_RDONLY | O_DIRECTORY)
+        for name in try names(in: directory.rawValue) { try removeTree(in: directory.rawValue, name) }
     }
 
     /// True if there is something, be it a link to nowhere.
@@ -134,7 +134,7 @@ public enum Files {
         return Int(status.st_size)
     }
 
-    /// The names in a folder, sorted, without `.` and `..`.
+    /// The names in a folder, sorted, without `.` and `..`. Names that are not UTF-8 are altered: use `names(in:)` for users' files.
     public static func list(_ path: String) throws(SystemError) -> [String] {
         guard let directory = opendir(path) else { throw SystemError.last("opendir", path) }
         defer { closedir(directory) }
@@ -166,18 +166,29 @@ public enum Files {
             if errno == ENOENT { return }
             throw SystemError.last("lstat", path)
         }
-        try remove(path, status, device: status.st_dev)
+        try remove(Array(path.utf8CString), in: AT_FDCWD, device: status.st_dev, shownAs: path)
     }
 
-    private static func remove(_ path: String, _ status: stat, device: dev_t) throws(SystemError) {
-        guard status.st_mode & S_IFMT == S_IFDIR else { return try unlink(path) }
-        guard status.st_dev == device else { throw SystemError(errno: EBUSY, call: "rmdir", subject: path) }
-        for name in try list(path) {
-            let child = "\(path)/\(name)"
-            var childStatus = stat()
-            if lstat(child, &childStatus) == 0 { try remove(child, childStatus, device: device) }
+    /// Works with bytes and descriptors, because a name may not be UTF-8 and a path may exceed PATH_MAX.
+    private static func remove(_ name: [CChar], in parent: Int32, device: dev_t, shownAs path: String)
+        throws(SystemError)
+    {
+        var status = stat()
+        guard fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else { return }
+        guard status.st_mode & S_IFMT == S_IFDIR else {
+            if unlinkat(parent, name, 0) == -1 && errno != ENOENT { throw SystemError.last("unlink", path) }
+            return
         }
-        if rmdir(path) == -1 && errno != ENOENT { throw SystemError.last("rmdir", path) }
+        guard status.st_dev == device else { throw SystemError(errno: EBUSY, call: "rmdir", subject: path) }
+        let flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
+        let directory = Descriptor(owning: try checked(openat(parent, name, flags), "opendir", path))
+        for child in try names(in: directory.rawValue) {
+            let shown = String(decoding: child.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            try remove(child, in: directory.rawValue, device: device, shownAs: "\(path)/\(shown)")
+        }
+        if unlinkat(parent, name, Int32(AT_REMOVEDIR)) == -1 && errno != ENOENT {
+            throw SystemError.last("rmdir", path)
+        }
     }
 
     /// Makes the names in a folder durable (fsync(2) of the folder).
