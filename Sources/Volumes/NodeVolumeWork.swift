@@ -41,6 +41,7 @@ public actor NodeVolumeWork {
     private var running: [String: (job: VolumeJob, task: Task<Void, Never>)] = [:]
     private var steps: [String: VolumeOperation.Step] = [:]
     private var memories: [String: OperationStep.Memory] = [:]
+    private let history = HiddenChanges.History()
     private var problems: [String: String] = [:]
     private let received = Mutex<[String: Int64]>([:])
     private let backedUp = Mutex<Int64?>(nil)
@@ -80,6 +81,7 @@ public actor NodeVolumeWork {
         let ids = Set(orders.operations.map(\.id))
         (steps, memories) = (steps.filter { ids.contains($0.key) }, memories.filter { ids.contains($0.key) })
         received.withLock { $0 = $0.filter { ids.contains($0.key) } }
+        history.keep(operations: ids)
         startJobs()
         // Before the tasks that come with these orders start.
         await csi.take(orders.csi)
@@ -112,10 +114,9 @@ public actor NodeVolumeWork {
     /// Serves a connection with the purpose `volumes`.
     public nonisolated func serve(_ stream: any ByteStream, to peerID: String) async {
         let sender = VolumeSender(
-            volumes: parts.volumes, folders: parts.folders, pool: parts.pool, rsync: parts.rsync, loop: parts.loop
-        ) {
-            await self.orders
-        }
+            volumes: parts.volumes, folders: parts.folders, pool: parts.pool, rsync: parts.rsync, history: history,
+            loop: parts.loop
+        ) { await self.orders }
         do { try await sender.serve(stream, to: peerID) } catch {
             log.info("sending a volume has failed", ["node": peerID, "error": "\(error)"])
         }
@@ -183,6 +184,11 @@ public actor NodeVolumeWork {
             $0.current.map { abs((time.wall - $0.askedAt).nanoseconds / 1_000_000) }
         }
         (activity.received, activity.problems) = (received.withLock { $0 }, problems)
+        if await parts.pool.isFull {
+            for lineage in parts.volumes.store.all.compactMap(\.lineage) {
+                activity.problems[lineage] = FullPool.problem
+            }
+        }
         activity.backedUp = backedUp.withLock { $0 }
         return activity
     }
@@ -278,6 +284,7 @@ public actor NodeVolumeWork {
     public func run() async {
         defer { for entry in running.values { entry.task.cancel() } }
         async let _: Void = parts.leases.watch()
+        async let _: Void = FullPool(parts: parts).watch()
         async let _: Void = csi.run(parts.containers, parts.volumes)
         await backupTurn.enter()
         await parts.pause.resume()

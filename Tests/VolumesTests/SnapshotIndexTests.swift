@@ -53,4 +53,17 @@ import Testing
         let index = try QuickJSON.decode(SnapshotIndex.self, from: Array(text.utf8))
         #expect(try index.snapshot(called: "first").id == "0a" && QuickJSON.encode(index) == Array(text.utf8))
     }
+
+    @Test func onlySnapshotsOfCopiesAreOverdueAndOnlyAfterTwoIntervals() {
+        let index = index([.manual, .copy, .scheduled], options: ["interval": "1m"])
+        #expect(index.overdueCopySnapshots(at: Self.start + .seconds(130)) == [])
+        #expect(index.overdueCopySnapshots(at: Self.start + .seconds(140)) == ["1"])
+    }
+
+    @Test func copyWhoseSnapshotIsGoneIsNotComplete() {
+        var index = index([.manual, .copy])
+        index.current = .init(snapshotID: "1", askedAt: Self.start)
+        index.keepSnapshots { $0 == "0" }
+        #expect(index.snapshots.map(\.id) == ["0"] && index.current == nil)
+    }
 }

@@ -36,7 +36,7 @@ public struct VolumeActivity: Codable, Sendable, Equatable {
     public var received: [String: Int64] = [:]
     /// The age of each complete standby copy in milliseconds, by lineage.
     public var ages: [String: Int64] = [:]
-    /// Why a standby copy does not follow, by lineage.
+    /// Why a standby copy does not follow, or why the node's own volume cannot be written, by lineage.
     public var problems: [String: String] = [:]
     /// The bytes that the running backup has read.
     public var backedUp: Int64?

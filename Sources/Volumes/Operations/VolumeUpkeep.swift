@@ -23,6 +23,7 @@ struct VolumeUpkeep: Sendable {
             await attempt { try await keepSnapshots(of: volume, lineage) }
         }
         await attempt { if try await !parts.pool.indexes().isEmpty { try await parts.pool.grow(adding: 0) } }
+        await attempt(parts.pool.emptyTrash)
         return problem
     }
 
@@ -40,14 +41,16 @@ struct VolumeUpkeep: Sendable {
         guard let index = try await parts.pool.indexes()[lineage], parts.volumes.holds[volume.name] == nil else {
             return
         }
-        let unneeded = index.bases.keys.filter { peer in
-            guard let orders, let copies = orders.copies.first(where: { $0.id == lineage }) else { return false }
-            return copies[standby: peer] == nil && !orders.operations.contains { $0.concerns(lineage: lineage) }
-        }
+        let copies = orders?.copies.first { $0.id == lineage }
+        let isSettled = copies != nil && orders?.operations.contains { $0.concerns(lineage: lineage) } == false
+        let unneeded = index.bases.keys.filter { isSettled && copies?[standby: $0] == nil }
+        // The snapshot from which the volume was made on this node would keep deleted files for ever.
+        let hasArrived = isSettled && index.current != nil && copies?.primaryID == orders?.nodeID
         let isDue = index.isScheduledSnapshotDue(at: parts.loop.time.wall)
-        guard isDue || !unneeded.isEmpty else { return }
-        try await parts.pool.change(lineage) { volume in
+        guard isDue || hasArrived || !unneeded.isEmpty else { return }
+        try await parts.pool.change(lineage, mayStayInMemory: !isDue) { volume in
             for peer in unneeded { volume.index.bases[peer] = nil }
+            if hasArrived, Files.exists(volume.data) { volume.index.current = nil }
             if isDue { try await volume.takeSnapshot(.scheduled) }
             volume.index.prune()
         }

@@ -1,3 +1,4 @@
+import CLinux
 import Engine
 import Glibc
 import Platform
@@ -5,10 +6,10 @@ import Platform
 /// The btrfs file system with the node's volumes of the driver `martlet`: that of the data folder, or one in a file that grows.
 actor BtrfsPool {
     private enum Limits {
-        /// For the metadata of btrfs. It is also the least that the file grows by.
-        static let overhead: Int64 = 512 << 20
-        /// The file grows by this part of its size when less than that is free.
-        static let share: Int64 = 5
+        /// A pool with less free room counts as full.
+        static let leastFree: Int64 = 128 << 20
+        /// The first metadata chunk of `mkfs.btrfs` ends at this logical address.
+        static let firstChunksEnd = 13 << 20
     }
 
     nonisolated let directory: String
@@ -17,6 +18,8 @@ actor BtrfsPool {
     private let loop: EventLoop
     private let turn = Gate(width: 1)
     private var isOpen = false
+    /// Whether the pool had almost no room left after the last attempt to grow it.
+    private(set) var isFull = false
 
     init(dataDirectory: String, loop: EventLoop) {
         directory = dataDirectory + "/pool"
@@ -44,7 +47,7 @@ actor BtrfsPool {
     private func createFile() async throws {
         let new = file + ".new"
         try Files.unlink(new)
-        try await allocate(new, bytes: Limits.overhead)
+        try await allocate(new, bytes: PoolGrowth.overhead)
         // Without -K it would discard the file's blocks, and a full disk would cause I/O errors inside the pool.
         try await Tool.mkfs.run("-q", "-K", "-m", "single", "--", new, loop: loop)
         try Files.rename(new, to: file)
@@ -60,22 +63,40 @@ actor BtrfsPool {
         // The device goes with its last user.
         try await Tool.losetup.run("--detach", device, loop: loop)
         chmod(directory, 0o700)
+        // mkfs.btrfs gives metadata 8 MiB. Once data has taken all other chunks, as after a refused fallocate, no volume could be written
+        // or even emptied. This replaces that chunk by one of the usual size, and does nothing the next time.
+        _ = try? await Tool.btrfs.run(
+            "balance", "start", "-mvrange=0..\(Limits.firstChunksEnd)", directory, loop: loop)
     }
 
-    /// Grows the pool until it can hold so many bytes in all, and has room for so many more.
+    /// Grows the pool until it can hold so many bytes in all, and has room for so many more. It adds a margin if the disk allows.
     func grow(toHold reserved: Int64, adding coming: Int64 = 0) async throws {
         await turn.enter()
-        defer { turn.leave() }
+        defer {
+            isFull = ((try? FileSystem(path: directory).room().free) ?? .max) < Limits.leastFree
+            turn.leave()
+        }
         guard Files.exists(file) else { return try FileSystem(path: directory).requireRoom(for: coming) }
         let (free, total) = try FileSystem(path: directory).room()
-        let step = max(Limits.overhead, total / Limits.share)
-        let shortage = coming + step / 2 - free
-        let wanted = max(reserved + Limits.overhead, shortage > 0 ? total + shortage + step / 2 : 0)
-        guard wanted > total else { return }
+        // The size is rounded up to a MiB below.
+        let spare = try FileSystem(path: dataDirectory).room().free - FileSystem.reserve - (2 << 20)
+        let growth = PoolGrowth(
+            total: total, free: free, unallocated: (try? unallocated()) ?? free,
+            spare: max(0, spare) + max(0, Int64(try Files.size(file)) - total))
+        guard let wanted = growth.size(toHold: reserved, adding: coming) else { return }
         try await allocate(file, bytes: (wanted >> 20 + 1) << 20)
         let device = try await Tool.losetup.run("--noheadings", "--output=NAME", "--associated", file, loop: loop)
         try await Tool.losetup.run("--set-capacity", device, loop: loop)
         try await Tool.btrfs.run("-q", "filesystem", "resize", "max", directory, loop: loop)
+    }
+
+    /// Reads `bytes_used` and `total_bytes` of device 1 with BTRFS_IOC_DEV_INFO (linux/btrfs.h).
+    private func unallocated() throws -> Int64 {
+        let pool = try Files.open(directory, O_RDONLY | O_DIRECTORY)
+        var words = [Int64](repeating: 0, count: 512)
+        words[0] = 1
+        try checked(cl_ioctl_pointer(pool.rawValue, 0xD000_941E, &words), "ioctl", directory)
+        return words[4] - words[3]
     }
 
     private func allocate(_ path: String, bytes: Int64) async throws {

@@ -72,15 +72,22 @@ struct PoolVolume: Sendable {
         try? await delete(unlisted.sorted().map(path))
     }
 
+    /// Deletes snapshots before the index is written, which may need their room. Those that are being sent stay.
+    mutating func deleteSnapshots(_ ids: [String]) async {
+        try? await delete(ids.map(path))
+        index.keepSnapshots { [snapshots] in Files.exists("\(snapshots)/\($0)") }
+    }
+
     /// Deletes the folder with all that is in it.
     static func delete(_ folder: String, loop: EventLoop) async throws {
         let volume = PoolVolume(folder: folder, loop: loop, index: SnapshotIndex(volume: NodeVolume(name: "")))
         await volume.deleteUnlisted()
-        try await volume.delete([volume.snapshots, folder + "/next", folder + "/backup"])
         do { try await volume.delete([volume.data]) } catch {
             // A container has created subvolumes of its own in it.
             try await Tool.find.run(volume.data, "-delete", loop: loop)
         }
+        // Last, because it fails while a snapshot is being sent.
+        try await volume.delete([folder + "/next", folder + "/backup", volume.snapshots])
         try Files.remove(folder)
     }
 

@@ -1,10 +1,14 @@
 import Engine
+import Glibc
 import Model
 import Platform
 import Synchronization
 
 /// The volumes and standby copies in the node's pool, by lineage.
 final class PoolVolumes: Sendable {
+    /// Begins the name of a folder that is being deleted.
+    private static let trashPrefix = ".old-"
+
     private let pool: BtrfsPool
     private let loop: EventLoop
     private let locks = NameLocks()
@@ -17,6 +21,9 @@ final class PoolVolumes: Sendable {
         pool = BtrfsPool(dataDirectory: dataDirectory, loop: loop)
         self.loop = loop
     }
+
+    /// See `BtrfsPool.isFull`.
+    var isFull: Bool { get async { await pool.isFull } }
 
     func folder(of lineage: String) -> String { "\(pool.directory)/\(lineage)" }
 
@@ -41,7 +48,6 @@ final class PoolVolumes: Sendable {
         var indexes: [String: SnapshotIndex] = [:]
         for name in try Files.list(pool.directory) {
             do {
-                if name.hasPrefix(".old-") { try await PoolVolume.delete(folder(of: name), loop: loop) }
                 if PoolVolume.isID(name) { indexes[name] = try read(name) }
             } catch { log.error("cannot read a folder of the pool", ["folder": name, "error": "\(error)"]) }
         }
@@ -52,19 +58,24 @@ final class PoolVolumes: Sendable {
     private func read(_ lineage: String) throws -> SnapshotIndex? {
         let path = folder(of: lineage) + "/index.json"
         guard Files.exists(path) else { return nil }
-        let index = try QuickJSON.decode(SnapshotIndex.self, from: Files.read(path))
+        var index = try QuickJSON.decode(SnapshotIndex.self, from: Files.read(path))
         guard index.version == 1 else {
             throw EngineError(.unsupported, "\(path) has the unknown version \(index.version)")
         }
+        index.keepSnapshots { Files.exists("\(folder(of: lineage))/snapshots/\($0)") }
         return index
     }
 
     /// Lends a lineage to one caller, then writes its index and deletes the snapshots that this no longer lists.
     ///
-    /// - Parameter description: replaces that in the index, and creates the folder if there is none. With nil it must exist.
+    /// - Parameters:
+    ///   - description: replaces that in the index, and creates the folder if there is none. With nil it must exist.
+    ///   - mayStayInMemory: whether the change holds although the pool has no room for the index. This suits the snapshots that a
+    ///     volume keeps for its copies: replacing them frees room, and a crash costs only a longer transfer.
     @discardableResult
     func change<Value>(
-        _ lineage: String, describedAs description: NodeVolume? = nil, _ body: (inout PoolVolume) async throws -> Value
+        _ lineage: String, describedAs description: NodeVolume? = nil, mayStayInMemory: Bool = false,
+        _ body: (inout PoolVolume) async throws -> Value
     ) async throws -> Value {
         guard PoolVolume.isID(lineage) else { throw EngineError(.invalid, "'\(lineage.prefix(70))' is no lineage") }
         try await open()
@@ -90,7 +101,16 @@ final class PoolVolumes: Sendable {
         }
         let value = try await body(&volume)
         guard volume.index != stored else { return value }
-        try await write(volume.index, of: lineage)
+        do {
+            try await write(volume.index, of: lineage)
+        } catch let error as SystemError where error.errno == ENOSPC {
+            guard mayStayInMemory else {
+                // Each attempt would leave a new snapshot, which keeps deleted files.
+                await PoolVolume(folder: volume.folder, loop: loop, index: index).deleteUnlisted()
+                throw error
+            }
+            known.withLock { [changed = volume.index] in $0?[lineage] = changed }
+        }
         await volume.deleteUnlisted()
         return value
     }
@@ -136,16 +156,34 @@ final class PoolVolumes: Sendable {
         try await FileSystem(path: pool.directory).sync()
     }
 
-    /// Deletes a lineage with its data and its snapshots.
+    /// Has btrfs free the room of deleted snapshots now, and not at its next commit.
+    func reclaim() async { _ = try? await Tool.btrfs.run("filesystem", "sync", pool.directory, loop: loop) }
+
+    /// Deletes a lineage with its data and its snapshots. A snapshot that is being sent is left to `emptyTrash`.
     func delete(_ lineage: String) async throws {
         guard PoolVolume.isID(lineage), pool.exists else { return }
         try await open()
         await locks.enter(lineage)
         defer { locks.leave(lineage) }
+        let trash = Self.trashPrefix + Identifier.random()
+        if Files.exists(folder(of: lineage)) { try Files.rename(folder(of: lineage), to: folder(of: trash)) }
         known.withLock { $0?[lineage] = nil }
-        guard Files.exists(folder(of: lineage)) else { return }
-        let trash = folder(of: ".old-\(Identifier.random())")
-        try Files.rename(folder(of: lineage), to: trash)
-        try await PoolVolume.delete(trash, loop: loop)
+        // The lineage is gone. An error would have the caller keep a volume without data.
+        try? await delete(trash: trash)
+    }
+
+    /// Finishes the deletions that a transfer or a crash has interrupted.
+    func emptyTrash() async throws {
+        guard pool.exists else { return }
+        try await open()
+        for name in try Files.list(pool.directory) where name.hasPrefix(Self.trashPrefix) {
+            try await delete(trash: name)
+        }
+    }
+
+    private func delete(trash name: String) async throws {
+        await locks.enter(name)
+        defer { locks.leave(name) }
+        try await PoolVolume.delete(folder(of: name), loop: loop)
     }
 }

@@ -12,6 +12,8 @@ struct SnapshotIndex: Codable, Sendable, Equatable {
     }
 
     static let manualLimit = 256
+    /// The time that a standby copy gets for an update.
+    private static let updateTime: Duration = .seconds(15)
 
     var version = 1
     /// Its name, options and labels.
@@ -62,6 +64,18 @@ struct SnapshotIndex: Codable, Sendable, Equatable {
             case .scheduled, .update, .restore: counts[snapshot.kind] ?? 0 <= limit
             }
         }.reversed()
+    }
+
+    /// The snapshots for standby copies that would be gone by now if the copies were following.
+    func overdueCopySnapshots(at now: Timestamp) -> [String] {
+        let limit = settings.interval * 2 + Self.updateTime
+        return snapshots.filter { $0.kind == .copy && now - $0.createdAt > limit }.map(\.id)
+    }
+
+    /// Forgets the snapshots that no longer exist.
+    mutating func keepSnapshots(where exists: (String) -> Bool) {
+        snapshots.removeAll { !exists($0.id) }
+        if let id = current?.snapshotID, !exists(id) { current = nil }
     }
 
     /// The oldest of the users' snapshots that another node lacks.

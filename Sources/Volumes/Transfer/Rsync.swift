@@ -20,7 +20,7 @@ struct Rsync: Sendable {
     /// The exit status when files of the sender were deleted during the copy.
     private static let vanished = ExitStatus.exited(24)
     /// File systems take times from a clock that is some milliseconds behind, and some keep only seconds.
-    private static let timeSlackSeconds: Int64 = 2
+    static let timeSlackSeconds: Int64 = 2
 
     let runDirectory: String
     let loop: EventLoop
@@ -44,6 +44,16 @@ struct Rsync: Sendable {
         let isRecent = syncedAt.map { ["-newermt", "@\($0.seconds - Self.timeSlackSeconds)"] } ?? []
         try await Tool.find.run(
             [folder, "-type", "f"] + isRecent + ["-exec", "touch", "-h", "--", "{}", "+"], loop: loop)
+    }
+
+    /// The same for the files that the sender has named.
+    ///
+    /// - Parameter changes: nil if the sender cannot tell, which distrusts all files.
+    func distrustFiles(in folder: String, among changes: HiddenChanges?) async throws {
+        if let changes, (try? await runOnThread(named: "volume-changes") { try changes.mark(in: folder) }) != nil {
+            return
+        }
+        try await distrustFiles(in: folder, changedSince: nil)
     }
 
     /// Whether changed blocks can be written in place. That would also change a file that is no longer a hard link on the sender.

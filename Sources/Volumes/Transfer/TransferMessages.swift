@@ -15,6 +15,8 @@ struct TransferRequest: Codable, Sendable, Equatable {
     var wantsSize = false
     /// The snapshots that the node can build on.
     var snapshots: [String] = []
+    /// For a folder: `Offer.syncedAt` of the last complete copy.
+    var since: Timestamp?
 }
 
 /// The answer to a `TransferRequest`.
@@ -28,6 +30,8 @@ enum TransferReply: Codable, Sendable, Equatable {
         var syncedAt: Timestamp?
         /// For a folder: false if none of its files has holes.
         var hasHoles: Bool?
+        /// For a folder: its changes after `TransferRequest.since`. Nil if any file may have changed.
+        var changes: HiddenChanges?
         var snapshots: [VolumeSnapshot] = []
         /// The snapshot that follows. The receiver asks again unless it is of the kind `copy`.
         var sent: String?

@@ -27,7 +27,9 @@ struct VolumeReceiver: Sendable {
         let inPlace = try await rsync.canWriteInPlace(in: folder)
         var request = request
         request.wantsSize = try Files.list(folder).isEmpty
+        request.since = syncedAt
         let offer = try await ask(request) { offer, link in
+            if syncedAt != nil { try await rsync.distrustFiles(in: folder, among: offer.changes) }
             if let size = offer.size { try await makeRoom(size + size / 20) }
             try await rsync.receive(
                 into: folder, inPlace: inPlace, hasHoles: offer.hasHoles ?? true, isFinal: request.isFinal, over: link)

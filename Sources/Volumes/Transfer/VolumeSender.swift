@@ -10,6 +10,7 @@ struct VolumeSender: Sendable {
     let folders: NodeFolders
     let pool: PoolVolumes
     let rsync: Rsync
+    let history: HiddenChanges.History
     let loop: EventLoop
     /// The present orders. They may change during a request.
     let orders: @Sendable () async -> VolumeOrders?
@@ -38,14 +39,18 @@ struct VolumeSender: Sendable {
         guard let lineage = volume.lineage else {
             _ = try Tool.rsync.command([])
             // After the sync, the first write to each page changes the time of its file again.
-            offer.syncedAt = loop.time.wall
+            let now = loop.time.wall
+            offer.syncedAt = now
             if !request.isFinal { try await FileSystem(path: folder).sync() }
+            offer.changes = try await runOnThread(named: "volume-changes") { [history] in
+                history.changes(in: folder, of: request.operationID ?? "", since: request.since, at: now)
+            }
             offer.hasHoles = try await rsync.mayHaveHoles(in: folder)
             return (
                 offer, { try await rsync.send(folder, over: ProgramLink(to: $0, loop: loop, bandwidth: bandwidth)) }
             )
         }
-        let command = try await pool.change(lineage) { volume in
+        let command = try await pool.change(lineage, mayStayInMemory: true) { volume in
             let theirs = Set(request.snapshots)
             let parent = volume.index.snapshots.last { theirs.contains($0.id) }?.id
             let missing = volume.index.firstMissing(in: theirs)
