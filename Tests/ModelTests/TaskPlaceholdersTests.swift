@@ -38,4 +38,15 @@ import Testing
         let container = ContainerSpec(image: "a", env: ["A=\(text)"])
         #expect(try container.expanded(for: placeholders).env == ["A=\(expected)"])
     }
+
+    @Test(arguments: [true, false]) func onlyTheCommandOfACSIPluginHasPlaceholders(isPlugin: Bool) throws {
+        let container = ContainerSpec(image: "a", command: ["{{.Node.ID}}"], args: ["--nodeid={{.Node.ID}}"])
+        var task = ClusterTask(
+            id: "t1", createdAt: .zero, spec: TaskSpec(containerSpec: nil), serviceID: "s1", serviceName: "web", slot: 3
+        )
+        task.labels = isPlugin ? [CSILabel.plugin: "disks"] : [:]
+        let expanded = try container.expanded(for: TaskPlaceholders(task, nodeID: "n1", node: nil))
+        #expect(expanded.command == (isPlugin ? ["n1"] : container.command))
+        #expect(expanded.args == (isPlugin ? ["--nodeid=n1"] : container.args))
+    }
 }

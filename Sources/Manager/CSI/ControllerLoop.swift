@@ -63,9 +63,8 @@ actor ControllerLoop {
         setbacks = setbacks.filter { needed.contains($0.key) }
         var calls: [(ControllerCall, nodeID: String)] = []
         for volume in volumes where !busy.contains(volume.id) && busy.count < Limits.callsAtOnce {
-            let (controllers, order) = (
-                snapshot.nodes(withPlugin: volume.plugin).filter(\.plugin.isController), snapshot.order(for: volume)
-            )
+            let controllers = snapshot.controllers(for: volume)
+            let order = snapshot.order(for: volume)
             for action in volume.neededActions where !controllers.isEmpty {
                 let setback = setbacks[Key(volumeID: volume.id, action: action)] ?? Setback()
                 let isRefused =
@@ -93,8 +92,7 @@ actor ControllerLoop {
             setback.retryAt =
                 clock.monotonic + min(Limits.interval * (1 << min(setback.count, 16)), Limits.longestRetry)
             setback.count += 1
-            let instances = store.snapshot.nodes(withPlugin: volume.plugin).filter(\.plugin.isController).map(
-                \.plugin.instance)
+            let instances = store.snapshot.controllers(for: volume).map(\.plugin.instance)
             setback.refused = isFinal ? (volume.spec, call.order.secrets, instances) : nil
             setbacks[key] = setback
             guard isFinal || setback.count > Limits.quietFailures else { return }

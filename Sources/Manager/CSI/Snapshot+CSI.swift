@@ -13,6 +13,32 @@ extension Snapshot {
         }
     }
 
+    /// The controllers that may take the calls for a volume, the most suitable first.
+    ///
+    /// A plugin for local disks has a controller on each node, which knows only that node's volumes and reports any other as deleted. So
+    /// a controller must be in the volume's topology, unless it is a replicated service of its own or its node has no topology.
+    func controllers(for volume: CSIVolume) -> [(nodeID: String, plugin: CSINode.Plugin)] {
+        let plugins = nodes(withPlugin: volume.plugin)
+        let required = volume.info?.topology ?? volume.spec.accessibility?.requisite ?? []
+        let preferred = volume.info?.topology ?? volume.spec.accessibility?.preferred ?? []
+        let isCentral = contains(
+            Service.self,
+            where: {
+                $0.spec.labels?[CSILabel.plugin] == volume.plugin && $0.spec.labels?[CSILabel.type] == "controller"
+                    && !$0.spec.isGlobal
+            })
+        var ranked: [(rank: Int, nodeID: String, plugin: CSINode.Plugin)] = []
+        for (nodeID, plugin) in plugins where plugin.isController {
+            // Nil until the part that mounts volumes has answered on that node.
+            let topology = plugins.first { $0.nodeID == nodeID && $0.plugin.nodeID != nil }?.plugin.topology
+            let isInside = topology.map { own in own.isEmpty || required.contains { $0.contains(own) } } ?? false
+            guard required.isEmpty || isInside || isCentral && plugin.nodeID == nil else { continue }
+            let rank = preferred.firstIndex { $0.contains(topology ?? [:]) } ?? preferred.count
+            ranked.append((rank, nodeID, plugin))
+        }
+        return ranked.sorted { ($0.rank, $0.nodeID) < ($1.rank, $1.nodeID) }.map { ($0.nodeID, $0.plugin) }
+    }
+
     func hasService(ofPlugin name: String) -> Bool {
         !all(Service.self, where: { $0.spec.labels?[CSILabel.plugin] == name }).isEmpty
     }

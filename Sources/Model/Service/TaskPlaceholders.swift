@@ -15,7 +15,7 @@ public struct TaskPlaceholders: Sendable {
     }
 
     private let values: [String: String]
-    private let labels: [String: String]
+    fileprivate let labels: [String: String]
     /// Variables that tell a container which of its node's GPUs and the like it may use, as Docker names them:
     /// `DOCKER_RESOURCE_GPU=GPU-1,GPU-2`.
     let resourceVariables: [String]
@@ -104,12 +104,17 @@ public struct TaskPlaceholders: Sendable {
 }
 
 extension ContainerSpec {
-    /// The container of one task: placeholders in environment, host name and mounts replaced.
+    /// The container of one task: placeholders in environment, host name and mounts replaced, and in the command of a CSI plugin.
     public func expanded(for placeholders: TaskPlaceholders) throws(TaskPlaceholders.Unknown) -> ContainerSpec {
         var result = self
         if let hostname { result.hostname = try placeholders.expand(hostname) }
         if !placeholders.resourceVariables.isEmpty { result.env = (env ?? []) + placeholders.resourceVariables }
         for index in (env ?? []).indices { result.env?[index] = placeholders.expand(variable: env?[index] ?? "") }
+        // Plugins take the node's name as a flag, and many of their images have no shell.
+        if placeholders.labels[CSILabel.plugin] != nil {
+            result.command = command?.map(placeholders.expand(variable:))
+            result.args = args?.map(placeholders.expand(variable:))
+        }
         for index in (mounts ?? []).indices {
             result.mounts?[index].target = try placeholders.expand(mounts?[index].target ?? "")
             if let source = mounts?[index].source { result.mounts?[index].source = try placeholders.expand(source) }
