@@ -70,6 +70,7 @@ extension Story {
         Story("volume-copies", seconds: 95, needs: "btrfs"),
         Story("volume-gluster", seconds: 45, needs: "glusterd", "glusterfs"),
         Story("volume-moves", seconds: 35, needs: "rsync", "python3", "btrfs"),
+        Story("volume-removal", seconds: 20, needs: "btrfs", "rsync"),
         Story("volumes", seconds: 10, needs: "docker"),
     ]
 

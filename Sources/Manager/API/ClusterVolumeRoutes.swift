@@ -15,12 +15,18 @@ struct ClusterVolumeRoutes: Sendable {
             let (overview, node) = (await api.volumeOverview(), request.query["node"])
             let snapshot = overview.snapshot
             let records = node.map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
-            return try .json(
-                records.filter { view.shows($0) && snapshot.counts($0) && $0.volume.folderKind?.isData != false }.map(
-                    overview.summary)
-                    + (node == nil
-                        ? overview.orphans(where: view.shows) + CSIVolumeOverview(snapshot, for: request).summaries
-                        : []))
+            let usages = VolumeUsages(try AccessView(snapshot, for: request))
+            let shown = records.filter { view.shows($0) && snapshot.counts($0) && $0.volume.folderKind?.isData != false }
+            var summaries = shown.map { record in
+                var summary = overview.summary(of: record)
+                summary.usage = usages.usage(of: record)
+                return summary
+            }
+            if node == nil {
+                summaries +=
+                    overview.orphans(where: view.shows) + (try CSIVolumeOverview(snapshot, for: request).summaries)
+            }
+            return try .json(summaries)
         }
         leader.post("/cluster/volumes/bind", .write(.volume, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).decide(request) { choices, choice, view in

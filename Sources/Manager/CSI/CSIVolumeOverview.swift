@@ -108,6 +108,7 @@ package struct CSIVolumeOverview {
             var summary = VolumeSummary(
                 volume, status: status(of: volume, isFailing: problem != nil), users: Set(tasks).sorted())
             summary.warning = problem.map { "the volume \(volume.volumeName): \($0)" }
+            summary.usage = VolumeUsage(keptBecause: "it belongs to a CSI plugin")
             return summary
         }
     }
@@ -129,10 +130,13 @@ package struct CSIVolumeOverview {
         if let claim = volume.claims.first(where: { $0.state != .detaching && !snapshot.isUp($0.nodeID) }) {
             return Self.lostNode(claim, of: volume)
         }
-        if !volume.neededActions.isEmpty,
-            !snapshot.nodes(withPlugin: volume.plugin).contains(where: \.plugin.isController)
-        {
-            return "no node runs a controller of the plugin \(volume.plugin)"
+        let advice = volume.isRemoved ? ". 'clusterctl volume rm --force' forgets it, and leaves its data" : ""
+        if !volume.neededActions.isEmpty, snapshot.controllers(for: volume).isEmpty {
+            let places = (volume.info?.topology ?? volume.spec.accessibility?.requisite ?? []).prefix(5).map { place in
+                (place.segments ?? [:]).map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+            }
+            let topology = places.isEmpty ? "" : " in the topology \(places.joined(separator: " or ").prefix(300))"
+            return "no node\(topology) runs a controller of the plugin \(volume.plugin)\(advice)"
         }
         if !volume.claims.isEmpty, !snapshot.hasService(ofPlugin: volume.plugin) {
             return "the plugin \(volume.plugin) was removed, so the volume cannot be unmounted. Deploy it again"
@@ -141,7 +145,6 @@ package struct CSIVolumeOverview {
             snapshot.get(CSINode.self, claim.nodeID)?.problems[volume.id].map { "\(claim.hostname): \($0)" }
         }
         let problem = volume.neededActions.lazy.compactMap { volume.problems[$0.name] }.first ?? ofNodes.first
-        let advice = volume.isRemoved ? ". 'clusterctl volume rm --force' forgets it, and leaves its data" : ""
         return problem.map { $0 + advice }
     }
 

@@ -19,6 +19,8 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
     public var copies: [CopySummary]?
     /// What needs a person, as a sentence.
     public var warning: String?
+    /// Nil from a leader of an earlier version, and outside of the list of volumes.
+    public var usage: VolumeUsage?
 
     public init(_ record: ClusterVolume, status: String, users: [String]) {
         name = record.volume.name
@@ -51,6 +53,7 @@ public struct VolumeSummary: Codable, Sendable, Equatable {
         case labels = "Labels"
         case copies = "Copies"
         case warning = "Warning"
+        case usage = "Usage"
     }
 }
 

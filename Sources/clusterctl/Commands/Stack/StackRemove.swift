@@ -11,20 +11,44 @@ enum StackRemove: Command {
         summary: "Remove stacks: their services, networks, secrets, configs, releases, variables and settings",
         positionals: [.init("STACK", "Name of the stack", .many)],
         options: [
-            .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)")
+            .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
+            .flag(
+                "volumes", "Also remove the stack's volumes with their data, on all nodes. Lists them and asks first"),
+            .flag("yes", short: "y", "Remove the volumes without a question"),
         ],
         notes: [
-            "Volumes stay, because they may hold data. Only those of a preview are removed.",
+            "Without --volumes, volumes stay, because they may hold data. Only those of a preview are removed.",
+            "--volumes keeps folders of nodes, external volumes, shares, and volumes that other services name. Backups stay too.",
             "The previews of a stack are stacks of their own, and stay until their time is over.",
             "A network stays while a node that is down has a task on it. The command then ends with status 1.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
-        try await session.forEach(arguments.positionals) { try await remove($0, timeout, session) }
+        try await session.forEach(arguments.positionals) { stack in
+            let volumes = arguments.flag("volumes") ? try await agreedVolumes(of: stack, arguments, session) : []
+            try await remove(stack, timeout, session, volumes: volumes)
+        }
     }
 
-    static func remove(_ stack: String, _ timeout: Duration, _ session: Session) async throws {
+    /// Lists the volumes of a stack, and asks whether to remove them.
+    private static func agreedVolumes(of stack: String, _ arguments: Arguments, _ session: Session) async throws
+        -> [VolumeSummary]
+    {
+        func plan() async throws -> VolumeRemoval {
+            let services = try await StackState.load(session.engine).services(of: stack).map(\.spec)
+            return VolumeRemoval(of: stack, services, among: try await VolumeRemoval.list(in: session))
+        }
+        let shown = try await plan()
+        shown.show(in: session)
+        guard !shown.removed.isEmpty else { return [] }
+        try await arguments.confirm("Remove \(stack) with this data? Snapshots and standby copies go too.", in: session)
+        return try await plan().removed(alsoBy: shown)
+    }
+
+    static func remove(_ stack: String, _ timeout: Duration, _ session: Session, volumes: [VolumeSummary] = [])
+        async throws
+    {
         var (isKnown, isPreview) = (false, false)
         // First, so that a release that is under way creates nothing more.
         do {
@@ -41,7 +65,7 @@ enum StackRemove: Command {
         let files = [FileKind.secret, .config].flatMap { kind in
             state.files(kind).all.filter { $0.spec.labels?[Stack.nameLabel] == stack }.map { (kind, $0) }
         }
-        guard isKnown || !services.isEmpty || !networks.isEmpty || !files.isEmpty else {
+        guard isKnown || !services.isEmpty || !networks.isEmpty || !files.isEmpty || !volumes.isEmpty else {
             throw StackServiceNames.missing(stack)
         }
         for service in services {
@@ -52,27 +76,13 @@ enum StackRemove: Command {
             try await session.engine.call(.delete, [kind.plural, file.id])
             session.console.line("\(kind.rawValue) \(file.spec.name) removed")
         }
+        try await VolumeRemoval.remove(volumes, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
         try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(networks)
-        if isPreview { try await removeVolumes(of: stack, timeout, session) }
-    }
-
-    /// Removes the volumes of a preview, each once its containers are gone.
-    private static func removeVolumes(of stack: String, _ timeout: Duration, _ session: Session) async throws {
-        let deadline = ContinuousClock.now + timeout
-        for volume in try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])
-        where volume.labels?[Stack.nameLabel] == stack {
-            while true {
-                do {
-                    try await session.engine.call(
-                        .delete, ["cluster", "volumes", volume.name], query: [("node", volume.nodeID)])
-                    session.console.line("volume \(volume.name) removed")
-                    break
-                } catch let error as EngineError
-                    where [400, 409].contains(error.status) && ContinuousClock.now < deadline
-                {
-                    try await Task.sleep(for: .milliseconds(250))
-                }
-            }
+        guard isPreview else { return }
+        let left = try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"]).filter { volume in
+            volume.labels?[Stack.nameLabel] == stack && !NodeVolume.isFolder(volume.name)
+                && !volumes.contains { $0.name == volume.name && $0.nodeID == volume.nodeID }
         }
+        try await VolumeRemoval.remove(left, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
     }
 }
