@@ -24,7 +24,7 @@ public struct ClusterRecovery: Sendable {
             var transaction = Transaction(store.snapshot, at: now)
             try recovery?.noteGaps(in: &transaction)
             try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
-            try recovery?.forgetNodes(in: &transaction)
+            if let recovery { try recovery.forgetNodes(in: &transaction) } else { transaction.forgetVolumeOperations() }
             do {
                 try await store.commit(transaction, through: proposer)
                 return
@@ -103,7 +103,7 @@ public struct ClusterRecovery: Sendable {
             }
             try transaction.put(volume)
         }
-        for operation in snapshot.operations { transaction.delete(VolumeOperation.self, operation.id) }
+        transaction.forgetVolumeOperations()
         let saved = Set(snapshot.get(ClusterBackup.self, backupID)?.volumeBackups ?? [])
         let used = Set(selection.volumes.map(\.id))
         for var record in snapshot.all(ClusterVolume.self) {

@@ -27,6 +27,10 @@ extension Dispatcher {
         guard deliveries[session.id] != nil else { return }
         let orders = store.snapshot.volumeOrders(for: session.nodeID)
         volumeOrders[session.id] = orders
+        // Nodes with an outdated volume get their orders only once its primary is ready.
+        for copies in orders.copies where copies.primaryID == session.nodeID {
+            for record in store.snapshot.unexpectedRecords(of: copies) { sessions[record.nodeID]?.signal.wake() }
+        }
         try await session.connection.send(.volumeOrders(orders))
     }
 
@@ -62,6 +66,7 @@ extension Snapshot {
                 indexed(VolumeCopies.self, by: VolumeIndex.node, nodeID).map(\.id)
                 + volumes(onNode: nodeID).compactMap(\.volume.lineage)
             orders.copies = Set(lineages).sorted().compactMap { get(VolumeCopies.self, $0) }
+                .filter { !mayHaveOnlyData(of: $0, on: nodeID) }
         }
         for id in orders.operations.map(\.sourceID) + orders.copies.compactMap(\.primaryID) where id != nodeID {
             guard let node = get(Node.self, id), let address = node.clusterAddress else { continue }

@@ -147,6 +147,7 @@ struct VolumeChoices {
             draft.put(volume: record)
         }
         VolumeBinder.bind(task, on: node, as: .requested, &draft)
+        draft.confirmPrimary(of: draft.snapshot.volumes(boundTo: volumes.slot).filter { $0.nodeID == node.id })
         stopTasks { $0.nodeID != node.id }
         return draft.snapshot.volumes(boundTo: volumes.slot).filter { $0.nodeID == node.id }
     }

@@ -23,6 +23,7 @@ struct VolumeOverview {
 
     func summary(of record: ClusterVolume) -> VolumeSummary {
         var summary = VolumeSummary(record, status: status(of: record), users: users(of: record))
+        summary.warning = snapshot.bindingAdvice(for: record)
         if record.volume.setAside == .diverged {
             summary.warning =
                 "the volume \(summary.name) on \(summary.node) was replaced by a copy, and may have writes that the copy lacked. "
@@ -41,11 +42,13 @@ struct VolumeOverview {
     func orphans(where isShown: (VolumeCopies) -> Bool) -> [VolumeSummary] {
         snapshot.all(VolumeCopies.self, where: isShown).compactMap { copies in
             guard !copies.isRemoved, let node = copies.standbys.first.flatMap({ snapshot.get(Node.self, $0.nodeID) }),
-                copies.primaryID.flatMap({ snapshot.volume(copies.volume.name, on: $0) })?.volume.lineage != copies.id
+                copies.primaryID.flatMap({ snapshot.volume(copies.volume.name, on: $0) })?.volume.lineage != copies.id,
+                snapshot.unexpectedRecords(of: copies).isEmpty
             else { return nil }
             var summary = VolumeSummary(
                 ClusterVolume(copies.volume, on: node, state: .missing, at: wall), status: "copy only", users: [])
             add(copies, to: &summary)
+            summary.usage = VolumeUsage(keptBecause: "only standby copies are left of it")
             summary.warning =
                 "only standby copies are left of the volume \(summary.name). Use one with 'clusterctl volume promote \(summary.name)', or "
                 + "remove them with 'clusterctl volume rm --node \(summary.node) \(summary.name)'"
@@ -80,6 +83,9 @@ struct VolumeOverview {
                 return "is not promoted automatically: \(error)"
             }
             return nil
+        }
+        if let problem = copies.primaryID.flatMap({ failover.activity(of: $0)?.problems[copies.id] }) {
+            return "is short of room: \(problem.prefix(400))"
         }
         guard !operations.contains(where: { $0.concerns(lineage: copies.id) }) else { return nil }
         if settings.failsOver, let id = copies.primaryID, let record = snapshot.volume(copies.volume.name, on: id) {

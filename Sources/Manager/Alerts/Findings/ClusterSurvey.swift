@@ -44,7 +44,7 @@ struct ClusterSurvey {
         let present = [
             snapshot.stamp(of: Node.self), snapshot.stamp(of: Service.self), snapshot.stamp(of: ClusterTask.self),
             snapshot.stamp(of: StackRelease.self), snapshot.stamp(of: StackSettings.self),
-            snapshot.stamp(of: ClusterVolume.self),
+            snapshot.stamp(of: ClusterVolume.self), snapshot.stamp(of: VolumeCopies.self),
         ]
         if present == stamps, time.now <= now, time.validUntil.map({ now < $0 }) ?? true { return }
         (stamps, time) = (present, SurveyTime(now))

@@ -4,11 +4,13 @@ internal import Store
 
 /// Finds volumes that need a person. The texts are those of the lists of volumes.
 enum VolumeFindings {
-    /// Volumes that were replaced by a copy, and those that are spread over nodes. Depends on the replicated state alone.
+    /// Volumes that were replaced by a copy, are on an unexpected node, or are spread over nodes. Depends on the replicated state alone.
     static func stored(in snapshot: Snapshot, at now: Timestamp) -> [Finding] {
         let overview = VolumeOverview(snapshot, nil, at: now)
-        let diverged = snapshot.all(ClusterVolume.self) { $0.volume.setAside == .diverged }
-        return diverged.compactMap { finding(overview.summary(of: $0)) } + spread(in: snapshot)
+        let doubtful = snapshot.all(ClusterVolume.self) {
+            $0.volume.setAside == .diverged || snapshot.bindingAdvice(for: $0) != nil
+        }
+        return doubtful.compactMap { finding(overview.summary(of: $0)) } + spread(in: snapshot)
     }
 
     /// Standby copies and CSI volumes.
@@ -24,7 +26,24 @@ enum VolumeFindings {
             return Finding(alert, of: record, snapshot)
         }
         let others = overview.orphans { _ in true } + CSIVolumeOverview(AccessView(whole: snapshot)).summaries
-        return late + others.compactMap { finding($0) }
+        return late + others.compactMap { finding($0) } + equalNodeIDs(in: snapshot)
+    }
+
+    /// CSI plugins that give several nodes one ID. Their volumes would be attached to the wrong node.
+    static func equalNodeIDs(in snapshot: Snapshot) -> [Finding] {
+        Set(snapshot.all(CSINode.self).flatMap(\.plugins).map(\.name)).sorted().compactMap { plugin in
+            var hosts: [String: Set<String>] = [:]
+            for (nodeID, instance) in snapshot.nodes(withPlugin: plugin) {
+                if let id = instance.nodeID { hosts[id, default: []].insert(nodeID) }
+            }
+            guard let equal = hosts.filter({ $0.value.count > 1 }).min(by: { $0.key < $1.key }) else { return nil }
+            let names = equal.value.map(snapshot.hostname).sorted().prefix(10).joined(separator: ", ")
+            let reason =
+                "the CSI plugin \(plugin) has the same node ID '\(equal.key.prefix(64))' on \(names), so it cannot tell them "
+                + "apart. Give it {{.Node.Hostname}} as the node's name in its command or environment"
+            return Finding(
+                Alert(.volumeProblem, about: .cluster, key: "plugin \(plugin)", reason: reason), for: .volume)
+        }
     }
 
     private static func object(_ name: String, _ labels: [String: String]?) -> Alert.Object {

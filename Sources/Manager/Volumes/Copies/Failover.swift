@@ -97,6 +97,9 @@ public struct Failover: Sendable {
         guard node.isShuttingDown != true, !node.status.hasLeft else {
             throw Refusal(.invalid, "its node was shut down, or has left the cluster")
         }
+        if let other = snapshot.unexpectedRecords(of: copies).first {
+            throw Refusal(.invalid, "\(other.hostname) has the volume too, and may have newer data than any copy")
+        }
         let promotion = try OperationRules(view: AccessView(whole: snapshot), now: wall)
             .promotion(of: copies, OperationRequest(), isAutomatic: true) { age(of: $0, on: $1, at: now) }
         if let manual = promotion.volumes.first(where: { !VolumeSettings(stored: $0.options).failsOver }) {

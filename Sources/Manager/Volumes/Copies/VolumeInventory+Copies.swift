@@ -57,8 +57,8 @@ extension VolumeInventory {
         else { return false }
         guard let primaryID = copies.primaryID else { return true }
         if let record = snapshot.volume(copies.volume.name, on: primaryID) { return isOfThisFolder(record, snapshot) }
-        return snapshot.read(Node.self, primaryID, \.status.hasLeft) != false
-            && (copies.engineID == report.engineID || !copies.standbys.contains { $0.state == .complete })
+        return !copies.standbys.contains { $0.state == .complete }
+            || snapshot.read(Node.self, primaryID, \.status.hasLeft) != false && copies.engineID == report.engineID
     }
 
     /// After the records, because a step may say that a volume has arrived.
