@@ -39,7 +39,7 @@ import Testing
         let since = try QuickJSON.decode(TransferRequest.self, from: QuickJSON.encode(sent)).since
         let changes = try #require(history.changes(in: source, of: "move", since: since, at: first + .seconds(1)))
         try changes.mark(in: copy)
-        return try await shell("find . -type f -newermt 2000-01-01 | LC_ALL=C tr '\\351' e | sort", in: copy).lines.map
+        return try await shell("find . -type f -newermt 2000-01-01 | LC_ALL=C tr '\\351' e | sort", in: copy).words.map
         {
             String($0.dropFirst(2))
         }
