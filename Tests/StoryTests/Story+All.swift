@@ -22,7 +22,7 @@ extension Story {
         Story("devices", seconds: 5, needs: "docker"),
         Story("docker-cli", seconds: 20, needs: "docker"),
         Story("doctor", seconds: 40, needs: "cc", "haproxy", "restic", "btrfs", "rsync", "wg"),
-        Story("earlier-data", seconds: 30, needs: "cc", fitsProcessor: isX86),
+        Story("earlier-data", seconds: 45, needs: "cc", "btrfs", "haproxy", "restic", fitsProcessor: isX86),
         Story("encryption", seconds: 25, needs: "wg", "wireguard-go", "tcpdump"),
         Story("failures", seconds: 25),
         Story("folders", seconds: 80, needs: "rsync", "restic"),
