@@ -1,10 +1,16 @@
 /// Why files are no project, and where.
 public struct ComposeError: Error, Sendable, Equatable, CustomStringConvertible {
+    /// An input that the files name and that is not there.
+    public enum Missing: Sendable { case file, variable }
+
     public let message: String
     /// Nil if no line is to blame.
     public let place: Place?
+    /// Nil for other errors.
+    public let missing: Missing?
 
-    public init(_ message: String, at place: Place?) {
+    public init(_ message: String, at place: Place?, missing: Missing? = nil) {
+        self.missing = missing
         self.message = message
         self.place = place
     }

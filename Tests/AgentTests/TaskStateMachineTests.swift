@@ -75,7 +75,7 @@ struct TaskStateMachineTests {
         #expect(machine.handle(.assign(machine.task)) == [])
     }
 
-    /// By these words managers tell that the program has not failed.
+    /// Container records of earlier releases have only these words.
     @Test(arguments: [LostContainer.byReboot, LostContainer.byShutdown, LostContainer.whileStopped])
     func containerThatWentDownWithItsNodeSaysSo(reason: String) {
         for code in [0, 137] as [Int32] {
@@ -85,9 +85,21 @@ struct TaskStateMachineTests {
             _ = machine.handle(.started(pid: 7))
             let exit = ContainerExit(code: code, wasOutOfMemory: false, at: now, error: reason)
             _ = machine.handle(.exited(exit))
-            #expect(machine.status.state == .failed && LostContainer.isReason(of: machine.status.error))
+            #expect(machine.status.state == .failed && machine.status.reason == .lost)
         }
-        #expect(!LostContainer.isReason(of: "task: non-zero exit (137)"))
+    }
+
+    @Test(arguments: [TaskReason.lost, .outOfMemory, .exited])
+    func reasonOfAnExitDoesNotDependOnItsWords(reason: TaskReason) {
+        var machine = machine()
+        _ = machine.handle(.assign(machine.task))
+        _ = machine.handle(.prepared)
+        _ = machine.handle(.started(pid: 7))
+        var exit = ContainerExit(code: 137, wasOutOfMemory: reason == .outOfMemory, at: now)
+        if reason != .outOfMemory { exit.error = "other words" }
+        if reason == .lost { exit.isLost = true }
+        _ = machine.handle(.exited(exit))
+        #expect(machine.status.state == .failed && machine.status.reason == reason)
     }
 
     /// A machine whose container has just started, and commands of `PostStart` are to run.

@@ -1,5 +1,4 @@
 package import Model
-import Platform
 
 extension Node {
     /// The node as the object of an alert.
@@ -8,7 +7,7 @@ extension Node {
     /// The problems that the node has reported about its host. They may be outdated while it is down.
     package var reportedAlerts: [Alert] {
         ([problem].compactMap(\.self) + (description.hostNetwork?.problems ?? [])).map { problem in
-            let isDisk = problem.cut(bytes: Self.fullDiskWords).after != nil
+            let isDisk = hasFullDisk && problem == self.problem
             return Alert(
                 isDisk ? .diskFull : .nodeProblem, about: alertObject, key: isDisk ? nil : problem,
                 reason: "\(displayName): \(problem)")

@@ -19,7 +19,7 @@ extension ClusterTask {
         if let healthTrouble { return healthTrouble }
         if status.state == .failed, let code = status.containerStatus?.exitCode { return "exit status \(code)" }
         // Preparing says more than its name only while it fetches the image.
-        let tells = status.state == .pending || status.state == .preparing && status.message != "preparing"
+        let tells = status.state == .pending || status.state == .preparing && status.message != status.state.rawValue
         return tells ? status.message ?? "" : ""
     }
 }

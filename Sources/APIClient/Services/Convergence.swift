@@ -102,7 +102,7 @@ package struct Convergence: Equatable {
             desired = lines.count
         }
         if let status = service.updateStatus, ["updating", "rollback_started"].contains(status.state) {
-            note = status.message.flatMap { Self.usualNotes.contains($0) ? nil : $0 }
+            note = status.isRoutine ? nil : status.message
         }
         verdict = .converging
         verdict = judge(service, condition)
@@ -115,8 +115,6 @@ package struct Convergence: Equatable {
         }
         return failures.contains(task.status.state) && task.createdAt < start && task.specVersion != service.specVersion
     }
-
-    private static let usualNotes = ["update in progress", "manually requested rollback"]
 
     private func judge(_ service: Service, _ condition: RestartPolicy.Condition) -> Verdict {
         if let update = service.updateStatus {

@@ -15,6 +15,7 @@ extension DispatcherSession {
             case .hostShutdown:
                 registration.isShuttingDown = true
                 registration.problem = "its host was told to shut down"
+                registration.hasFullDisk = nil
             case .daemonStop: registration.isStopping = true
             }
         }

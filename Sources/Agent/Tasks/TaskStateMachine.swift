@@ -140,7 +140,7 @@ struct TaskStateMachine: Sendable, Equatable {
             isChecked = container.health != nil || task.awaitsPorts && status.state < .running
             note(container.exposedPorts)
             // Those that were under way run again.
-            isPriming = hasHooks && status.state < .running && status.message != Self.awaitsHealth
+            isPriming = hasHooks && status.state < .running && !status.awaitsHealth
             let isKnown = isChecked && status.state >= .running
             let begun = isKnown ? [] : nowStarted(container.process?.pid, at: now)
             (health, failedCheck) = (container.health?.status ?? .starting, container.health?.lastFailure)
@@ -149,7 +149,7 @@ struct TaskStateMachine: Sendable, Equatable {
         }
         if let exit = container?.exit, status.state >= .starting { return ended(exit, at: now) + step(at: now) }
         guard container == nil, status.state >= .ready else { return step(at: now) }
-        return become(.failed, "started", error: LostContainer.whileDown, at: now)
+        return become(.failed, "started", error: LostContainer.whileDown, reason: .lost, at: now)
             + step(at: now)
     }
 
@@ -227,7 +227,9 @@ struct TaskStateMachine: Sendable, Equatable {
         status.containerStatus?.exposedPorts = exposedPorts.isEmpty ? nil : Array(exposedPorts.prefix(8))
     }
 
-    private static let awaitsHealth = "waiting for the container to be healthy"
+    private mutating func awaitHealth(pid: Int32? = nil, at now: Timestamp) -> [Action] {
+        become(.starting, "waiting for the container to be healthy", awaitsHealth: true, pid: pid, at: now)
+    }
 
     /// Whether commands follow the start of the container.
     private var hasHooks: Bool { task.spec.containerSpec?.postStart?.isEmpty == false }
@@ -235,14 +237,14 @@ struct TaskStateMachine: Sendable, Equatable {
     /// The first process runs; the managers hear it once nothing more is awaited.
     private mutating func nowStarted(_ pid: Int32?, at now: Timestamp) -> [Action] {
         if isPriming { return become(.starting, "running the commands of post_start", pid: pid, at: now) + [.prime] }
-        return become(isChecked ? .starting : .running, isChecked ? Self.awaitsHealth : "started", pid: pid, at: now)
+        return isChecked ? awaitHealth(pid: pid, at: now) : become(.running, "started", pid: pid, at: now)
     }
 
     /// Reports an unhealthy container. If it served requests, it gets no more of them before it is stopped.
     private mutating func followHealth(at now: Timestamp) -> [Action] {
         guard isRunning, !isUnhealthy else { return [] }
         switch health {
-        case .starting: return status.message == Self.awaitsHealth ? become(.starting, Self.awaitsHealth, at: now) : []
+        case .starting: return status.awaitsHealth ? awaitHealth(at: now) : []
         case .healthy: return isPriming ? [] : become(.running, "started", at: now)
         case .unhealthy:
             isUnhealthy = true
@@ -347,16 +349,22 @@ struct TaskStateMachine: Sendable, Equatable {
             let error = primingFailure ?? "ended before the commands of post_start were done"
             return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
         }
+        let isLost = exit.isLost ?? exit.error.map(ReleasedSentences.isLostContainer) ?? false
         if exit.code == 0 {
             guard let error = exit.error else { return become(.complete, "finished", exit: exit, at: now) }
-            return become(.failed, "started", error: "task: \(error)", exit: exit, at: now)
+            return become(
+                .failed, "started", error: "task: \(error)", reason: isLost ? .lost : nil, exit: exit, at: now)
         }
-        let reason = exit.error.map { ": \($0)" } ?? (exit.wasOutOfMemory ? ClusterTask.outOfMemorySuffix : "")
-        return become(.failed, "started", error: "task: non-zero exit (\(exit.code))\(reason)", exit: exit, at: now)
+        let reason: TaskReason = isLost ? .lost : exit.error == nil && exit.wasOutOfMemory ? .outOfMemory : .exited
+        let detail = exit.error.map { ": \($0)" } ?? (exit.wasOutOfMemory ? ": out of memory" : "")
+        return become(
+            .failed, "started", error: "task: non-zero exit (\(exit.code))\(detail)", reason: reason, exit: exit,
+            at: now)
     }
 
     private mutating func become(
-        _ state: TaskState, _ message: String, error: String? = nil, pid: Int32? = nil, exit: ContainerExit? = nil,
+        _ state: TaskState, _ message: String, error: String? = nil, reason: TaskReason? = nil,
+        awaitsHealth: Bool = false, pid: Int32? = nil, exit: ContainerExit? = nil,
         at now: Timestamp
     ) -> [Action] {
         guard state >= status.state, !(status.state.isTerminal && state != status.state) else { return [] }
@@ -369,6 +377,8 @@ struct TaskStateMachine: Sendable, Equatable {
         }
         var changed = TaskStatus(
             timestamp: now, state: state, message: message, error: error, containerStatus: container)
+        changed.reason = reason
+        changed.awaitsHealth = awaitsHealth
         if state == .starting || state == .failed && isUnhealthy { changed.failedCheck = failedCheck }
         if changed.state == status.state, changed.error == status.error, changed.message == status.message,
             changed.containerStatus == status.containerStatus, changed.failedCheck == status.failedCheck

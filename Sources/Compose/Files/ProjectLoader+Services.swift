@@ -134,7 +134,7 @@ extension ProjectLoader {
         try countFile()
         guard let bytes = try sources.find(path, limit: EnvironmentFile.limit, at: file.place) else {
             if file["required"]?.text == "false" { return [] }
-            throw ComposeError("the file \(sources.shown(path)) does not exist", at: file.place)
+            throw ComposeError("the file \(sources.shown(path)) does not exist", at: file.place, missing: .file)
         }
         let parsed = try EnvironmentFile(
             bytes, file: sources.shown(path), isRaw: file["format"]?.text == "raw", earlier: earlier,

@@ -57,7 +57,7 @@ struct ProjectLoader {
         for path in paths {
             guard let bytes = try sources.find(path, limit: EnvironmentFile.limit, at: place) else {
                 guard isRequired else { continue }
-                throw ComposeError("the file \(sources.shown(path)) does not exist", at: place)
+                throw ComposeError("the file \(sources.shown(path)) does not exist", at: place, missing: .file)
             }
             let file = try EnvironmentFile(
                 bytes, file: sources.shown(path), earlier: result, variable: lookUp(in: scope))

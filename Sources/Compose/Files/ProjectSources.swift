@@ -20,7 +20,7 @@ public struct ProjectSources {
     /// - Throws: `ComposeError` that names the file and the line that names it.
     func require(_ path: String, limit: Int, at place: Place?) throws(ComposeError) -> [UInt8] {
         guard let bytes = try find(path, limit: limit, at: place) else {
-            throw ComposeError("the file \(shown(path)) does not exist", at: place)
+            throw ComposeError("the file \(shown(path)) does not exist", at: place, missing: .file)
         }
         return bytes
     }

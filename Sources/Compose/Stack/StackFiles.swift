@@ -101,7 +101,8 @@ struct StackFiles {
         } else if let variable = taker.take("environment") {
             guard let value = sources.variable(variable.text ?? "") else {
                 throw ComposeError(
-                    "the variable \(variable.text ?? "") for the \(kind) \(key) has no value", at: variable.place)
+                    "the variable \(variable.text ?? "") for the \(kind) \(key) has no value", at: variable.place,
+                    missing: .variable)
             }
             data = Array(value.utf8)
         } else if let content = taker.take("content") {

@@ -105,14 +105,17 @@ actor AgentRole {
                 var description = description
                 if let host = await network.hostNetwork { description.hostNetwork = host }
                 description.tunnelEnd = await network.findTunnelEnd()
-                let problems = [whereabouts.problem, await disk.problem].compactMap(\.self)
-                return Registration(
+                let fullDisk = await disk.problem
+                let problems = [whereabouts.problem, fullDisk].compactMap(\.self)
+                var registration = Registration(
                     description: description,
                     dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
                     clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
                     features: .current.subtracting(await network.missingFeatures),
                     problem: problems.isEmpty ? nil : problems.joined(separator: "; ")
                 )
+                if fullDisk != nil { registration.hasFullDisk = true }
+                return registration
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,

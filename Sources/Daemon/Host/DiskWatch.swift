@@ -1,5 +1,4 @@
 import Glibc
-import Model
 import Platform
 
 /// Notices when the disk of the data directory is about to be full, so that the node can tell its managers.
@@ -45,7 +44,7 @@ actor DiskWatch {
         }
         guard isFull == true else { return nil }
         return
-            "the disk of \(directory) \(Node.fullDiskWords). Free some space; 'clusterctl system df' on that node shows what uses it"
+            "the disk of \(directory) is full or nearly full. Free some space; 'clusterctl system df' on that node shows what uses it"
     }
 
     static func isNearlyFull(free: UInt64, of total: UInt64) -> Bool {

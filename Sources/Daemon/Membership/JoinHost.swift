@@ -28,7 +28,9 @@ struct JoinHost: Sendable {
             try await admit(channel)
         } catch {
             log.warning("rejected a joining node", ["error": "\(error)"])
-            try? await channel.send(json: JoinHostMessage.refused(HTTPError(describing: error).message))
+            let refusal = HTTPError(describing: error)
+            try? await channel.send(
+                json: JoinHostMessage.refused(refusal.message, isFinal: refusal.status == .forbidden))
         }
     }
 

@@ -16,7 +16,8 @@ package enum JoinHostMessage: Codable, Sendable {
     case admitted(JoinAnswer)
     /// Only the leader admits: ask there.
     case redirect(ManagerEndpoint)
-    case refused(String)
+    /// `isFinal` says that every manager would refuse it. Earlier releases leave that out.
+    case refused(String, isFinal: Bool? = nil)
     /// The node is a full member.
     case complete
 }

@@ -94,10 +94,10 @@ struct Joining: Sendable {
             }
             switch answer {
             case .redirect(let leader): target = leader.address
-            case .refused(let reason):
+            case .refused(let reason, let isFinal):
                 let refusal = HTTPError(.forbidden, reason)
                 // The other managers would say the same. They need not see the token.
-                if reason.hasPrefix(bytes: CertificatePolicy.invalidToken) { throw End(error: refusal) }
+                if isFinal ?? ReleasedSentences.isInvalidJoinToken(reason) { throw End(error: refusal) }
                 throw refusal
             case .admitted(let answer):
                 let membership: Membership
@@ -140,7 +140,7 @@ struct Joining: Sendable {
     private func confirm(_ channel: Channel) async throws {
         switch try await channel.receive(json: JoinHostMessage.self) {
         case .complete: return
-        case .refused(let reason): throw HTTPError(.forbidden, reason)
+        case .refused(let reason, _): throw HTTPError(.forbidden, reason)
         case .admitted, .redirect, nil:
             throw ChannelError.truncated
         }

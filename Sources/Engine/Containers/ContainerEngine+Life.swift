@@ -50,6 +50,13 @@ extension ContainerEngine {
         return ContainerExit(code: code, wasOutOfMemory: wasOutOfMemory, at: exits.time(of: id), error: error)
     }
 
+    /// The exit of a container that went down with its node.
+    func loss(of record: ContainerRecord, _ error: String) -> ContainerExit {
+        var lost = exit(of: record, code: 137, error: error)
+        lost.isLost = true
+        return lost
+    }
+
     private func restartByPolicy(_ record: ContainerRecord) async {
         do { try await launch(record) } catch {
             log.warning(

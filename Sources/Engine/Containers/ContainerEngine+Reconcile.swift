@@ -51,9 +51,9 @@ extension ContainerEngine {
                 if status?.status == "paused", record.state == .running { send(.paused, to: id) }
                 if status?.status == "running", record.state == .paused { send(.resumed, to: id) }
             } else if run.process?.isOfFormerBoot == true || !Files.exists(paths(id).persistDirectory) {
-                send(.endedByReboot(exit(of: record, code: 137, error: LostContainer.byReboot)), to: id)
+                send(.endedByReboot(loss(of: record, LostContainer.byReboot)), to: id)
             } else {
-                send(.ended(exit(of: record, code: 137, error: LostContainer.whileStopped)), to: id)
+                send(.ended(loss(of: record, LostContainer.whileStopped)), to: id)
             }
         }
     }

@@ -69,6 +69,8 @@ public struct ContainerExit: Codable, Sendable, Equatable {
     public var at: Timestamp
     /// Why the code does not tell how its work ended, if so.
     public var error: String?
+    /// True if it went down with its node. Records of earlier releases say so only in `error`.
+    public var isLost: Bool?
 
     public init(code: Int32, wasOutOfMemory: Bool, at: Timestamp, error: String? = nil) {
         self.code = code

@@ -19,8 +19,8 @@ extension AccessView {
         guard policy?.allows(.read, .task) == false else { return task }
         var task = task
         task.displaces = task.displaces?.filter { snapshot.get(ClusterTask.self, $0).map(shows) == true }
-        if let note = task.status.error, note.hasPrefix(TaskNote.displaced) || note.hasSuffix(TaskNote.lowerPriority) {
-            task.status.error = redacting(in: note, showsUnknown: false)
+        if let note = task.status.error, let reason = task.status.reason, [.displaced, .displacing].contains(reason) {
+            task.status.note(TaskNote(redacting(in: note, showsUnknown: false), reason))
         }
         return task
     }

@@ -8,23 +8,33 @@ struct CSIPlacement {
     /// The state, including the claims of the tasks that were placed before this one.
     let snapshot: Snapshot
 
+    /// Why no node can give the task a volume.
+    struct Wait: Error {
+        let text: String
+        var reason = TaskReason.awaitsVolume
+
+        var note: TaskNote { TaskNote(text, reason) }
+    }
+
     /// The nodes that can give the task all its volumes.
     ///
-    /// - Throws: `Refusal` with the message for the task if there is none.
-    func nodes() throws(Refusal) -> Set<String> {
+    /// - Throws: `Wait` with the message for the task if there is none.
+    func nodes() throws(Wait) -> Set<String> {
         var allowed = task.nodeID.map { Set([$0]) }
         for (name, writes) in task.csiUses.sorted(by: { $0.key < $1.key }) {
             do { allowed = try nodes(for: name, writes: writes, among: allowed) } catch {
-                throw Refusal(.invalid, "\(VolumeWait.prefix)\(name.prefix(255)): \(error)")
+                throw Wait(text: "\(VolumeWait.prefix)\(name.prefix(255)): \(error.text)", reason: error.reason)
             }
         }
         return allowed ?? []
     }
 
-    private func nodes(for name: String, writes: Bool, among allowed: Set<String>?) throws(Refusal) -> Set<String> {
-        let wait = { (reason: String) in Refusal(.invalid, reason) }
+    private func nodes(for name: String, writes: Bool, among allowed: Set<String>?) throws(Wait) -> Set<String> {
+        let wait = { (reason: String) in Wait(text: reason) }
         guard let volume = snapshot.named(CSIVolume.self, name).first, !volume.isRemoved else {
-            throw wait("there is no such cluster volume. Create it with 'clusterctl volume create --scope'")
+            throw Wait(
+                text: "there is no such cluster volume. Create it with 'clusterctl volume create --scope'",
+                reason: .volumeNeedsPerson)
         }
         guard let info = volume.info else {
             throw wait(volume.problems.values.min() ?? "the plugin \(volume.plugin) has not created it yet")
@@ -33,7 +43,7 @@ struct CSIPlacement {
         guard !writes || volume.spec.sharing != .readers else {
             throw wait("it is shared read-only. Mount it with readonly")
         }
-        var reason = "no node that the task can use runs the plugin \(volume.plugin) where the volume is"
+        var reason = wait("no node that the task can use runs the plugin \(volume.plugin) where the volume is")
         var nodes = Set<String>()
         for (nodeID, plugin) in snapshot.nodes(withPlugin: volume.plugin)
         where plugin.nodeID != nil && allowed?.contains(nodeID) != false {
@@ -47,17 +57,17 @@ struct CSIPlacement {
                 snapshot.csiVolumes(claimedBy: nodeID).count(where: { $0.plugin == volume.plugin })
                     >= plugin.volumeLimit
             {
-                reason = "the nodes have as many volumes as the plugin allows"
+                reason = wait("the nodes have as many volumes as the plugin allows")
             } else {
                 nodes.insert(nodeID)
             }
         }
-        guard !nodes.isEmpty else { throw wait(reason) }
+        guard !nodes.isEmpty else { throw reason }
         return nodes
     }
 
     /// Why a claim keeps the task from using the volume on a node; nil if it does not.
-    private func obstacle(in claim: CSIVolume.Claim, of volume: CSIVolume, writes: Bool, on nodeID: String) -> String? {
+    private func obstacle(in claim: CSIVolume.Claim, of volume: CSIVolume, writes: Bool, on nodeID: String) -> Wait? {
         let (isHere, sharing) = (claim.nodeID == nodeID, volume.spec.sharing)
         let rivals = claim.tasks.filter { id, otherWrites in
             (sharing == .oneTask || sharing == .oneWriter && writes && otherWrites) && !(isHere && takesTurns(with: id))
@@ -67,11 +77,13 @@ struct CSIPlacement {
             volume.spec.scope == .single || !claim.isOpen && (sharing == .oneTask || sharing == .oneWriter && writes)
         guard !rivals.isEmpty || (isHere ? !claim.isOpen : excludesOthers) else { return nil }
         if claim.state != .detaching, !snapshot.isUp(claim.nodeID) {
-            return CSIVolumeOverview.lostNode(claim, of: volume)
+            return Wait(text: CSIVolumeOverview.lostNode(claim, of: volume), reason: .volumeNeedsPerson)
         }
         let user = (rivals.isEmpty ? claim.tasks : rivals).keys.min().flatMap { snapshot.get(ClusterTask.self, $0) }
-        return user.map { "\($0.placeName(in: snapshot)) uses it on \(claim.hostname)" }
+        let text =
+            user.map { "\($0.placeName(in: snapshot)) uses it on \(claim.hostname)" }
             ?? "it is being detached from \(claim.hostname)"
+        return Wait(text: text)
     }
 
     /// Whether the two count as one task: they belong to one group, or this one starts only when the other has stopped.

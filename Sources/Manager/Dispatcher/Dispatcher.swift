@@ -276,7 +276,7 @@ actor Dispatcher {
             let unheard = store.snapshot.all(Node.self) { $0.status.state == .ready && !liveness.hasHeard(of: $0.id) }
             if unheard.isEmpty { return }
             do {
-                try await mark(unheard, .unknown, NodeStatus.leaderChanged)
+                try await mark(unheard, .unknown)
             } catch {
                 log.warning("cannot update the state of nodes after a change of the leader", ["error": "\(error)"])
                 try? await clock.pause(for: Limits.sweepInterval)
@@ -303,8 +303,8 @@ actor Dispatcher {
                 sessions[node.id]?.connection.close()
             }
             do {
-                try await mark(silent, .down, "heartbeat failure")
-                try await mark(back, .ready, nil)
+                try await mark(silent, .down)
+                try await mark(back, .ready)
                 // What their clocks are was said where that is now.
                 for node in back { clocks[node.id] = nil }
             } catch {
@@ -314,20 +314,23 @@ actor Dispatcher {
     }
 
     /// Marks those nodes that have not changed since they were seen.
-    private func mark(_ nodes: [Node], _ state: NodeState, _ message: String?) async throws {
+    private func mark(_ nodes: [Node], _ state: NodeState) async throws {
         for start in stride(from: 0, to: nodes.count, by: Command.writesLimit) {
-            try await mark(nodes[start..<min(start + Command.writesLimit, nodes.count)], state, message)
+            try await mark(nodes[start..<min(start + Command.writesLimit, nodes.count)], state)
         }
     }
 
-    private func mark(_ nodes: ArraySlice<Node>, _ state: NodeState, _ message: String?) async throws {
+    private func mark(_ nodes: ArraySlice<Node>, _ state: NodeState) async throws {
         try await store.update(through: proposer, at: clock.wall) { transaction in
             for seen in nodes {
                 guard var node = transaction.get(Node.self, seen.id), node.version == seen.version else { continue }
-                // Who was let in and is not heard of since is to be known as such.
-                let isAwaited = state == .down && node.status.message == NodeStatus.letIn
                 node.status.state = state
-                if !isAwaited { node.status.message = message }
+                if state != .down {
+                    node.status.note(state == .unknown ? .leaderChanged : nil)
+                } else if node.status.reason != .joined {
+                    // A node that never registered keeps its reason.
+                    node.status.message = "heartbeat failure"
+                }
                 try transaction.put(node)
             }
         }

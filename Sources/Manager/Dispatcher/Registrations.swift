@@ -80,14 +80,15 @@ actor Registrations {
             node.status.address = Admission.host(of: address)
         }
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
+        node.hasFullDisk = registration.hasFullDisk == true
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         node.features = registration.features
         node.dispatchLevel = registration.level
         node.abilities = registration.abilities.map { abilities in
             Array(abilities.filter { $0.rawValue.utf8.count <= Limits.abilityBytes }.prefix(Limits.abilities))
         }
-        (node.status.state, node.status.message) =
-            registration.isStopping == true ? (.unknown, NodeStatus.daemonStopped) : (.ready, nil)
+        node.status.state = registration.isStopping == true ? .unknown : .ready
+        node.status.note(registration.isStopping == true ? .daemonStopped : nil)
         try transaction.put(node)
     }
 }

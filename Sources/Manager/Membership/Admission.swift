@@ -104,10 +104,12 @@ struct Admission: Sendable {
     }
 
     private static func node(_ joiner: Joiner, at now: Timestamp) -> Node {
-        Node(
+        var status = NodeStatus(state: .unknown, address: host(of: joiner.address))
+        status.note(.joined)
+        return Node(
             id: joiner.nodeID, createdAt: now, spec: NodeSpec(role: joiner.role, availability: joiner.availability),
             description: joiner.description,
-            status: NodeStatus(state: .unknown, message: NodeStatus.letIn, address: host(of: joiner.address)),
+            status: status,
             dataPathAddress: joiner.dataPathAddress, certificate: joiner.certificate, clusterAddress: joiner.address)
     }
 

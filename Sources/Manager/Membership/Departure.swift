@@ -3,11 +3,8 @@ internal import Platform
 internal import Store
 
 extension NodeStatus {
-    /// Of a node that said that it leaves.
-    static let left = "left the cluster"
-
     /// Whether the node runs no tasks any more and does not come back.
-    public var hasLeft: Bool { state == .down && message == Self.left }
+    public var hasLeft: Bool { state == .down && reason == .left }
 }
 
 extension Manager {
@@ -17,7 +14,7 @@ extension Manager {
         try await store.update(through: proposer, at: clock.wall) { transaction in
             guard var node = transaction.get(Node.self, nodeID) else { return }
             node.status.state = .down
-            node.status.message = NodeStatus.left
+            node.status.note(.left)
             try transaction.put(node)
         }
     }

@@ -178,7 +178,7 @@ struct RoleLoop: Sendable {
             guard clock.monotonic - first > Limits.arrival else { continue }
             do {
                 try await store.update(through: proposer, at: clock.wall) { transaction in
-                    guard let node = transaction.get(Node.self, nodeID), node.status.message == NodeStatus.letIn else {
+                    guard let node = transaction.get(Node.self, nodeID), node.status.reason == .joined else {
                         return
                     }
                     try CertificatePolicy.remove(nodeID, in: &transaction)

@@ -40,7 +40,7 @@ struct RolePlan: Equatable {
         }
         silent = nodes.filter { node in
             // The leader is here, even where its agent does not reach its own advertise address.
-            node.status.state != .ready && node.status.message == NodeStatus.letIn
+            node.status.state != .ready && node.status.reason == .joined
                 && !group.contains { $0.isLeader && $0.isLife(of: node) }
         }.map(\.id)
     }
@@ -90,7 +90,7 @@ extension GroupMember {
 extension Node {
     /// Whether a plan may have a step for the node, or wait for it, though it is not in the group. Thousands are workers for good.
     var hasRoleToPlan: Bool {
-        spec.role == .manager || currentRole == .manager || !hasItsCertificate || status.message == NodeStatus.letIn
+        spec.role == .manager || currentRole == .manager || !hasItsCertificate || status.reason == .joined
     }
 
     /// Where its cluster port is; the usual port where that was never said.

@@ -60,7 +60,7 @@ extension Snapshot {
     /// A node that has not registered yet has no tasks and no ports.
     var nodesWithoutPolicies: [Node] {
         all(Node.self) {
-            $0.features?.contains(.policies) != true && !$0.status.hasLeft && $0.status.message != NodeStatus.letIn
+            $0.features?.contains(.policies) != true && !$0.status.hasLeft && $0.status.reason != .joined
         }
     }
 }

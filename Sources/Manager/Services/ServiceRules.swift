@@ -109,8 +109,8 @@ struct ServiceRules: Sendable {
         var result = try replaceSpec(of: service, by: spec)
         if spec.isJob { return result }
         if isKnownGood { result.promotedVersion = result.specVersion }
-        result.updateStatus = UpdateStatus(
-            state: UpdateState.rollbackStarted, startedAt: now, message: "manually requested rollback")
+        result.updateStatus = .routine(
+            UpdateState.rollbackStarted, startedAt: now, message: "manually requested rollback")
         return result
     }
 
@@ -136,9 +136,7 @@ struct ServiceRules: Sendable {
         var result = service
         result.promotedVersion = service.specVersion
         let isRollback = status.state == UpdateState.rollbackPaused
-        result.updateStatus = UpdateStatus(
-            state: isRollback ? UpdateState.rollbackStarted : UpdateState.updating, startedAt: now,
-            message: "update in progress")
+        result.updateStatus = .routine(isRollback ? UpdateState.rollbackStarted : UpdateState.updating, startedAt: now)
         return result
     }
 

@@ -12,7 +12,7 @@ enum VersionHistory {
     ///   - formerWorked: whether all tasks ran with the former version.
     static func note(
         _ service: Service, after former: Service?, by author: String?, _ reason: String, formerWorked: Bool = false,
-        in transaction: inout Transaction
+        failure: ServiceVersion.UpdateFailure? = nil, in transaction: inout Transaction
     ) throws {
         var versions = transaction.snapshot.versions(ofService: service.id)
         if versions.isEmpty, let former {
@@ -24,8 +24,10 @@ enum VersionHistory {
         if let last = versions.last { try transaction.put(last) }
         if let former, former.spec.isSameVersion(as: service.spec) { return }
         let number = (versions.last?.number ?? 0) + 1
-        try transaction.put(
-            ServiceVersion(of: service, number: number, createdAt: transaction.now, author: author, reason: reason))
+        var version = ServiceVersion(
+            of: service, number: number, createdAt: transaction.now, author: author, reason: reason)
+        version.updateFailure = failure
+        try transaction.put(version)
         for old in versions.dropLast(ServiceVersion.limit - 1) { transaction.delete(ServiceVersion.self, old.id) }
     }
 

@@ -70,7 +70,7 @@ struct VolumeInventory {
             transaction.delete(ClusterVolume.self, former.id)
             // It could not say that it left. Its tasks would keep their slots for ever.
             if var left = transaction.get(Node.self, former.nodeID) {
-                left.status.message = NodeStatus.left
+                left.status.note(.left)
                 try transaction.put(left)
             }
         }

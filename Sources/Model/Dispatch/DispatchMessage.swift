@@ -134,6 +134,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var abilities: [HostAbility]?
     /// What needs a person on the node: other nodes do not reach these addresses, or its disk is full.
     public var problem: String?
+    /// True if `problem` includes the disk.
+    public var hasFullDisk: Bool?
     /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
     public var isShuttingDown: Bool?
     /// True if the node's daemon is about to stop while its tasks keep running. Managers that take `.plannedStop` wait for it.

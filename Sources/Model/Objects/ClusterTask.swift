@@ -125,27 +125,38 @@ extension ClusterTask {
         status.state == .running && desiredState == .running && status.isUnhealthy != true
     }
 
-    /// The end of the error of a task that the kernel killed for lack of memory.
-    public static let outOfMemorySuffix = ": out of memory"
-
     /// Whether the kernel killed it for lack of memory.
-    public var ranOutOfMemory: Bool {
-        status.state == .failed && status.error?.hasSuffix(Self.outOfMemorySuffix) == true
-    }
+    public var ranOutOfMemory: Bool { status.state == .failed && status.reason == .outOfMemory }
 }
 
 /// The status that an agent reports of a task (Engine API `TaskStatus`).
 public struct TaskStatus: Codable, Sendable, Equatable {
     public var timestamp: Timestamp
     public var state: TaskState
-    public var message: String?
-    public var error: String?
+    public var message: String? { didSet { statedAwaitsHealth = nil } }
+    /// For people. Setting it clears `reason`.
+    public var error: String? { didSet { statedReason = nil } }
     public var containerStatus: ContainerStatus?
     public var portStatus: PortStatus?
     /// Whether it runs and is unhealthy: its node stops it, and nobody sends it requests any more. Nil for no. An extra field.
     public var isUnhealthy: Bool?
     /// One line of the output of its failing health check, while it starts and after it failed as unhealthy. An extra field.
     public var failedCheck: String?
+    /// Extra fields, which earlier releases leave out.
+    private var statedReason: TaskReason?
+    private var statedAwaitsHealth: Bool?
+
+    /// What `error` means; nil if programs need not know.
+    public var reason: TaskReason? {
+        get { statedReason ?? error.flatMap(ReleasedSentences.taskReason) }
+        set { statedReason = newValue }
+    }
+
+    /// Whether the container has started, and only its health check or its ports are awaited. Setting `message` clears it.
+    public var awaitsHealth: Bool {
+        get { statedAwaitsHealth ?? ReleasedSentences.awaitsHealth(message) }
+        set { statedAwaitsHealth = newValue ? true : nil }
+    }
 
     public init(
         timestamp: Timestamp, state: TaskState, message: String? = nil, error: String? = nil,
@@ -167,6 +178,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         case portStatus = "PortStatus"
         case isUnhealthy = "Unhealthy"
         case failedCheck = "FailedCheck"
+        case statedReason = "Reason"
+        case statedAwaitsHealth = "AwaitsHealth"
     }
 
     /// The task's container: its id, its process, how it ended.

@@ -15,8 +15,6 @@ public enum Reachability: String, Codable, Sendable, Hashable { case unknown, un
 /// A member of the cluster (Engine API `Node`).
 public struct Node: SpecifiedObject {
     public static let table = "node"
-    /// The words by which `problem` says that the disk is nearly full.
-    public static let fullDiskWords = "is full or nearly full"
 
     public var id: String
     public var version = ObjectVersion()
@@ -39,7 +37,9 @@ public struct Node: SpecifiedObject {
     /// How often it was made a manager since it joined; nil for never. An extra field.
     public var incarnation: UInt32?
     /// What the node reports about its host: an unreachable address or a full disk. An extra field.
-    public var problem: String?
+    public var problem: String? { didSet { statedFullDisk = nil } }
+    /// An extra field, which earlier releases leave out.
+    private var statedFullDisk: Bool?
     /// Whether its host shuts down or reboots, as it said last; nil for no. An extra field.
     public var isShuttingDown: Bool?
     /// Features of its agent, as last reported. An extra field.
@@ -84,11 +84,18 @@ public struct Node: SpecifiedObject {
         case role = "Role"
         case incarnation = "Incarnation"
         case problem = "Problem"
+        case statedFullDisk = "FullDisk"
         case isShuttingDown = "ShuttingDown"
         case features = "Features"
         case dispatchLevel = "DispatchLevel"
         case abilities = "Abilities"
         case specBase = "SpecBase"
+    }
+
+    /// Whether `problem` includes a full or nearly full disk. Setting `problem` clears it.
+    public var hasFullDisk: Bool {
+        get { statedFullDisk ?? ReleasedSentences.isFullDisk(problem) }
+        set { statedFullDisk = newValue ? true : nil }
     }
 
     /// The present role.
@@ -261,8 +268,17 @@ public struct EngineDescription: Codable, Sendable, Equatable {
 /// A node as the managers last saw it (Engine API `NodeStatus`).
 public struct NodeStatus: Codable, Sendable, Equatable {
     public var state: NodeState
-    public var message: String?
+    /// For people. Setting it clears `reason`.
+    public var message: String? { didSet { statedReason = nil } }
     public var address: String?
+    /// An extra field, which earlier releases leave out.
+    private var statedReason: NodeReason?
+
+    /// What `message` means; nil if programs need not know.
+    public var reason: NodeReason? {
+        get { statedReason ?? message.flatMap(ReleasedSentences.nodeReason) }
+        set { statedReason = newValue }
+    }
 
     public init(state: NodeState, message: String? = nil, address: String? = nil) {
         self.state = state
@@ -274,6 +290,7 @@ public struct NodeStatus: Codable, Sendable, Equatable {
         case state = "State"
         case message = "Message"
         case address = "Addr"
+        case statedReason = "Reason"
     }
 }
 

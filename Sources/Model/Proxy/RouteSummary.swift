@@ -27,6 +27,8 @@ public struct RouteSummary: Codable, Sendable, Equatable {
         public var expiresAt: Timestamp?
         /// Why it is missing or is not renewed.
         public var problem: String?
+        /// When a failed order is repeated; nil if `problem` is not about one.
+        public var nextAttemptAt: Timestamp?
 
         public init(issuer: String, expiresAt: Timestamp? = nil, problem: String? = nil) {
             self.issuer = issuer
@@ -37,6 +39,7 @@ public struct RouteSummary: Codable, Sendable, Equatable {
         enum CodingKeys: String, CodingKey {
             case issuer = "Issuer"
             case expiresAt = "ExpiresAt"
+            case nextAttemptAt = "NextAttemptAt"
             case problem = "Problem"
         }
     }

@@ -177,13 +177,33 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
     public var state: String
     public var startedAt: Timestamp?
     public var completedAt: Timestamp?
-    public var message: String?
+    public var message: String? { didSet { statedRoutine = nil } }
     /// Whether it is paused until somebody promotes its canaries. An extra field; nil for no.
     public var awaitsPromotion: Bool?
     /// Whether it has had more replicas than canaries. It then needs a promotion, however the service is scaled later. An extra field.
     public var hasCanaryStage: Bool?
     /// Set when the new tasks have answered too many requests with errors, in words. An extra field.
     public var errorRate: String?
+    /// An extra field, which earlier releases leave out.
+    private var statedRoutine: Bool?
+
+    /// The message of an update that runs as planned.
+    public static let inProgress = "update in progress"
+
+    /// Whether `message` only says that it runs. Setting `message` clears it.
+    public var isRoutine: Bool {
+        get { statedRoutine ?? ReleasedSentences.isRoutineUpdate(message) }
+        set { statedRoutine = newValue ? true : nil }
+    }
+
+    /// The status of an update or rollback that runs as planned.
+    public static func routine(
+        _ state: String, startedAt: Timestamp, completedAt: Timestamp? = nil, message: String = inProgress
+    ) -> UpdateStatus {
+        var status = UpdateStatus(state: state, startedAt: startedAt, completedAt: completedAt, message: message)
+        status.isRoutine = true
+        return status
+    }
 
     public init(state: String, startedAt: Timestamp? = nil, completedAt: Timestamp? = nil, message: String? = nil) {
         self.state = state
@@ -200,6 +220,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
         case awaitsPromotion = "AwaitsPromotion"
         case hasCanaryStage = "HasCanaryStage"
         case errorRate = "ErrorRate"
+        case statedRoutine = "Routine"
     }
 }
 

@@ -23,6 +23,13 @@ public struct ServicePlan: Codable, Sendable, Equatable {
         public var reason: String?
         /// Whether it happens only once the canaries are promoted.
         public var afterPromotion: Bool?
+        private var statedWait: Bool?
+
+        /// Whether `reason` says what the task waits for, which is not a node with room.
+        public var namesWait: Bool {
+            get { statedWait ?? ReleasedSentences.namesWait(reason) }
+            set { statedWait = newValue ? true : nil }
+        }
 
         public init(
             _ action: Action, _ task: String, node: String? = nil, formerNode: String? = nil, reason: String? = nil,
@@ -43,6 +50,7 @@ public struct ServicePlan: Codable, Sendable, Equatable {
             case formerNode = "FormerNode"
             case reason = "Reason"
             case afterPromotion = "AfterPromotion"
+            case statedWait = "NamesWait"
         }
     }
 

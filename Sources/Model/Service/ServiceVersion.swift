@@ -6,6 +6,24 @@ public struct ServiceVersion: ClusterObject {
     /// How many are kept of each service.
     public static let limit = 10
 
+    /// Why the managers have taken an update back.
+    public struct UpdateFailure: Codable, Sendable, Equatable {
+        /// For people: `because ...`.
+        public var cause: String
+        /// The task that has failed; nil if no single one has.
+        public var taskID: String?
+
+        public init(_ cause: String, taskID: String? = nil) {
+            self.cause = cause
+            self.taskID = taskID
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case cause = "Cause"
+            case taskID = "TaskID"
+        }
+    }
+
     public var id: String
     public var version = ObjectVersion()
     public var createdAt: Timestamp
@@ -27,8 +45,15 @@ public struct ServiceVersion: ClusterObject {
     public var runningTasks: UInt64?
     /// Objects that it names and that were removed, so that nobody can return to it: `secret db-password`.
     public var missing: [String]?
+    private var statedFailure: UpdateFailure?
 
     public var name: String? { nil }
+
+    /// Set if an automatic rollback has made it.
+    public var updateFailure: UpdateFailure? {
+        get { statedFailure ?? ReleasedSentences.updateFailure(in: reason) }
+        set { statedFailure = newValue }
+    }
 
     public init(
         of service: Service, number: UInt64, createdAt: Timestamp, author: String?, reason: String, worked: Bool? = nil
@@ -60,5 +85,6 @@ public struct ServiceVersion: ClusterObject {
         case isPresent = "Present"
         case runningTasks = "RunningTasks"
         case missing = "Missing"
+        case statedFailure = "UpdateFailure"
     }
 }

@@ -29,7 +29,14 @@ public struct StackSettings: ClusterObject {
         /// The last commit that was tried.
         public var commit: String?
         /// Why the last look at the repository, or the deployment of `commit`, has failed.
-        public var problem: String?
+        public var problem: String? { didSet { statedFailedCommit = nil } }
+        private var statedFailedCommit: Bool?
+
+        /// Whether `problem` is that of `commit`, and not of reading the repository. Setting `problem` clears it.
+        public var hasCommitFailed: Bool {
+            get { statedFailedCommit ?? ReleasedSentences.isFailedCommit(problem) }
+            set { statedFailedCommit = newValue ? true : nil }
+        }
 
         public init(url: String, intervalSeconds: Int, token: String) {
             self.url = url
@@ -50,6 +57,7 @@ public struct StackSettings: ClusterObject {
             case token = "Token"
             case commit = "Commit"
             case problem = "Problem"
+            case statedFailedCommit = "CommitFailed"
         }
     }
 

@@ -86,13 +86,13 @@ actor GitUpkeep {
         let (stack, branch, repository) = (settings.id, settings.branch ?? "main", host.repository(of: settings.id))
         let caller = GitHost.Caller(
             peer: HTTPPeer(entrance: .secured(nil)), authorization: "Bearer \(upstream.token ?? "")")
-        var (commit, problem) = (upstream.commit, upstream.problem)
+        var next = upstream
         do {
             try await host.exclusively(stack) { [host] in
                 if !Files.exists(repository.path + "/HEAD") { try await repository.follow([]) }
                 guard try await repository.head(of: branch, at: upstream.url) != upstream.commit else {
                     // The failure of a commit stays until there is another one.
-                    if problem?.hasPrefix(bytes: "commit ") != true { problem = nil }
+                    if !next.hasCommitFailed { next.problem = nil }
                     return
                 }
                 try await repository.follow(try await host.releases(of: stack, as: caller))
@@ -101,16 +101,19 @@ actor GitUpkeep {
                     "git", "deploy", "--reason=follow", "--branch=\(branch)", "--", stack, head,
                 ])
                 let failure = try await run(command, for: stack, as: caller)
-                (commit, problem) = (head, failure.map { "commit \(head.prefix(8)) has failed: \($0)" })
+                next.commit = head
+                next.problem = failure.map { "commit \(head.prefix(8)) has failed: \($0)" }
+                next.hasCommitFailed = failure != nil
             }
         } catch {
-            problem = "\(error)".replacing(upstream.url, with: upstream.shownURL)
+            next.problem = "\(error)".replacing(upstream.url, with: upstream.shownURL)
         }
-        guard !Task.isCancelled, commit != upstream.commit || problem != upstream.problem else { return }
-        try await host.engine(as: .daemon).editSettings(of: stack) { [commit, problem] present in
+        guard !Task.isCancelled, next != upstream else { return }
+        try await host.engine(as: .daemon).editSettings(of: stack) { [next] present in
             guard present.upstream?.url == upstream.shownURL, present.branch == settings.branch else { return }
-            present.upstream?.commit = commit
-            present.upstream?.problem = problem
+            present.upstream?.commit = next.commit
+            present.upstream?.problem = next.problem
+            present.upstream?.hasCommitFailed = next.hasCommitFailed
         }
     }
 

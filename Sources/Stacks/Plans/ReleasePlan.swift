@@ -26,10 +26,9 @@ package struct ReleasePlan: Codable, Sendable {
         do {
             spec = ReleaseSpec(try await text.load(as: name), prunes: text.prunes ?? false)
         } catch let error as ComposeError {
-            let lacksFile = error.message.hasPrefix(bytes: "the file ") && error.message.hasSuffix(" does not exist")
             let advice =
                 ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
-            errors = [PlanMessage(error.message + (lacksFile ? advice : ""), at: error.place)]
+            errors = [PlanMessage(error.message + (error.missing == .file ? advice : ""), at: error.place)]
             return
         }
         warnings = spec.stack.notices.map { PlanMessage(placed: $0.description) }

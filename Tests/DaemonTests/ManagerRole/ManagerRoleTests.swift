@@ -102,7 +102,7 @@ struct ManagerRoleTests {
         try await TestManager.run { manager in
             let joined = try await manager.admit(.manager)
             try await joined.channel.send(json: JoinerMessage.ready)
-            guard case .refused(let reason)? = try await joined.channel.receive(json: JoinHostMessage.self) else {
+            guard case .refused(let reason, _)? = try await joined.channel.receive(json: JoinHostMessage.self) else {
                 Issue.record("not refused")
                 return
             }

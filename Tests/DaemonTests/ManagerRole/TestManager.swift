@@ -147,7 +147,7 @@ struct TestManager: Sendable {
                         engine: EngineDescription(engineVersion: "1"), commandLevel: level), advertiseAddress: address,
                     dataPathAddress: "127.0.0.1", availability: .active)))
         let message = try await channel.receive(json: JoinHostMessage.self)
-        if case .refused(let reason)? = message { throw Refusal(reason: reason) }
+        if case .refused(let reason, _)? = message { throw Refusal(reason: reason) }
         guard case .admitted(let answer)? = message else { throw ChannelError.truncated }
         let roots = try Certificate.all(pem: [UInt8]((answer.roots ?? "").utf8))
         return Joined(

@@ -101,12 +101,14 @@ import Testing
         #expect(accepted.withLock { $0 } == 1 && error?.message.contains("the port is taken") == true)
     }
 
-    @Test func anInvalidTokenIsShownToOneManagerOnly() async throws {
+    @Test(arguments: [("the join token is invalid. It was rotated", nil), ("other words", true)] as [(String, Bool?)])
+    func anInvalidTokenIsShownToOneManagerOnly(reason: String, isFinal: Bool?) async throws {
         let loop = try EventLoop(name: "test-join", time: HandClock())
         defer { loop.stop() }
-        let reason = CertificatePolicy.invalidToken + ". It was rotated"
         let managers = [
-            try Self.manager(loop) { channel, _ in try await channel.send(json: JoinHostMessage.refused(reason)) },
+            try Self.manager(loop) { channel, _ in
+                try await channel.send(json: JoinHostMessage.refused(reason, isFinal: isFinal))
+            },
             try Self.manager(loop) { _, _ in Issue.record("heard the token") },
         ]
         defer { for manager in managers { manager.close() } }

@@ -95,7 +95,7 @@ struct InvariantWatch {
 
     /// A live task on a healthy node is only stopped for a reason.
     private func hasCause(_ task: ClusterTask, _ new: ClusterTask, _ before: Snapshot, _ after: Snapshot) -> Bool {
-        if new.status.error?.hasPrefix(TaskNote.displaced) == true { return true }
+        if new.status.reason == .displaced { return true }
         // Its successor on another node runs.
         if after.get(Rebalance.self, Rebalance.onlyID)?.moves.contains(where: {
             $0.taskID == task.id || $0.successorID == task.id

@@ -99,7 +99,10 @@ extension ContainerLife {
         guard end == nil else { return [] }
         var exit = reported
         // The work of a task that is stopped with its host may not be done, whatever its exit code says.
-        if run?.stopper == .shutdown, context.options == nil { exit.error = exit.error ?? LostContainer.byShutdown }
+        if run?.stopper == .shutdown, context.options == nil, exit.error == nil {
+            exit.error = LostContainer.byShutdown
+            exit.isLost = true
+        }
         // The process can end before the runtime reports its start, or before the former daemon heard of it.
         let startedAt = isStarting ? exit.at : run.map { min($0.startedAt, exit.at) }
         let ran = startedAt.map { exit.at - $0 } ?? .zero

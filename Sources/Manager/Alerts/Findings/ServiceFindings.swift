@@ -59,7 +59,7 @@ struct ServiceFindings {
         let since = trouble.task.status.state < .assigned ? trouble.task.createdAt : trouble.task.updatedAt
         let stuck = time.isRecent(since, within: Limits.stuck) ? Limits.stuck : .zero
         if let waits = VolumeWait.list(of: service, snapshot) {
-            let delay = waits.contains(where: VolumeWait.needsPerson) ? .zero : stuck
+            let delay = VolumeWait.needsPerson(service, snapshot) ? .zero : stuck
             return finding(.serviceDegraded, severity, key: Self.tasksKey, waits.joined(separator: "; "), after: delay)
         }
         let (task, count) = (trouble.task, "\(health.running) of \(health.wanted) tasks")
@@ -92,14 +92,12 @@ struct ServiceFindings {
     private func update(_ time: inout SurveyTime) -> Finding? {
         guard let status = service.updateStatus, status.awaitsPromotion != true else { return nil }
         if service.isPaused { return service.updateText.map { finding(.updateFailed, .warning, "the service \($0)") } }
-        // The version of an automatic rollback has the cause after the word. A user's is "rollback" or "rollback to 3".
         guard [UpdateState.rollbackStarted, UpdateState.rollbackCompleted].contains(status.state),
-            let cause = snapshot.versions(ofService: service.id).last?.reason.after(bytes: "rollback "),
-            !cause.hasPrefix("to "), time.isRecent(status.startedAt ?? .zero, within: Limits.event)
+            let failure = snapshot.versions(ofService: service.id).last?.updateFailure,
+            time.isRecent(status.startedAt ?? .zero, within: Limits.event)
         else { return nil }
-        // The cause ends with the ID of the task that has failed.
-        guard let task = cause.words.last.flatMap({ snapshot.get(ClusterTask.self, String($0)) }) else {
-            return finding(.updateFailed, .warning, "the update of \(name) was rolled back \(cause)")
+        guard let task = failure.taskID.flatMap({ snapshot.get(ClusterTask.self, $0) }) else {
+            return finding(.updateFailed, .warning, "the update of \(name) was rolled back \(failure.cause)")
         }
         return finding(
             .updateFailed, .warning,

@@ -87,10 +87,12 @@ struct Draft {
 
     /// Notes a change of a service's specification among its versions. Where there are none, managers of earlier versions may be left, which
     /// know no such table.
-    mutating func noteVersion(of service: Service, after former: Service, _ reason: String) {
+    mutating func noteVersion(
+        of service: Service, after former: Service, _ reason: String, failure: ServiceVersion.UpdateFailure? = nil
+    ) {
         guard !snapshot.versions(ofService: service.id).isEmpty else { return }
         do {
-            try VersionHistory.note(service, after: former, by: nil, reason, in: &transaction)
+            try VersionHistory.note(service, after: former, by: nil, reason, failure: failure, in: &transaction)
         } catch { preconditionFailure("versions have no names: \(error)") }
     }
 

@@ -159,7 +159,7 @@ struct PlacementExplanation {
         let waiting = causes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { reason, count in
             "\(count) \(count == 1 ? "task" : "tasks"): \(reason)"
         }
-        let displaced = all.filter { $0.status.error?.hasPrefix(TaskNote.displaced) == true }
+        let displaced = all.filter { $0.status.reason == .displaced }
             .filter { task == nil || $0.slot == task?.slot }
             .map { "\($0.placeName(in: snapshot)) on \(name($0.nodeID ?? "")) was \($0.status.error ?? "")" }
         let moves = wanted.first { $0.status.state == .pending }.map {

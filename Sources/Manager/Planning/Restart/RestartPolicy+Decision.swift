@@ -1,4 +1,3 @@
-internal import DockerAPI
 internal import Model
 internal import Platform
 
@@ -33,7 +32,7 @@ extension RestartPolicy {
     /// Whether the task ended of itself, as opposed to having been told to stop or lost with its node, which may say so after its restart.
     static func hasEnded(_ task: ClusterTask) -> Bool {
         switch task.status.state {
-        case .failed: !LostContainer.isReason(of: task.status.error)
+        case .failed: task.status.reason != .lost
         case .complete, .rejected: true
         default: false
         }

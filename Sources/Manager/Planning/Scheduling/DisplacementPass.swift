@@ -64,7 +64,7 @@ enum DisplacementPass {
         nodes.filter { $0.status.state != .down }.reduce(0) { sum, node in
             sum
                 + snapshot.tasks(onNode: node.id).count {
-                    !$0.status.state.isTerminal && $0.status.error?.hasPrefix(TaskNote.displaced) == true
+                    !$0.status.state.isTerminal && $0.status.reason == .displaced
                 }
         }
     }
@@ -79,15 +79,16 @@ enum DisplacementPass {
             var other = other
             other.desiredState = max(other.desiredState, .shutdown)
             other.status.error =
-                "\(TaskNote.displaced)\(task.placeName(in: snapshot)), priority \(group.priority) over "
+                "displaced by \(task.placeName(in: snapshot)), priority \(group.priority) over "
                 + "\(context.priority(of: other.serviceID))"
+            other.status.reason = .displaced
             draft.put(other)
         }
         var task = task
         task.nodeID = displacement.nodeID
         task.displaces = displacement.taskIDs
         let names = displaced.map { $0.placeName(in: snapshot) }.joined(separator: ", ")
-        task.status.error = "waiting for \(names) to stop\(TaskNote.lowerPriority)"
+        task.status.note(TaskNote("waiting for \(names) to stop, of lower priority", .displacing))
         draft.put(task)
     }
 
@@ -130,27 +131,6 @@ enum DisplacementPass {
             }
         }
         return load
-    }
-}
-
-/// Notes that managers write on a task. Its agent does not know them, and must not remove them.
-enum TaskNote {
-    /// Begins what a task says that stopped for another one.
-    static let displaced = "displaced by "
-    /// Ends what a task says while others stop for it.
-    static let lowerPriority = ", of lower priority"
-    /// Begins what a task says that had to go elsewhere.
-    static let volume = "volume data stays on node "
-
-    /// The status that an agent reports, with the note that the task was given: why it stopped, and for as long as it runs, where its
-    /// data is.
-    static func kept(from former: TaskStatus, in status: TaskStatus) -> TaskStatus {
-        guard status.error?.isEmpty != false, let note = former.error,
-            note.hasPrefix(displaced) || note.hasPrefix(volume) && !status.state.isTerminal
-        else { return status }
-        var result = status
-        result.error = note
-        return result
     }
 }
 

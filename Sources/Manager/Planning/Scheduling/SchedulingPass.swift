@@ -73,9 +73,9 @@ struct SchedulingPass {
         var tasks: [ClusterTask]
         var pending: PendingTask
         /// The message of a task that could not go where its data is.
-        var note: String?
+        var note: TaskNote?
         /// The message of a task that waits for the node of its data, in place of the scheduler's reason.
-        var wait: String?
+        var wait: TaskNote?
         /// The only nodes that have the folders of a task without a home; nil for all nodes.
         var nodeIDs: Set<String>?
         /// False for a task that waits whatever room the nodes have.
@@ -86,7 +86,13 @@ struct SchedulingPass {
         var priority = PlacementLabels.defaultPriority
 
         /// Keeps the tasks from all nodes.
-        mutating func hold(_ reason: String) { (wait, isPlaceable) = (reason, false) }
+        mutating func hold(_ note: TaskNote) {
+            wait = note
+            isPlaceable = false
+        }
+
+        /// The same with a text that no program acts on.
+        mutating func hold(_ text: String) { hold(TaskNote(text)) }
     }
 
     /// Tasks of one version of a service ask the same, unless each is bound to a node of its own.
@@ -168,7 +174,7 @@ struct SchedulingPass {
     /// Places what fits, and returns the groups of which some tasks are left, with these.
     private mutating func place(_ groups: [Group], _ draft: inout Draft) -> [Group] {
         for group in groups where !group.isPlaceable {
-            explain(group.wait ?? "", to: group.tasks, &draft)
+            explain(group.wait ?? TaskNote(""), to: group.tasks, &draft)
             if let retry = group.retry { draft.wake(group.tasks[0].serviceID, at: retry) }
         }
         let isLimited = { (group: Group) in group.nodeIDs != nil || !group.tasks[0].spec.clusterMounts.isEmpty }
@@ -193,7 +199,7 @@ struct SchedulingPass {
             rest.tasks.removeFirst(placement.nodeIDs.count)
             rest.tasks.removeAll { placeOverPredecessor($0, of: group, &draft) }
             if rest.tasks.isEmpty { continue }
-            explain(group.wait ?? reason, to: rest.tasks, &draft)
+            explain(group.wait ?? TaskNote(reason), to: rest.tasks, &draft)
             unplaced.append(rest)
         }
         return unplaced
@@ -204,7 +210,7 @@ struct SchedulingPass {
         let volumes = task.spec.clusterMounts.isEmpty ? nil : CSIPlacement(task: task, snapshot: draft.snapshot)
         var nodes: Set<String>
         do { nodes = try volumes?.nodes() ?? group.nodeIDs ?? [] } catch {
-            return explain(error.description, to: [task], &draft)
+            return explain(error.note, to: [task], &draft)
         }
         if let having = group.nodeIDs { nodes.formIntersection(having) }
         let need = volumes == nil ? "have its folders and files" : "can mount its volumes"
@@ -216,7 +222,7 @@ struct SchedulingPass {
             ?? Succession.inheritedNode(of: task, asking: group.pending, context, draft.snapshot)
         guard let nodeID = chosen, nodes.contains(nodeID) else {
             return explain(
-                group.wait ?? "among the nodes that \(need): \(placement.explanation ?? "")", to: [task],
+                group.wait ?? TaskNote("among the nodes that \(need): \(placement.explanation ?? "")"), to: [task],
                 &draft)
         }
         volumes?.claim(on: nodeID, &draft)
@@ -249,7 +255,7 @@ struct SchedulingPass {
         }
     }
 
-    private func assign(_ task: ClusterTask, to nodeID: String, note: String?, _ draft: inout Draft) {
+    private func assign(_ task: ClusterTask, to nodeID: String, note: TaskNote?, _ draft: inout Draft) {
         var task = task
         task.nodeID = nodeID
         if draft.folders != .ignored { task.prepareData(on: nodeID, snapshot) }
@@ -257,13 +263,13 @@ struct SchedulingPass {
         task.status.state = .assigned
         task.status.timestamp = draft.now
         task.status.message = "scheduler assigned task to node"
-        task.status.error = note
+        task.status.note(note)
         draft.put(task)
     }
 
-    private func explain(_ explanation: String, to tasks: [ClusterTask], _ draft: inout Draft) {
-        for var task in tasks where isNews(explanation, to: task, among: tasks.count) {
-            task.status.error = explanation
+    private func explain(_ explanation: TaskNote, to tasks: [ClusterTask], _ draft: inout Draft) {
+        for var task in tasks where isNews(explanation.description, to: task, among: tasks.count) {
+            task.status.note(explanation)
             draft.put(task)
         }
     }

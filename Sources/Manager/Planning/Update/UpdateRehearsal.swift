@@ -164,6 +164,7 @@ struct UpdateRehearsal {
                 step.action = .stop
             } else if task.status.state < .assigned {
                 (step.action, step.reason) = (.wait, task.status.error)
+                step.namesWait = task.status.reason?.isWait == true
             } else if old == nil {
                 step.action = .create
             } else if old?.id != task.id {

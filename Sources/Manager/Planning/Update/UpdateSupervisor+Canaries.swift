@@ -22,7 +22,7 @@ extension UpdateSupervisor {
         let updated = slots.count { slot in (slot.active.last ?? slot.newest).map { !isDirty($0, draft) } ?? false }
         guard updated >= min(canaries, slots.count) else {
             let state = plan.isRollback ? UpdateState.rollbackStarted : UpdateState.updating
-            var status = UpdateStatus(state: state, startedAt: draft.now, message: "update in progress")
+            var status = UpdateStatus.routine(state, startedAt: draft.now)
             status.hasCanaryStage = true
             return setStatus(status, &draft)
         }

@@ -61,7 +61,7 @@ extension UpdateSupervisor {
         guard !isPaused else { return }
         if !isUnderWay {
             setStatus(
-                UpdateStatus(state: UpdateState.updating, startedAt: draft.now, message: "update in progress"), &draft)
+                .routine(UpdateState.updating, startedAt: draft.now), &draft)
         }
         if service.serving?.until == nil {
             write(&draft) { $0.serving = ServingVersions(from: $0.serving?.from, until: $0.specVersion) }
@@ -90,13 +90,16 @@ extension UpdateSupervisor {
     private func noteWait(of tasks: [ClusterTask], _ draft: inout Draft) {
         guard !plan.isRollback else { return }
         let waiting = tasks.first { $0.volumeWait != nil }
-        var message = "update in progress"
+        var message = UpdateStatus.inProgress
         if let waiting {
             message +=
                 ", \(waiting.placeName(in: draft.snapshot)) is \(waiting.status.error ?? ""). To end the update, run "
                 + "'clusterctl service rollback \(service.spec.name ?? service.id)'"
         }
-        write(&draft) { $0.updateStatus?.message = message }
+        write(&draft) {
+            $0.updateStatus?.message = message
+            $0.updateStatus?.isRoutine = waiting == nil
+        }
     }
 
     /// A task of the former version that ends is replaced by the same for as long as it gets the requests.

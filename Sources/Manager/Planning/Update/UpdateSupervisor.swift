@@ -98,9 +98,7 @@ struct UpdateSupervisor {
         var status = service.updateStatus
         if !isUnderWay {
             // After a completed update, this one is for nodes that were away.
-            status = UpdateStatus(
-                state: UpdateState.updating, startedAt: draft.now, completedAt: status?.completedAt,
-                message: "update in progress")
+            status = .routine(UpdateState.updating, startedAt: draft.now, completedAt: status?.completedAt)
         }
         if let canaries = plan.canaries, canaries < slotCount { status?.hasCanaryStage = true }
         setStatus(status, &draft)
@@ -235,13 +233,14 @@ struct UpdateSupervisor {
         guard let first = failures.first, tried > 0, Double(failures.count) / Double(tried) > plan.maxFailureRatio
         else { return false }
         stop(
-            "due to failure or early termination of task \(first.id)", rollsBack: plan.failureAction == .rollback,
+            "due to failure or early termination of task \(first.id)", taskID: first.id,
+            rollsBack: plan.failureAction == .rollback,
             &draft)
         return true
     }
 
     /// Takes the update back, or pauses it.
-    private func stop(_ reason: String, rollsBack: Bool, _ draft: inout Draft) {
+    private func stop(_ reason: String, taskID: String? = nil, rollsBack: Bool, _ draft: inout Draft) {
         // A version that all other nodes have had since then is not taken back for one that returns.
         let mayRollBack = rollsBack && service.updateStatus?.completedAt == nil
         let former = mayRollBack ? service.previousSpec : nil
@@ -268,7 +267,7 @@ struct UpdateSupervisor {
         reverted.updateStatus = UpdateStatus(
             state: UpdateState.rollbackStarted, startedAt: draft.now, message: "update rolled back \(reason)")
         draft.put(reverted)
-        draft.noteVersion(of: reverted, after: service, "rollback \(reason)")
+        draft.noteVersion(of: reverted, after: service, "rollback \(reason)", failure: .init(reason, taskID: taskID))
         draft.wake(service.id, at: draft.now)
     }
 

@@ -118,7 +118,7 @@ enum VolumeBinder {
         var task = task
         task.boundVolumes = records.isEmpty ? nil : records.map(\.volume.shortName)
         if !records.isEmpty, node.status.state == .down, !task.status.state.isTerminal {
-            task.status.error = VolumeWait.text(for: volumes.slot, at: records, draft.snapshot)
+            task.status.note(VolumeWait.text(for: volumes.slot, at: records, draft.snapshot))
         } else if task.volumeWait != nil {
             task.status.error = nil
         }

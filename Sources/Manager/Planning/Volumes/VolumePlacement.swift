@@ -62,7 +62,7 @@ struct VolumePlacement {
                 !records.contains(where: { $0.state == .missing })
             else {
                 if volumes.isBinding { group.hold(VolumeWait.text(for: volumes.slot, at: records, snapshot)) }
-                group.note = volumes.isBinding ? nil : "\(TaskNote.volume)\(records[0].hostname), which has left"
+                group.note = volumes.isBinding ? nil : .leftData(on: "\(records[0].hostname), which has left")
                 return
             }
             direct(&group, to: node, load: load, volumes, records)
@@ -123,7 +123,7 @@ struct VolumePlacement {
         if !volumes.isBinding, !isAwaited, let objection, isReplacing || !isInUse(beside: task, on: node),
             DisplacementPass.choice(for: bound, on: [load], context, snapshot) == nil
         {
-            group.note = "\(TaskNote.volume)\(node.description.hostname): \(objection)"
+            group.note = .leftData(on: "\(node.description.hostname): \(objection)")
             return
         }
         bound.wait = VolumeWait.text(for: volumes.slot, at: records, objection: objection, snapshot)
@@ -161,7 +161,7 @@ struct VolumePlacement {
         guard volumes.isBinding, let stack = spec.stack else { return }
         if let end = endOfPause(for: volumes, in: stack) {
             group.retry = end
-            return group.hold("waiting for the other services of the stack, which may share its volumes")
+            return group.hold(VolumeWait.forStack)
         }
         let isData = { [snapshot] (name: String) in !NodeVolume.isFolder(name) || !snapshot.isKnownAsNoData(name) }
         for name in (spec.volumeGroup + volumes.ownNames).filter(isData) {

@@ -6,20 +6,18 @@ internal import Store
 enum VolumeWait {
     /// Begins all of them.
     static let prefix = "waiting for volume "
-    private static let notRestored = "it is not restored yet"
 
-    /// Whether the wait with this message does not end by itself.
-    static func needsPerson(_ text: String) -> Bool {
-        text.hasSuffix(notRestored) || text.cut(bytes: "'clusterctl ").after != nil
-    }
+    /// For replicas whose stack may get further services.
+    static let forStack = TaskNote(
+        "waiting for the other services of the stack, which may share its volumes", .awaitsStack)
 
     /// - Parameter objection: why the node does not take the task, if it is up.
     static func text(
         for slot: String, at records: [ClusterVolume], objection: String? = nil, _ snapshot: Snapshot
-    ) -> String {
+    ) -> TaskNote {
         let host = records[0].hostname
         if records.contains(where: { $0.awaitedBackup != nil }) {
-            return "\(prefix)\(names(records)): \(notRestored)"
+            return TaskNote("\(prefix)\(names(records)): it is not restored yet", .volumeNeedsPerson)
         }
         let begin = "\(prefix)\(names(records)) on node \(host)"
         let copied = records.compactMap { $0.volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) } }.first {
@@ -32,24 +30,28 @@ enum VolumeWait {
                 "use a backup with 'clusterctl backup restore \($0.volume.shortName)'"
             }
             ?? "give the data up with 'clusterctl volume release \(slot)'"
-        let advise = { (cause: String, remedy: String) in "\(begin): \(cause). \(remedy), or \(otherWay)" }
+        let advise = { (cause: String, remedy: String) in
+            TaskNote("\(begin): \(cause). \(remedy), or \(otherWay)", .volumeNeedsPerson)
+        }
         guard let node = snapshot.get(Node.self, records[0].nodeID), !node.status.hasLeft else {
             return advise("the node has left the cluster", "Join it again")
         }
         if node.isShuttingDown == true { return advise("its host was shut down", "Start it again") }
         if node.status.state == .down { return advise("the node is down", "Bring it back") }
-        if node.status.state != .ready { return "\(begin): the leader has not heard from the node yet" }
+        if node.status.state != .ready {
+            return TaskNote("\(begin): the leader has not heard from the node yet", .awaitsVolume)
+        }
         let missing = records.filter { $0.state == .missing }
         if !missing.isEmpty {
             return advise("the node no longer has \(names(missing))", "Restore it and restart clusterd there")
         }
         if !node.keepsBoundTasks { return advise("the node is drained", "Run 'clusterctl node activate \(host)'") }
-        guard let objection else { return "\(begin): another task there is still stopping" }
+        guard let objection else { return TaskNote("\(begin): another task there is still stopping", .awaitsVolume) }
         return advise(objection, "Change the service or the node so that it fits")
     }
 
     /// For a task that an operation holds.
-    static func text(for operation: VolumeOperation, _ snapshot: Snapshot) -> String {
+    static func text(for operation: VolumeOperation, _ snapshot: Snapshot) -> TaskNote {
         let target = snapshot.hostname(of: operation.targetID)
         let reason =
             switch operation.kind {
@@ -57,19 +59,21 @@ enum VolumeWait {
             case .promotion: "its copy on \(target) is being promoted"
             case .restore, .recovery: "it is being restored"
             }
-        return "\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)"
+        return TaskNote("\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)", .awaitsVolume)
     }
 
     /// For a slot that has several nodes to choose from.
-    static func text(for slot: String, among records: [ClusterVolume]) -> String {
+    static func text(for slot: String, among records: [ClusterVolume]) -> TaskNote {
         let byName = Dictionary(grouping: records, by: \.volume.shortName).sorted { $0.key < $1.key }
         let places = byName.map { "\($0.key) is on \(list($0.value.map(\.hostname)))" }.joined(separator: "; ")
-        return "\(prefix)\(names(records)): \(places). Choose a node with 'clusterctl volume bind \(slot) NODE'"
+        return TaskNote(
+            "\(prefix)\(names(records)): \(places). Choose a node with 'clusterctl volume bind \(slot) NODE'",
+            .volumeNeedsPerson)
     }
 
     /// For a task that shares a new volume with one that has no node yet.
-    static func text(for volume: String, firstUsedBy slot: String) -> String {
-        "\(prefix)\(volume), which \(slot) creates once it has a node"
+    static func text(for volume: String, firstUsedBy slot: String) -> TaskNote {
+        TaskNote("\(prefix)\(volume), which \(slot) creates once it has a node", .awaitsVolume)
     }
 
     /// `db.1 is waiting for ...` for the first tasks of a service that wait; nil if none does.
@@ -79,6 +83,13 @@ enum VolumeWait {
         }
         let lines = Set(waiting.map { "\($0.placeName(in: snapshot)) is \($0.volumeWait ?? "")" })
         return lines.isEmpty ? nil : Array(lines.sorted().prefix(shownWords))
+    }
+
+    /// Whether a task of the service waits for a volume until a person acts.
+    static func needsPerson(_ service: Service, _ snapshot: Snapshot) -> Bool {
+        snapshot.taskSet(ofService: service.id).contains {
+            $0.desiredState <= .running && $0.status.reason == .volumeNeedsPerson
+        }
     }
 
     static func names(_ records: [ClusterVolume]) -> String { list(records.map(\.volume.shortName)) }
@@ -93,5 +104,5 @@ enum VolumeWait {
 
 extension ClusterTask {
     /// Its message, if it waits for its data.
-    var volumeWait: String? { status.error.flatMap { $0.hasPrefix(VolumeWait.prefix) ? $0 : nil } }
+    var volumeWait: String? { status.reason?.isVolumeWait == true ? status.error : nil }
 }

@@ -13,7 +13,6 @@ struct RouteOverview {
 
     private static let nodeIsDown =
         "the node is down. If its proxy still runs, it follows no changes. Send no visitors there"
-    private static let nextAttempt = "The next attempt is at"
 
     let status: ProxyStatus
     let view: AccessView
@@ -28,15 +27,13 @@ struct RouteOverview {
         let entries = services.flatMap(\.routes) + (serviceIDs == nil ? dashboard : [])
         return RouteListing(
             routes: entries.map(summary).sorted { ($0.id, $0.service) < ($1.id, $1.service) },
-            warnings: alerts(about: services, entries).map(\.reason))
+            warnings: alerts(about: services, entries, withDownNodes: true).map(\.reason))
     }
 
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
     var findings: [Finding] {
         let services = services
-        return alerts(about: services, services.flatMap(\.routes) + dashboard).filter {
-            !$0.reason.hasSuffix(Self.nodeIsDown)
-        }.map {
+        return alerts(about: services, services.flatMap(\.routes) + dashboard, withDownNodes: false).map {
             Finding($0, for: .service)
         }
     }
@@ -47,9 +44,13 @@ struct RouteOverview {
 
     private var dashboard: [ProxyRoute] { view.isWhole ? plan.table.routes.values.filter(\.isDashboard) : [] }
 
-    private func alerts(about services: [RoutedService], _ entries: [ProxyRoute]) -> [Alert] {
+    private func alerts(about services: [RoutedService], _ entries: [ProxyRoute], withDownNodes: Bool) -> [Alert] {
         var alerts =
-            entries.isEmpty ? [] : proxyWarnings.map { Alert(.routeProblem, about: .cluster, key: $0, reason: $0) }
+            entries.isEmpty
+            ? []
+            : proxyWarnings(withDownNodes: withDownNodes).map {
+                Alert(.routeProblem, about: .cluster, key: $0, reason: $0)
+            }
         for routed in services {
             let (service, name) = (routed.service, routed.service.name ?? "")
             let object = Alert.Object("service", id: service.id, name: name, stack: service.spec.stack)
@@ -66,7 +67,7 @@ struct RouteOverview {
                 alerts.append(Alert(.routeProblem, about: object, key: route.serviceID, reason: reason))
             }
             guard let problem = route.certificate?.problem else { continue }
-            let key = problem.cut(bytes: Self.nextAttempt).after == nil ? problem : host
+            let key = route.certificate?.nextAttemptAt == nil ? problem : host
             certificates[key, default: (problem, object, [])].hosts.insert(host)
         }
         return alerts
@@ -143,24 +144,29 @@ struct RouteOverview {
         guard !host.isLocal else { return .init(issuer: "cluster", expiresAt: issued?.notAfter) }
         let issuer = (issued?.directory ?? settings.directoryURL).cut(bytes: "://").after?.cut(byte: "/").before ?? ""
         let isDue = RenewalPolicy.isDue(row?.issued, from: settings.directoryURL, at: now)
-        let problem =
-            isDue ? RenewalPolicy.obstacle(to: host, settings) ?? row?.failure.map { words(of: $0, host) } : nil
-        return .init(issuer: String(issuer), expiresAt: issued?.notAfter, problem: problem)
+        var certificate = RouteSummary.Certificate(issuer: String(issuer), expiresAt: issued?.notAfter)
+        guard isDue else { return certificate }
+        certificate.problem = RenewalPolicy.obstacle(to: host, settings)
+        if certificate.problem == nil, let failure = row?.failure {
+            let next = Timestamp(seconds: max(failure.retryAt, now).seconds)
+            certificate.problem = words(of: failure, host, next: next)
+            certificate.nextAttemptAt = next
+        }
+        return certificate
     }
 
-    private func words(of failure: SiteCertificate.Failure, _ host: RouteHost) -> String {
-        let next = Timestamp(seconds: max(failure.retryAt, now).seconds)
-        guard let wrong = failure.wrongAddresses else { return "\(failure.message). \(Self.nextAttempt) \(next)" }
+    private func words(of failure: SiteCertificate.Failure, _ host: RouteHost, next: Timestamp) -> String {
+        guard let wrong = failure.wrongAddresses else { return "\(failure.message). The next attempt is at \(next)" }
         let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter(view.shows).compactMap(
             \.status.address)
         return (wrong.isEmpty ? "\(host) has no address in DNS" : "\(host) points to \(Self.list(wrong))")
             + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes.sorted()))")
-            + ". The authority says: \(failure.message). \(Self.nextAttempt) \(next), or when the name is corrected"
+            + ". The authority says: \(failure.message). The next attempt is at \(next), or when the name is corrected"
     }
 
     // MARK: Proxies
 
-    private var proxyWarnings: [String] {
+    private func proxyWarnings(withDownNodes: Bool) -> [String] {
         var nodes: [String: [String]] = [:]
         func add(_ problem: String, _ id: String) {
             guard let node = snapshot.get(Node.self, id) else { return }
@@ -174,7 +180,7 @@ struct RouteOverview {
                     ? "HAProxy is not installed. Run 'apt install haproxy' there"
                     : "its version has none. Upgrade clusterd there", id)
         }
-        for id in plan.nodes.ids {
+        for id in plan.nodes.ids where withDownNodes || !isDown(id) {
             if let problem = isDown(id) ? Self.nodeIsDown : status.reports[id]?.problem { add(problem, id) }
         }
         let warnings = nodes.map { "the proxy on \(Self.list(Set($0.value).sorted())): \($0.key)" }.sorted()

@@ -57,10 +57,9 @@ struct CommitDeployment {
             as ComposeError
         {
             let stack = settings.stack.preview.map { "\($0.parent) --previews" } ?? settings.stack.id
-            let isMissing = ["has no value", "does not exist"].contains { error.message.hasSuffix($0) }
             throw Failure(
                 "\(error)",
-                hint: isMissing
+                hint: error.missing != nil
                     ? "What is not in git can be a variable: 'clusterctl stack env set \(stack) --secret NAME'. A secret takes it with 'environment: NAME'."
                     : nil)
         }

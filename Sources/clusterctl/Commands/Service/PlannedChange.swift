@@ -64,7 +64,7 @@ enum PlannedChange {
         case .create: return "+ \(step.task)  starts on \(node)"
         case .stop: return "- \(step.task)  stops on \(node)\(reason)"
         case .stay: return "  \(step.task)  stays on \(node)"
-        case .wait where step.reason?.hasPrefix("waiting for ") == true:
+        case .wait where step.namesWait:
             return "! \(step.task)  is \(step.reason ?? "")"
         case .wait: return "! \(step.task)  waits for a node\(reason)"
         case .replace where step.formerNode == step.node: return "~ \(step.task)  is replaced on \(node)\(reason)"

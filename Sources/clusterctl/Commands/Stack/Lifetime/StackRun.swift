@@ -83,7 +83,7 @@ enum StackRun: Command {
             }
             let started = try await task(of: id, reaching: .running, until: deadline, session)
             // The status of a program that has run comes from its container.
-            if started.status.state > .complete, started.status.error?.hasPrefix(bytes: "task: non-zero exit") != true {
+            if started.status.state > .complete, ![.exited, .outOfMemory].contains(started.status.reason) {
                 throw Failure(Terminal.harmless(started.trouble))
             }
         }

@@ -1,0 +1,15 @@
+/// Why a node is not ready, where managers act on that. Unknown values are kept and ignored.
+public struct NodeReason: RawRepresentable, Codable, Sendable, Hashable {
+    public let rawValue: String
+
+    public init(rawValue: String) { self.rawValue = rawValue }
+
+    /// It was admitted and has not registered yet.
+    public static let joined = NodeReason(rawValue: "joined")
+    /// It has not registered with the present leader yet.
+    public static let leaderChanged = NodeReason(rawValue: "leader-changed")
+    /// Its daemon has announced its stop, and its tasks keep running.
+    public static let daemonStopped = NodeReason(rawValue: "daemon-stopped")
+    /// It has left the cluster.
+    public static let left = NodeReason(rawValue: "left")
+}
