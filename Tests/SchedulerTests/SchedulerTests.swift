@@ -251,6 +251,21 @@ struct SchedulerTests {
         #expect(Scheduler.place(Self.tasks(1), on: [former]).map(\.nodeID) == ["a"])
     }
 
+    @Test func volumeWithASeedNeedsANodeThatFillsIt() {
+        var mount = Mount(type: .volume, source: "data", target: "/data")
+        mount.volumeOptions = Mount.VolumeOptions()
+        mount.volumeOptions?.seed = VolumeSeed()
+        var spec = TaskSpec(containerSpec: ContainerSpec(image: "db:1"))
+        spec.containerSpec?.mounts = [mount]
+        let task = PendingTask(
+            ClusterTask(id: "t", createdAt: .zero, spec: spec, serviceID: "s", serviceName: "s", slot: 1))
+        var node = Self.node("a")
+        node.traits.features = .current
+        #expect(Self.explanations(Scheduler.place([task], on: [node])).first?.contains("to be upgraded first") == true)
+        node.traits.dispatchLevel = DispatchLevel.current
+        #expect(Scheduler.place([task], on: [node]).map(\.nodeID) == ["a"])
+    }
+
     /// Others would mount the whole volume.
     @Test func partOfAVolumeGoesToNodesThatMountParts() throws {
         var mount = Mount(type: .volume, source: "data", target: "/data")

@@ -69,7 +69,7 @@ import Testing
         "extends: {file: /etc/passwd, service: a}", "build: /etc",
         "build: {context: ., dockerfile: /etc/passwd}", "build: 'https://git.example/a.git'",
         "build: {context: ., secrets: [s]}",
-        "secrets: [t]", "volumes: ['./data:/data']", "volumes: ['../../../../..:/host:ro']",
+        "secrets: [t]", "volumes: ['../data:/data']", "volumes: ['../../../../..:/host:ro']",
         "volumes: ['~/.ssh:/keys:ro']",
     ])
     func nothingOutsideOfTheRepositoryIsRead(setting: String) {

@@ -49,6 +49,7 @@ extension Story {
         Story("power-loss", seconds: 15, needs: "strace", "python3"),
         Story("engine-api", seconds: 15, needs: "docker", "python3"),
         Story("swarm-api", seconds: 25, needs: "docker", "dig"),
+        Story("project-data", seconds: 20),
         Story("published-ports", seconds: 20, needs: "docker", "python3", "tcpdump", "wg", "wireguard-go"),
         Story("pushes", seconds: 10, needs: "docker"),
         Story("recovery", seconds: 50),

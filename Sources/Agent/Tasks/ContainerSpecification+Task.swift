@@ -83,6 +83,7 @@ extension VolumeUse {
         labels = inherited.isEmpty ? nil : inherited
         team = task.team(mounting: mount)
         skipsImageContent = options?.noCopy
+        seed = options?.seed
         subpath = options?.subpath.flatMap { $0.isEmpty ? nil : $0 }
     }
 }

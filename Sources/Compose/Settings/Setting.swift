@@ -23,6 +23,8 @@ struct Setting: Sendable {
     var place: Place
     /// For the source of a bind mount: whether the file has a relative path.
     var wasRelative = false
+    /// Whether that path begins with `~`.
+    var wasInHome = false
 
     init(_ content: Content, change: Change? = nil, at place: Place) {
         self.content = content

@@ -51,6 +51,7 @@ extension SettingReader {
             if fields["type"]?.text == "bind", let source = fields["source"], let path = source.text {
                 fields["source"] = Setting(folders.resolve(path), at: source.place)
                 fields["source"]?.wasRelative = !path.hasPrefix(bytes: "/")
+                fields["source"]?.wasInHome = path == "~" || path.hasPrefix(bytes: "~/")
             }
         case .ports: fields["protocol"] = fields["protocol"] ?? Setting("tcp", at: entry.place)
         default: break

@@ -77,7 +77,7 @@ extension Stack {
         let routeFiles = [AccessPolicy.Kind.secret, .config].flatMap { kind in
             RouteLabels.files(kind, in: service.spec.labels?.filter { !$0.key.hasSuffix(".certificate") })
         }
-        let nodePath = container.mounts?.first { $0.type == .bind && !relativeSources.contains($0.source ?? "") }?
+        let nodePath = container.mounts?.first { $0.type == .bind && relativeSources[$0.source ?? ""] == nil }?
             .source
         let obstacle =
             service.spec.isOnHostNetwork

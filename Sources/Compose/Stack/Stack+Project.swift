@@ -24,8 +24,12 @@ extension Stack {
             var conversion = ServiceConversion(key, setting, in: settings, names: names)
             found.append(try conversion.service(&files))
             found += conversion.steps
-            relativeSources.formUnion(
-                (setting["volumes"]?.list ?? []).compactMap { $0["source"] }.filter(\.wasRelative).compactMap(\.text))
+            for source in (setting["volumes"]?.list ?? []).compactMap({ $0["source"] }) where source.wasRelative {
+                guard let path = source.text else { continue }
+                let home = Folders(project: project.folder, home: sources.variable("HOME")).resolve("~")
+                relativeSources[path] = ProjectPath(
+                    path, from: source.wasInHome ? home : project.folder, isHome: source.wasInHome)
+            }
             usedNetworks.formUnion(conversion.networks)
             notices += conversion.notices
         }

@@ -30,8 +30,8 @@ public struct Stack: Codable, Sendable {
     public var services: [StackService] = []
     /// Notices for users, such as settings that a cluster does not support.
     public internal(set) var notices: [Notice] = []
-    /// The absolute paths of the bind mounts that the files name by relative ones.
-    public internal(set) var relativeSources: Set<String> = []
+    /// The bind mounts that the files name by relative paths, by their absolute ones.
+    public internal(set) var relativeSources: [String: ProjectPath] = [:]
     /// Whether a release that fails is rolled back as a whole.
     public var rollsBack = false
     /// By kind and name: `network shop_back`.

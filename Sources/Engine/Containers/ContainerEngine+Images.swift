@@ -16,33 +16,58 @@ extension ContainerEngine {
         }
     }
 
-    /// The specification with the places on this host of the images that it mounts.
+    /// The specification with the places on this host of the images that it mounts, or fills volumes with.
     func findingMountedImages(of specification: ContainerSpecification) async throws -> ContainerSpecification {
         var result = specification
         for (place, mount) in specification.mounts.enumerated() {
-            guard let subpath = mount.image?.subpath, let name = mount.source else { continue }
-            let image = try await images.image(named: name)
-            let layers = try await images.mountableLayers(of: image)
-            guard layers.links.count == 1, Mount.ImageOptions(subpath: subpath).isValid else {
-                throw EngineError(
-                    .unsupported, "only a file or folder at the top of an image with one layer can be mounted")
+            if let subpath = mount.image?.subpath, let name = mount.source {
+                result.mounts[place].image = try await find(subpath, inImage: name)
+            } else if let seed = mount.volume?.seed, let name = seed.image {
+                result.mounts[place].volume?.seedLayer = try await find(seed.file, inImage: name)
             }
-            let path = "\(layers.base)/\(layers.links[0])/\(subpath)"
-            // The runtime would follow a link on the host. Layers never change, so this stays true.
-            var status = stat()
-            guard lstat(path, &status) == 0, [S_IFDIR, S_IFREG].contains(status.st_mode & S_IFMT) else {
-                throw EngineError(.invalid, "the image \(name) has no file or folder \(subpath.prefix(200))")
-            }
-            result.mounts[place].image?.id = image.id.description
-            result.mounts[place].image?.path = path
         }
         return result
+    }
+
+    /// - Parameter subpath: nil for the whole layer.
+    private func find(_ subpath: String?, inImage name: String) async throws -> ImageUse {
+        let image = try await images.image(named: name)
+        let layers = try await images.mountableLayers(of: image)
+        guard layers.links.count == 1, subpath.map({ Mount.ImageOptions(subpath: $0).isValid }) != false else {
+            throw EngineError(
+                .unsupported, "only a file or folder at the top of an image with one layer can be mounted")
+        }
+        var use = ImageUse(subpath: subpath ?? ".")
+        let path = "\(layers.base)/\(layers.links[0])/\(use.subpath)"
+        // The runtime would follow a link on the host. Layers never change, so this stays true.
+        var status = stat()
+        guard lstat(path, &status) == 0, [S_IFDIR, S_IFREG].contains(status.st_mode & S_IFMT) else {
+            throw EngineError(.invalid, "the image \(name) has no file or folder \(use.subpath.prefix(200))")
+        }
+        use.id = image.id.description
+        use.path = path
+        return use
+    }
+
+    /// Gives the files of seeded volumes to the user of a container that may write to them. Its root directory must be mounted.
+    func handOverSeededVolumes(of record: ContainerRecord) async throws {
+        let specification = record.specification
+        let mounts = specification.mounts.filter { $0.volume?.seed != nil && !$0.isReadOnly }
+        guard !mounts.isEmpty else { return }
+        let image = try await images.image(named: record.image.description)
+        let name = specification.user ?? image.configuration.execution?.user ?? ""
+        let root = paths(record.id).root
+        try await runOnThread(named: "volume-owner") {
+            let user = try UserResolver(in: try RootDirectory(path: root)).resolve(name)
+            for mount in mounts { try SeededVolume(mount.volume)?.handOver(to: user.uid, group: user.gid) }
+        }
     }
 }
 
 extension ContainerRecord {
     /// Its own image and those that it mounts.
     public var usedImages: [ContentDigest] {
-        [image] + specification.mounts.compactMap { $0.image?.id.flatMap { ContentDigest($0) } }
+        [image]
+            + specification.mounts.compactMap { ($0.image ?? $0.volume?.seedLayer)?.id.flatMap { ContentDigest($0) } }
     }
 }

@@ -37,6 +37,7 @@ extension ContainerEngine {
             }
             if record.startedAt == nil {
                 try await containerVolumes.fill(for: try self.record(id).specification, areMounted: true)
+                try await handOverSeededVolumes(of: try self.record(id))
             }
             return try await spawn(id, contents)
         } catch {

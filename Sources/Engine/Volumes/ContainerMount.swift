@@ -92,6 +92,10 @@ public struct VolumeUse: Codable, Sendable, Equatable {
     public var skipsImageContent: Bool?
     /// A directory or file in the volume that is mounted instead of the whole.
     public var subpath: String?
+    /// What a new volume begins with.
+    public var seed: VolumeSeed?
+    /// The layer of the seed's image, known once the container is created.
+    public var seedLayer: ImageUse?
     /// Made for this container, and removed with it on request.
     public var isAnonymous: Bool?
     /// Where the volume is on the host: known once the container has been started or the volume is a plain folder.

@@ -182,6 +182,7 @@ package final class ContainerVolumes: Sendable {
     func mountForRun(of container: ContainerSpecification, cgroup: String) async throws -> [ContainerMount] {
         let run = VolumeRun(container: container, cgroup: cgroup)
         let mounts = try await mount(container.mounts, for: Holder(container: container.id), run: run)
+        try await seed(mounts)
         let paths = paths(container)
         let parts = mounts.enumerated().compactMap { place, mount in
             mount.volume?.subpath.map { (paths.part(place), VolumePart(volume: mount.volume?.path ?? "", path: $0)) }
@@ -192,6 +193,17 @@ package final class ContainerVolumes: Sendable {
             for (target, part) in parts { try part.mount(at: target) }
         }
         return mounts
+    }
+
+    /// Gives mounted volumes their first content. This waits for the start, because the task before may write to a single file until then.
+    private func seed(_ mounts: [ContainerMount]) async throws {
+        for mount in mounts {
+            guard let name = mount.volumeName, let volume = SeededVolume(mount.volume) else { continue }
+            await store.locks.enter(name)
+            defer { store.locks.leave(name) }
+            let folder = store.isPlain(name) ? store.local.folder(name) : nil
+            try await runOnThread(named: "volume-seed") { try volume.fill(in: folder) }
+        }
     }
 
     /// Unmounts parts of volumes (`volume-subpath`) and mapped volumes from the host. They are needed there

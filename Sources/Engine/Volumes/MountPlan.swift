@@ -58,6 +58,7 @@ struct MountPlan {
             result.origin = .otherContainer
             result.isReadOnly = mount.isReadOnly || isReadOnly
             result.volume?.skipsImageContent = true
+            result.volume?.seed = nil
             return result
         }
     }

@@ -273,6 +273,7 @@ struct ServiceRoutes: Sendable {
                 "CSI"
             ),
             (!spec.taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
+            (spec.taskTemplate.hasSeeds, CommandLevel.folders, "volumes for relative paths"),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

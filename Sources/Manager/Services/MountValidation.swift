@@ -41,6 +41,9 @@ enum MountValidation {
                 }
                 guard VolumeSubpath(subpath) != nil else { throw wrong(VolumeSubpath.rule) }
             }
+            guard mount.volumeOptions?.seed?.isValid(subpath: mount.volumeOptions?.subpath) != false else {
+                throw wrong("a Seed with a File needs an Image, and both File and Subpath must be one name")
+            }
         case .cluster:
             guard let source = mount.source, !source.isEmpty else {
                 throw wrong("field Source must be the name of a cluster volume")

@@ -178,6 +178,8 @@ public struct Mount: Codable, Sendable, Equatable {
         public var driverConfig: Driver?
         /// A directory or file in the volume that is mounted instead of the whole.
         public var subpath: String?
+        /// An extra field.
+        public var seed: VolumeSeed?
 
         public init() {}
 
@@ -185,6 +187,7 @@ public struct Mount: Codable, Sendable, Equatable {
             case noCopy = "NoCopy"
             case labels = "Labels"
             case driverConfig = "DriverConfig"
+            case seed = "Seed"
             case subpath = "Subpath"
         }
     }

@@ -21,9 +21,9 @@ extension TaskSpec {
         containerSpec?.mounts?.contains { $0.volumeOptions?.subpath?.isEmpty == false } ?? false
     }
 
-    /// The images whose files it mounts. Earlier versions would refuse it.
+    /// The images whose files it mounts, or fills volumes with. Earlier versions would refuse it.
     public var mountedImages: [String] {
-        containerSpec?.mounts?.filter { $0.type == .image }.compactMap(\.source) ?? []
+        containerSpec?.mounts?.compactMap { $0.type == .image ? $0.source : $0.volumeOptions?.seed?.image } ?? []
     }
 
     /// Whether its container has no network. Earlier versions would let it reach the outside.

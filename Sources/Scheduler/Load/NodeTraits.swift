@@ -15,6 +15,7 @@ public struct NodeTraits: Sendable, Equatable {
     public var isOfFirstRelease: Bool
     /// Features of its agent.
     public var features: DispatchFeatures = []
+    public var dispatchLevel = 0
     /// Whether it can encrypt what containers send to other nodes.
     public var encrypts = false
     public var isolation = NodeIsolation.ofEarlierVersion
@@ -46,6 +47,7 @@ public struct NodeTraits: Sendable, Equatable {
         unavailability = node.unavailability
         takesBoundTasks = node.status.state == .ready && node.keepsBoundTasks
         features = node.features ?? []
+        dispatchLevel = node.dispatchLevel ?? 0
         encrypts = node.description.tunnelEnd != nil
         if let reported = node.description.isolation { isolation = reported }
     }

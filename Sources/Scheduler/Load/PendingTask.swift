@@ -16,6 +16,8 @@ public struct PendingTask: Sendable, Equatable {
     public var companions: Companions
     /// Features that the node's agent must have.
     public var features: DispatchFeatures = []
+    /// The lowest `DispatchLevel` of its node.
+    public var dispatchLevel = 0
     /// Whether it is on an encrypted network.
     public var isEncrypted = false
     /// The isolation of its container, and of the other members of its group.
@@ -53,6 +55,7 @@ public struct PendingTask: Sendable, Equatable {
             features.formUnion([.volumeOrders, .btrfs])
         }
         if !task.spec.mountedImages.isEmpty { features.insert(.imageMounts) }
+        dispatchLevel = task.spec.dispatchLevel
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
         if task.spec.requestsDevices { features.insert(.devices) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
@@ -64,5 +67,6 @@ public struct PendingTask: Sendable, Equatable {
             && placement == other.placement && image == other.image
             && isBeyondFirstRelease == other.isBeyondFirstRelease && companions == other.companions
             && features == other.features && isEncrypted == other.isEncrypted && isolations == other.isolations
+            && dispatchLevel == other.dispatchLevel
     }
 }

@@ -20,6 +20,7 @@ struct NodeColumns {
         let platforms: [NodeDescription.Platform]
         let isBeyondFirstRelease: Bool
         let features: DispatchFeatures
+        let dispatchLevel: Int
         let isEncrypted: Bool
         let isolations: [IsolationDemand]
         let isBoundToData: Bool
@@ -29,6 +30,7 @@ struct NodeColumns {
             platforms = task.placement?.platforms ?? []
             isBeyondFirstRelease = task.isBeyondFirstRelease
             features = task.features
+            dispatchLevel = task.dispatchLevel
             isEncrypted = task.isEncrypted
             isolations = task.isolations
             isBoundToData = task.isBoundToData
@@ -41,7 +43,7 @@ struct NodeColumns {
 
         /// Whether the version there would leave out something that the task needs.
         func isBeyond(_ node: NodeTraits) -> Bool {
-            isBeyondFirstRelease && node.isOfFirstRelease
+            isBeyondFirstRelease && node.isOfFirstRelease || node.dispatchLevel < dispatchLevel
                 || !features.subtracting([.ipv6, .btrfs, .policies]).isSubset(of: node.features)
         }
 

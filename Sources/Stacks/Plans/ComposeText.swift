@@ -46,7 +46,7 @@ package struct ComposeText: Codable, Sendable {
             throw ComposeError("the file has no services, or only those of profiles that are off", at: nil)
         }
         let stack = try Stack(name, of: project, from: sources)
-        for service in stack.services { try Self.checkMounts(of: service, in: stack) }
+        for service in stack.services { try checkMounts(of: service, in: stack) }
         return stack
     }
 
@@ -58,12 +58,15 @@ package struct ComposeText: Codable, Sendable {
         return Array(text.utf8)
     }
 
-    private static func checkMounts(of service: StackService, in stack: Stack) throws(ComposeError) {
-        for mount in service.spec.taskTemplate.containerSpec?.mounts ?? []
-        where mount.type == .bind && stack.relativeSources.contains(mount.source ?? "") {
+    /// A text sends no files to the nodes. So a relative path must be a place for data, which begins empty.
+    private func checkMounts(of service: StackService, in stack: Stack) throws(ComposeError) {
+        for mount in service.spec.taskTemplate.containerSpec?.mounts ?? [] where mount.type == .bind {
+            guard let source = mount.source, stack.relativeSources[source] != nil else { continue }
+            let hasFiles = (files ?? [:]).keys.contains { "\(Self.folder)/\($0)/".hasPrefix(bytes: source + "/") }
+            guard hasFiles || !stack.writes(to: source) else { continue }
             throw ComposeError(
-                "service \(service.key): the mount at \(mount.target) has a relative path, and this text has no folder. Use a "
-                    + "config or a named volume, or deploy with 'clusterctl stack deploy'",
+                "service \(service.key): the mount at \(mount.target) needs the files of a relative path, which a text cannot send. "
+                    + "Use a config, or deploy with 'clusterctl stack deploy'",
                 at: service.place(of: .mount(mount.target)))
         }
     }

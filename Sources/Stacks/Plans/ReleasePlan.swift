@@ -24,14 +24,15 @@ package struct ReleasePlan: Codable, Sendable {
         }
         var spec: ReleaseSpec
         do {
-            spec = ReleaseSpec(try await text.load(as: name), prunes: text.prunes ?? false)
+            spec = ReleaseSpec(
+                try await placeData(of: try await text.load(as: name), engine), prunes: text.prunes ?? false)
         } catch let error as ComposeError {
             let advice =
                 ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
             errors = [PlanMessage(error.message + (error.missing == .file ? advice : ""), at: error.place)]
             return
         }
-        warnings = spec.stack.notices.map { PlanMessage(placed: $0.description) }
+        warnings += spec.stack.notices.map { PlanMessage(placed: $0.description) }
         dropBuilds(from: &spec.stack)
         try checkRights(spec)
         guard let changes = try await plan(spec, engine, changes: { try StackChanges(spec.stack, from: $0) }) else {
@@ -45,6 +46,27 @@ package struct ReleasePlan: Codable, Sendable {
     /// Plans a rollback.
     package init(ofRollback spec: ReleaseSpec, _ engine: EngineClient) async throws {
         _ = try await plan(spec, engine) { try spec.changes(from: $0) }
+    }
+
+    /// Gives the relative paths of a text their volumes. A text has no files to fill them with.
+    private mutating func placeData(of stack: Stack, _ engine: EngineClient) async throws -> Stack {
+        guard !stack.relativeSources.isEmpty else { return stack }
+        let places: ProjectPlaces
+        do {
+            let present = try await engine.services(inStack: stack.name)
+            places = try await ProjectPlaces.load(of: stack, present: present, isOnNode: false, engine) { _ in .missing
+            }
+        } catch let error as EngineError {
+            throw HTTPError(HTTPStatus(error.status), error.message, reason: error.reason)
+        }
+        for volume in places.volumes where volume.presentSeed?.image == nil && (volume.isFile || !volume.exists) {
+            guard !volume.isFile else {
+                throw ComposeError(
+                    "a text cannot send the file \(volume.path). Deploy with 'clusterctl stack deploy'", at: nil)
+            }
+            warnings.append(PlanMessage("\(volume.path) becomes the volume \(volume.name), which begins empty"))
+        }
+        return try places.placedStack()
     }
 
     /// A text has no build context, so its services use the images that exist.

@@ -42,15 +42,14 @@ package struct PushedProject {
     /// Checks the paths that are not read through `ProjectSources`: those of mounts and builds.
     private static func check(_ service: StackService, in stack: Stack, _ checkout: Checkout) throws(ComposeError) {
         for mount in service.spec.taskTemplate.containerSpec?.mounts ?? [] where mount.type == .bind {
-            guard let source = mount.source, stack.relativeSources.contains(source),
-                mount.readOnly != true || !checkout.contains(source)
-            else { continue }
-            let problem =
-                mount.readOnly == true
-                ? "\(source.after(bytes: checkout.root + "/") ?? "its source") is not in the repository"
-                : "files of the repository must be read-only (:ro). Use a named volume for data"
+            guard let source = mount.source, stack.relativeSources[source] != nil, !checkout.contains(source) else {
+                continue
+            }
+            let inside = source.after(bytes: checkout.root + "/")
+            // Data is usually not in git. Its volume begins empty.
+            if inside != nil, !Files.exists(source), stack.writes(to: source) { continue }
             throw ComposeError(
-                "service \(service.key): the mount at \(mount.target): \(problem)",
+                "service \(service.key): the mount at \(mount.target): \(inside ?? "its source") is not in the repository",
                 at: service.place(of: .mount(mount.target)))
         }
         guard let build = service.build else { return }

@@ -76,7 +76,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ("imagee: x", 5, "imagee"), ("ports: [a: b: c]", 5, ""), ("volumes: [./data:/data]", 5, "relative path"),
+        ("imagee: x", 5, "imagee"), ("ports: [a: b: c]", 5, ""), ("volumes: ['./data:/data:ro']", 5, "relative path"),
+        ("volumes: [./app.toml:/app.toml]", 5, "./app.toml does not exist"),
         ("secrets: [word]\nsecrets:\n  word: {external: true}", 7, "word"),
     ])
     func mistakeIsReportedWithItsLine(more: String, line: Int, words: String) async throws {
@@ -84,6 +85,15 @@ import Testing
         let error = try #require(plan.errors.first)
         #expect(error.file == "compose.yaml" && error.line == line && error.message.contains(words), "\(error)")
         #expect(plan.release == nil)
+    }
+
+    @Test func relativeFolderBecomesAnEmptyVolume() async throws {
+        let text = ComposeText(compose: Self.file("volumes: [./data:/data]"))
+        #expect(try await plan(text).warnings.contains { $0.message.contains("./data becomes the volume shop_data-") })
+        try await deploy(text)
+        let mount = test.cluster.snapshot.all(Service.self).first?.spec.taskTemplate.containerSpec?.mounts?.first
+        #expect(mount?.type == .volume && mount?.volumeOptions?.seed == VolumeSeed())
+        #expect(try await plan(text).changes == [])
     }
 
     @Test func buildIsSkippedWithAWarning() async throws {

@@ -77,6 +77,7 @@ struct ServiceGroups: Sendable {
         task.features.insert(.groups)
         for member in (before(task.serviceID) + beside(task.serviceID)).compactMap({ snapshot.get(Service.self, $0) }) {
             task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
+            task.dispatchLevel = max(task.dispatchLevel, member.spec.taskTemplate.dispatchLevel)
             let demand = member.spec.effectiveTaskSpec.isolationDemand
             if !demand.isEmpty { task.isolations.append(demand) }
         }
