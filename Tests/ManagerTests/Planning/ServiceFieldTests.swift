@@ -29,7 +29,7 @@ import Testing
              "TmpfsOptions": {"SizeBytes": 1048576, "Mode": 448}, "ImageOptions": {"Subpath": "i"},
              "BindOptions": {"Propagation": "rslave", "NonRecursive": true, "CreateMountpoint": true,
                              "ReadOnlyNonRecursive": true, "ReadOnlyForceRecursive": true},
-             "VolumeOptions": {"NoCopy": true, "Labels": {"a": "1"}, "Subpath": "s",
+             "VolumeOptions": {"NoCopy": true, "Labels": {"a": "1"}, "Subpath": "s", "Seed": {"Image": "i:1", "File": "f"},
                                "DriverConfig": {"Name": "d", "Options": {"b": "2"}}}}
             """)
         container.mounts = [mount, mount]
