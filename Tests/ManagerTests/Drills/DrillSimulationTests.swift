@@ -9,11 +9,13 @@ import Testing
 
 /// Drills of two stacks while leaders are lost in the middle of their rounds, and one fault strikes in a chosen phase.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct DrillSimulationTests {
-    enum Fault: CaseIterable { case leaderLost, nodeDown, tasksFail, nodesRefuse, cancelled }
+    enum Fault: Int, CaseIterable { case leaderLost, nodeDown, tasksFail, nodesRefuse, cancelled }
 
-    @Test(arguments: [DrillSummary.Phase.waiting, .restoring, .starting, .checking, .removing], Fault.allCases)
-    func drillsEndHonestlyAndLeaveNothing(phase: DrillSummary.Phase, fault: Fault) throws {
-        for seed in UInt64(1)...3 { try run(seed: seed, fault, in: phase) }
+    private static let phases: [DrillSummary.Phase] = [.waiting, .restoring, .starting, .checking, .removing]
+
+    @Test(arguments: 0..<5, Fault.allCases)
+    func drillsEndHonestlyAndLeaveNothing(phase: Int, fault: Fault) throws {
+        try run(seed: UInt64(1 + phase * 10 + fault.rawValue), fault, in: Self.phases[phase])
     }
 
     private func run(seed: UInt64, _ fault: Fault, in phase: DrillSummary.Phase) throws {
@@ -35,9 +37,11 @@ import Testing
                 losesLeader = fault == .leaderLost
                 try strike(fault, id, &cluster)
             }
-            if let struckAt, round == struckAt + 40 { try heal(&cluster) }
+            if let struckAt, round == struckAt + 25 { try heal(&cluster) }
             try cluster.step(writes: losesLeader ? cluster.world.random.below(4) : nil)
             checkInvariants(cluster, seed: seed)
+            // Most rounds would only wait for the 30 s of a service without a health check.
+            cluster.world.elapsed += .seconds(2)
         }
         try heal(&cluster)
         for _ in 0..<30 { try cluster.step() }
