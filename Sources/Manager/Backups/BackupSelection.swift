@@ -127,12 +127,15 @@ struct BackupSelection {
             && (record.volume.containers ?? []).isEmpty
     }
 
-    /// The images that no other registry has: those of the cluster's registry, and those of services that were built or loaded here.
+    /// The images that no other registry has: those of the cluster's registry, those of services that were built or loaded here, and the
+    /// files of projects.
     func images(lookUp: (_ name: String, _ digests: Set<String>) async -> ImageLookup) async -> [BackupImage] {
         let specs =
             snapshot.all(Service.self).flatMap { [$0.spec, $0.previousSpec].compactMap(\.self) }
             + snapshot.all(ServiceVersion.self).map(\.spec)
-        let pinned = specs.compactMap { $0.taskTemplate.containerSpec?.image }.map { PinnedImage($0) }
+        let pinned =
+            (specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages))
+            .map { PinnedImage($0) }
         var images = Set(
             snapshot.all(RepositoryManifest.self).map {
                 BackupImage(name: $0.repository, digest: $0.digest, isNamed: false)
