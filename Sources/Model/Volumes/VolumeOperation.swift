@@ -58,6 +58,8 @@ public struct VolumeOperation: ClusterObject {
     public var bandwidth = VolumeSettings.defaultBandwidth
     /// The images that the target fetches before the tasks stop.
     public var images: [String] = []
+    /// For a move: the paths of the node that the tasks mount and that do not move. The target must have them.
+    public var neededPaths: [String]?
     /// For a move that no user has named: the bytes of a folder beyond which it fails.
     public var folderLimit: Int64?
     public var phase = Phase.waiting

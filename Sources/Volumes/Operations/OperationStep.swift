@@ -53,6 +53,12 @@ struct OperationStep: Sendable {
 
     private func copyWhileTasksRun() async throws {
         for volume in operation.volumes { try refuseOther(named: volume.name) }
+        let needed = operation.neededPaths ?? []
+        if let path = try await runOnThread(named: "volume", { needed.first { !Files.exists($0) } }) {
+            throw EngineError(
+                .invalid,
+                "it lacks \(path), which the tasks mount. Copy it there, or deploy a project's files with --files send")
+        }
         for image in operation.images { try await fetchImage(image) }
         for _ in 0..<Limits.passes {
             let begin = parts.loop.time.monotonic

@@ -77,6 +77,7 @@ struct OperationRules {
             throw Refusal(.invalid, "the bandwidth must be 64K or more")
         }
         move.images = Set(group.tasks.compactMap(\.spec.containerSpec?.image)).sorted()
+        move.neededPaths = group.otherPaths.isEmpty ? nil : group.otherPaths
         return move
     }
 

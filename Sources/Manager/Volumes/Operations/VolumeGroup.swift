@@ -52,6 +52,18 @@ struct VolumeGroup {
         return all.filter { own.contains($0.id) || own.contains($0.mainTask?.id ?? "") }
     }
 
+    /// The sources of the tasks' bind mounts that are not in the group's folders, and that no node creates. Sorted.
+    var otherPaths: [String] {
+        var paths = Set<String>()
+        for mount in tasks.flatMap({ $0.spec.containerSpec?.mounts ?? [] }) where mount.type == .bind {
+            guard let source = mount.source, mount.bindOptions?.createMountpoint != true, !mount.uses("{{") else {
+                continue
+            }
+            if FolderPath.root(of: FolderPath.normalized(source), among: names) == nil { paths.insert(source) }
+        }
+        return paths.sorted()
+    }
+
     /// Why the tasks cannot be stopped for an operation; nil if they can.
     var obstacle: String? {
         if let record = records.first(where: { $0.state != .present }) {
