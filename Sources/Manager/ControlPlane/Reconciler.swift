@@ -11,6 +11,7 @@ struct Reconciler {
     private var rebalancer = Rebalancer()
     private var loads = LoadBook()
     private var stops = StopTimes()
+    private var lastFolderMode: FolderSurvey.Mode?
 
     /// The writes that bring the services in scope nearer to what they should be.
     ///
@@ -18,6 +19,7 @@ struct Reconciler {
     ///   - triesAll: whether waiting tasks of all services are tried again, because something may have become free. Else those of
     ///     other services are left alone: what did not fit before does not fit now.
     ///   - storesVolumes: whether all managers know `CommandLevel.volumes`.
+    ///   - folders: `ignored` unless all managers know `CommandLevel.folders`.
     ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
     mutating func plan(
         _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
@@ -28,6 +30,9 @@ struct Reconciler {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
         draft.storesVolumes = storesVolumes
         draft.folders = storesVolumes ? folders : .ignored
+        // The upgrade of the last manager binds the folders of all tasks that run.
+        let scope = lastFolderMode == .ignored && draft.folders != .ignored ? .all : scope
+        lastFolderMode = draft.folders
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))

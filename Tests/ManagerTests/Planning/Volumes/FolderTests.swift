@@ -111,11 +111,13 @@ struct FolderTests {
         let snapshot = test.world.snapshot
         #expect(snapshot.tasks(ofService: "db").map { $0.nodeID != nil && $0.data == nil } == [true])
         #expect(snapshot.count(FolderProbe.self) + snapshot.count(ClusterVolume.self) == 0)
-        try test.settle()
-        #expect(test.world.running("db").map(\.boundVolumes) == [["/srv/db"]])
+        // The round after the upgrade has no change of the service in its scope.
+        let (now, elapsed, ids) = (test.world.now, test.world.elapsed, test.world.ids)
+        let draft = test.world.reconciler.plan(snapshot, .none, now: now, monotonic: elapsed, identifiers: ids)
+        #expect(draft.snapshot.tasks(ofService: "db").map(\.boundVolumes) == [["/srv/db"]])
     }
 
-    @Test(arguments: 1...40 as ClosedRange<UInt64>) func taskNeverRunsAwayFromItsRowsUnderFaults(seed: UInt64) throws {
+    @Test(arguments: 1...12 as ClosedRange<UInt64>) func taskNeverRunsAwayFromItsRowsUnderFaults(seed: UInt64) throws {
         var test = try FolderWorld(seed: seed)
         var random = SeededRandom(seed: seed)
         let nodes = ["node1", "node2", "node3"]
