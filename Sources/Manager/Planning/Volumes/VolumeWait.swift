@@ -24,8 +24,15 @@ enum VolumeWait {
             copies in
             !snapshot.isServed(copies) && copies.standbys.contains { $0.state == .complete }
         }
+        // The managers may have been restored from a backup that is older than a move.
+        let elsewhere = records.flatMap { snapshot.volumes(named: $0.volume.name) }.first {
+            $0.nodeID != records[0].nodeID && snapshot.bindingAdvice(for: $0) != nil
+        }
+        let binding = elsewhere.map {
+            "use the data on \($0.hostname) with 'clusterctl volume bind \(slot) \($0.hostname)'"
+        }
         let otherWay =
-            copied.map { "use a standby copy with 'clusterctl volume promote \($0.volume.name)'" }
+            binding ?? copied.map { "use a standby copy with 'clusterctl volume promote \($0.volume.name)'" }
             ?? records.first { !snapshot.backups(of: $0).isEmpty }.map {
                 "use a backup with 'clusterctl backup restore \($0.volume.shortName)'"
             }
