@@ -29,7 +29,11 @@ extension ContainerSpecification {
             var mount = ContainerMount(expanded, use: VolumeUse(written, of: task))
             if task.data?.createdMounts?.contains(written.target) == true { mount.createsSource = true }
             mount.copiedFrom = task.data?.copies?[written.target]
-            if mount.copiedFrom != nil { mount.volume?.skipsImageContent = true }
+            // The copy needs an empty volume.
+            if mount.copiedFrom != nil {
+                mount.volume?.skipsImageContent = true
+                mount.volume?.seed?.image = nil
+            }
             return mount
         }
         imageVolumeUse = VolumeUse(nil, of: task)

@@ -151,7 +151,7 @@ declare namespace Api {
   }
   interface DataPlace {
     Service: string; Path: string; Kind: string; Source?: string; Node?: string; Size?: number; Copies: string[];
-    LastBackup?: string; NotSaved?: string; LastDrill?: string; DrillPassed?: boolean;
+    LastBackup?: string; NotSaved?: string; LastDrill?: string; DrillResult?: string;
   }
   interface VolumeOperation {
     ID: string; Kind: string; Volumes: string[]; Slots: string[]; Source: string; Target: string;

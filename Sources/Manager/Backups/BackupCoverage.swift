@@ -39,7 +39,7 @@ enum BackupCoverage: Equatable {
 
 extension BackupSelection {
     /// A folder with more bytes than this at its first backup waits for a label.
-    static let folderSizeLimit: Int64 = 20_000_000_000
+    static let folderSizeLimit = FolderPath.largeSize
 
     /// Says whether backups save a volume or a folder, and why not.
     func coverage(of record: ClusterVolume) -> BackupCoverage {
@@ -52,7 +52,7 @@ extension BackupSelection {
         guard includes(record) else { return .excluded }
         if record.awaitedBackup != nil { return .leftOut(.notRestored) }
         guard record.volume.isFolder else { return .saved }
-        if snapshot.read(Node.self, record.nodeID, \.savesFolders) == false { return .leftOut(.earlierVersion) }
+        if snapshot.read(Node.self, record.nodeID, \.reportsFolders) == false { return .leftOut(.earlierVersion) }
         guard record.volume.size ?? 0 > Self.folderSizeLimit, hasSizeLimit(record) else { return .saved }
         // The slot of a removed service stays bound, but no service is left that could get the label.
         return services.uses(of: record).isEmpty ? .noData : .leftOut(.largeFolder)
@@ -93,7 +93,7 @@ extension BackupSelection {
             guard record.volume.isFolder else { return record.volume.mounting != nil }
             return record.volume.mounting == nil && record.awaitedBackup == nil
                 && (record.volume.size ?? 0 > folderSizeLimit
-                    || snapshot.read(Node.self, record.nodeID, \.savesFolders) == false)
+                    || snapshot.read(Node.self, record.nodeID, \.reportsFolders) == false)
         }
         guard !candidates.isEmpty || snapshot.count(CSIVolume.self) > 0 else { return [] }
         return BackupSelection(snapshot).messages(for: candidates)
@@ -134,8 +134,4 @@ extension BackupSelection {
         case .earlierVersion, .notRestored: fact
         }
     }
-}
-
-extension Node {
-    var savesFolders: Bool { reaches(dispatchLevel: DispatchLevel.folders) }
 }

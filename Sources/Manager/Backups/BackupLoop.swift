@@ -201,7 +201,7 @@ public actor BackupLoop {
             let group = selection.remaining(of: planned)
             guard !group.isEmpty else { return }
             guard let node = store.snapshot.get(Node.self, nodeID), store.snapshot.isUp(nodeID) else { throw down }
-            guard node.takesVolumeOrders, node.savesFolders || !group.contains(where: \.volume.isFolder) else {
+            guard node.takesVolumeOrders, node.reportsFolders || !group.contains(where: \.volume.isFolder) else {
                 throw Refusal(.invalid, "the node runs an earlier version of clusterd")
             }
             let request = try selection.request(

@@ -9,10 +9,12 @@ struct MountingServices {
         let service: Service
         /// Empty for an anonymous volume, and for one that only a former version or a sidecar of the service mounts.
         var mounts: [Mount] = []
+        /// Its mounts of paths inside a folder.
+        var parts: [Mount] = []
         /// Whether it is an anonymous volume of the service.
         var isOwner = false
 
-        var writes: Bool { isOwner || mounts.contains { $0.readOnly != true } }
+        var writes: Bool { isOwner || (mounts + parts).contains { $0.readOnly != true } }
 
         /// The paths in `BackupLabel.exclude`.
         var excludedPaths: [String] {
@@ -21,6 +23,8 @@ struct MountingServices {
 
         /// Whether the service's labels say that the volume is backed up; nil if they say nothing.
         var backupChoice: Bool? {
+            // A service that mounts only a part of a folder cannot exclude the rest.
+            if mounts.isEmpty, !parts.isEmpty, flag(BackupLabel.include) == false { return nil }
             // The label is split at commas, so a path that has one is compared in its pieces.
             let listed = "," + excludedPaths.map(normalized).joined(separator: ",") + ","
             let isListed = mounts.contains { mount in
@@ -69,6 +73,10 @@ struct MountingServices {
             var use = uses[service.id] ?? Use(service: service)
             let known = use.mounts
             use.mounts += task.mounts(of: record, node?.description).filter { !known.contains($0) }
+            let inner = task.dataMounts(nodeID: record.nodeID, node?.description).filter {
+                $0.name == record.volume.name && $0.source != $0.name && !use.parts.contains($0.mount)
+            }
+            use.parts += inner.map(\.mount)
             use.isOwner = use.isOwner || task.slotName == record.volume.owner
             uses[service.id] = use
         }

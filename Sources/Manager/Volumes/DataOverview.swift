@@ -14,7 +14,7 @@ struct DataOverview {
     init(_ view: AccessView, stack: String?) {
         self.view = view
         services = view.all(Service.self).filter {
-            !$0.spec.isOneTimeCommand && $0.spec.stack == stack ?? $0.spec.stack
+            !$0.spec.isOneTimeCommand && $0.spec.drillID == nil && $0.spec.stack == stack ?? $0.spec.stack
         }
         selection = BackupSelection(view.snapshot)
     }
@@ -77,7 +77,22 @@ struct DataOverview {
         let standbys = volume.lineage.flatMap { snapshot.get(VolumeCopies.self, $0) }?.standbys ?? []
         place.copies = standbys.filter { $0.state == .complete }.map { snapshot.hostname(of: $0.nodeID) }.sorted()
         place.lastBackup = snapshot.backups(of: record).last?.createdAt
+        place.unsaved =
+            kind == .sharedFolder ? "it is shared by the nodes" : reason(for: selection.coverage(of: record))
+        if place.lastBackup != nil, let drill = service.spec.stack.flatMap(snapshot.lastDrill) {
+            place.lastDrill = drill.time
+            place.drillResult = drill.result
+        }
         return place
+    }
+
+    /// Why backups do not save a place; nil if they do.
+    private func reason(for coverage: BackupCoverage) -> String? {
+        switch coverage {
+        case .saved, .noData: nil
+        case .excluded: "labels exclude it"
+        case .leftOut(let reason): reason.description
+        }
     }
 
     /// The volumes whose data is with a plugin or a server.
@@ -88,6 +103,7 @@ struct DataOverview {
             else { return nil }
             var place = DataPlace(of: service.spec, at: mount.target, .externalVolume)
             place.source = mount.source
+            place.unsaved = "its data is with its driver"
             return place
         }
     }

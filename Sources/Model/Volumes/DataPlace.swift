@@ -38,7 +38,7 @@ public struct DataPlace: Codable, Sendable, Equatable {
     public var unsaved: String?
     /// The last drill of its stack.
     public var lastDrill: Timestamp?
-    public var hasDrillPassed: Bool?
+    public var drillResult: Drill.Result?
 
     public init(of service: ServiceSpec, at path: String, _ kind: Kind) {
         self.service = service.name ?? ""
@@ -59,6 +59,6 @@ public struct DataPlace: Codable, Sendable, Equatable {
         case lastBackup = "LastBackup"
         case unsaved = "NotSaved"
         case lastDrill = "LastDrill"
-        case hasDrillPassed = "DrillPassed"
+        case drillResult = "DrillResult"
     }
 }

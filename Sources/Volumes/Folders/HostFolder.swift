@@ -83,7 +83,10 @@ struct HostFolder: Sendable {
     func cleanUp(after purpose: String) async throws { try await Self.delete(workFolder(purpose), loop: loop) }
 
     static func delete(_ path: String, loop: EventLoop) async throws {
-        if Files.exists(path) { try await Tool.rm.run("-rf", "--one-file-system", "--", path, loop: loop) }
+        guard Files.exists(path) else { return }
+        try await Tool.rm.run("-rf", "--one-file-system", "--", path, loop: loop)
+        // Nothing would remove a folder that comes back after a power cut.
+        try Files.syncDirectory(Files.parent(of: path))
     }
 
     private static func rename(_ source: String, to target: String) throws {

@@ -92,7 +92,10 @@ actor BackupSimulation {
     private func check(_ backup: ClusterBackup, owes places: [Int: String]) {
         guard backup.phase == .done else { return }
         let rows = backup.volumeBackups.compactMap { world.snapshot.get(VolumeBackup.self, $0) }
-        let saved = rows.filter { $0.backupID == backup.id }.compactMap { Int($0.volume.labels?["data"] ?? "") }
+        // A folder has no labels on its node. That of the global service never moves.
+        let saved = rows.filter { $0.backupID == backup.id }.compactMap { row in
+            row.volume.isFolder ? disks[row.hostname]?[row.volume.name]?.number : Int(row.volume.labels?["data"] ?? "")
+        }
         let named = backup.failures.flatMap(\.volumeIDs).map { String($0.cut(byte: "/").after ?? "") }
         let silent = places.filter { !saved.contains($0.key) && !named.contains($0.value) }
         #expect(silent.isEmpty, "the backup lacks data, and does not say so")
@@ -223,10 +226,11 @@ actor BackupSimulation {
     }
 
     private func report(from node: String) throws {
-        let volumes = (disks[node] ?? [:]).keys.sorted().map {
-            NodeVolume.isFolder($0) ? NodeVolume(folder: $0, .directory) : NodeVolume(name: $0)
-        }
-        var report = VolumeReport(engineID: node, volumes: volumes)
+        let names = (disks[node] ?? [:]).keys.sorted()
+        var report = VolumeReport(
+            engineID: node, volumes: names.filter { !NodeVolume.isFolder($0) }.map { NodeVolume(name: $0) })
+        report.folders = FolderReport(
+            folders: names.filter(NodeVolume.isFolder).map { NodeVolume(folder: $0, .directory) })
         report.steps = steps[node]
         try world.commit { _ = try VolumeInventory(report: report, nodeID: node, isFirst: false).write(to: &$0) }
     }

@@ -102,7 +102,9 @@ import Testing
         var world = try cluster()
         try world.report([NodeVolume(name: "a1", owner: "shop_db.1", labels: Self.red)], from: "node2")
         expectRefusal("anonymous volumes of shop_db.1") { try world.write("shop_db", as: "blue", labels: Self.shop) }
-        try world.write("shop_db", as: "blue")
+        expectRefusal("anonymous volumes of shop_db.1") { try world.write("shop_db", as: "blue") }
+        // Outside of stacks, several replicas get new anonymous volumes.
+        try world.write("shop_db", as: "blue") { $0.mode = .replicated(2) }
         expectRefusal("anonymous volumes of shop_db.1") { try world.write("shop_db", as: "blue", labels: Self.shop) }
         try world.remove("shop_db")
         try world.write("shop_db", as: "red", labels: Self.shop)

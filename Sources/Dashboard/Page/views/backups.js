@@ -23,7 +23,10 @@ export function backupsView() {
           { title: 'Made', width: 8, cell: (backup) => time(backup.CreatedAt) },
           { title: 'Volumes', width: 6, class: 'number minor', cell: (backup) => backup.Volumes },
           { title: 'Size', width: 7, class: 'number', cell: (backup) => bytes(backup.Size) },
-          { title: 'Failures', class: 'minor wrap', cell: (backup) => [...backup.Failures, ...backup.LeftOut ?? []].join('; ') },
+          {
+            title: 'Failures', class: 'minor wrap',
+            cell: ({ Failures, LeftOut = [] }) => [...Failures, ...LeftOut].join('; '),
+          },
         ],
       }),
       drills(Settings.WeeklyDrills),

@@ -15,7 +15,7 @@ enum StackFolders {
         // A task has its data in these on another node, or has lost it. An empty folder would hide that loss.
         let volumes = (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
         let bound = volumes.filter { !$0.slots.isEmpty }.map(\.name)
-        for path in absent where !bound.contains(FolderPath.normalized(path)) {
+        for path in absent where FolderPath.root(of: FolderPath.normalized(path), among: bound) == nil {
             do {
                 try Files.createDirectories(path)
                 session.console.line("folder \(path) created")

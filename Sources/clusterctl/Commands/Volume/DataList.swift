@@ -25,7 +25,7 @@ enum DataList: Command {
 
     private static func cells(of place: DataPlace, at now: Timestamp) -> [String] {
         let age = { (time: Timestamp) in "\(DurationText.human(now - time).firstLowercased) ago" }
-        let drill = place.lastDrill.map { "\(place.hasDrillPassed == true ? "passed" : "failed") \(age($0))" }
+        let drill = place.lastDrill.map { "\(place.drillResult?.rawValue ?? "") \(age($0))" }
         return [
             place.service, place.path, place.kind.rawValue, place.source ?? "", place.node ?? "",
             place.size.map(ByteSize.decimal) ?? "", place.copies.joined(separator: ", "),

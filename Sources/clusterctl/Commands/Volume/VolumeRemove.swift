@@ -6,7 +6,9 @@ import Model
 enum VolumeRemove: Command {
     static let syntax = Syntax(
         path: ["volume", "rm"], summary: "Remove volumes that no container uses",
-        positionals: [.init("VOLUME", "Volume name", .many)],
+        positionals: [
+            .init("VOLUME", "Volume name, or the path of a folder, whose files stay unless it is set aside", .many)
+        ],
         options: [
             .flag(
                 "force", short: "f",
@@ -16,9 +18,10 @@ enum VolumeRemove: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let isForced = arguments.flag("force")
-        let isLocal = arguments.value("node") == nil
         let query: [(String, String?)] = isForced ? [("force", "1")] : []
         try await session.forEach(arguments.positionals) { name in
+            // Only the managers know folders.
+            let isLocal = arguments.value("node") == nil && !NodeVolume.isFolder(name)
             // With force, the node reports success for a volume that it does not have.
             if isForced, isLocal, await isAbsent(name, session), let advice = await otherPlace(of: name, session) {
                 return session.console.warn(advice)
@@ -49,7 +52,7 @@ enum VolumeRemove: Command {
         // The managers may still list a volume that this node has just removed.
         let own = try? await session.engine.fetch(SystemInfo.self, ["info"]).swarm.nodeID
         let nodes = all.filter { $0.name == name && !$0.nodeID.isEmpty && $0.nodeID != own }.map(\.node).sorted()
-        guard let first = nodes.first, !NodeVolume.isFolder(name) else { return nil }
+        guard let first = nodes.first else { return nil }
         return "the volume \(name) is not on this node, but on \(nodes.joined(separator: ", ")). "
             + "Remove it with 'clusterctl volume rm --node \(nodes.count == 1 ? first : "NODE") \(name)'"
     }

@@ -42,8 +42,8 @@ function lastBackup({ NotSaved, LastBackup }) {
 }
 
 /** @param {Api.DataPlace} place */
-function lastDrill({ LastDrill, DrillPassed }) {
+function lastDrill({ LastDrill, DrillResult = '' }) {
   if (!LastDrill) return muted('never');
-  const result = status(DrillPassed ? { tone: 'good', text: 'passed' } : { tone: 'bad', text: 'failed' });
-  return [result, ' ', time(LastDrill)];
+  const tone = DrillResult === 'failed' ? 'bad' : DrillResult === 'ok' ? 'good' : 'warning';
+  return [status({ tone, text: DrillResult }), ' ', time(LastDrill)];
 }
