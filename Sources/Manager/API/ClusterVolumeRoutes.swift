@@ -16,7 +16,9 @@ struct ClusterVolumeRoutes: Sendable {
             let snapshot = overview.snapshot
             let records = node.map(snapshot.volumes(onNode:)) ?? snapshot.all(ClusterVolume.self)
             let usages = VolumeUsages(try AccessView(snapshot, for: request))
-            let shown = records.filter { view.shows($0) && snapshot.counts($0) && $0.volume.folderKind?.isData != false }
+            let shown = records.filter {
+                view.shows($0) && snapshot.counts($0) && $0.volume.folderKind?.isData != false
+            }
             var summaries = shown.map { record in
                 var summary = overview.summary(of: record)
                 summary.usage = usages.usage(of: record)

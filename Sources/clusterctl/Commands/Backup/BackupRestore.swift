@@ -16,7 +16,8 @@ enum BackupRestore: Command {
         ],
         options: BackupArguments.scope + [
             BackupArguments.backup, nodeOption,
-            .value("as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
+            .value(
+                "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),
