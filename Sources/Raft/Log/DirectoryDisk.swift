@@ -24,7 +24,11 @@ package final class DirectoryDisk: Disk {
         lockFile = consume file
     }
 
-    package func unlock() { lockFile = nil }
+    package func unlock() {
+        // Closing alone keeps the lock while a child that is being started still has a copy of the descriptor.
+        if let descriptor = lockFile?.rawValue { flock(descriptor, LOCK_UN) }
+        lockFile = nil
+    }
 
     package func list() throws(SystemError) -> [String] { try Files.list(path) }
 
