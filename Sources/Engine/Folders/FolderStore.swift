@@ -43,7 +43,7 @@ package final class FolderStore: Sendable {
         entries = Mutex(record.folders)
     }
 
-    /// By path.
+    /// All entries, by path.
     package var all: [String: Entry] { entries.withLock { $0 } }
 
     package subscript(path: String) -> Entry? { entries.withLock { $0[path] } }

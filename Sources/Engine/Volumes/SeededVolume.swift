@@ -7,7 +7,7 @@ import Platform
 /// A mounted volume with a `VolumeSeed`. All calls block. Containers may write to the volume meanwhile, so no link leads out of it.
 struct SeededVolume: Sendable {
     private enum Limits {
-        /// Of a single file. Clients send no larger ones.
+        /// The largest size of a single file. Clients send no larger ones.
         static let fileBytes = 64 << 20
         /// Levels of folders whose owner is changed.
         static let depth = 100

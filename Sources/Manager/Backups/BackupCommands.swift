@@ -3,7 +3,7 @@ internal import Store
 
 /// The commands that run before a group of volumes is saved: one for each of its services that has `BackupLabel.command`. Pure.
 struct BackupCommands {
-    /// By the ID of the container.
+    /// The commands to run, by container ID.
     private(set) var byContainer: [String: String] = [:]
     /// The services whose command cannot run. Their volumes may have an old dump.
     private(set) var servicesWithoutTask: [Service] = []

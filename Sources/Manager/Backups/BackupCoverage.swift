@@ -30,7 +30,7 @@ enum BackupCoverage: Equatable {
 
     /// Also a new folder whose size is not known. Its node counts it before it reads a file.
     case saved
-    /// By a label, or for lack of one with `--volumes labelled`.
+    /// A label excludes the data, or no label chooses it under `--volumes labelled`.
     case excluded
     case leftOut(Reason)
     /// Neither saved nor named: a socket, a folder or share in which no service keeps data, a volume that is set aside or not created yet.

@@ -13,7 +13,7 @@ struct BackupProgress {
     }
 
     let backup: ClusterBackup
-    /// By the name of the volume.
+    /// The volumes saved so far, by name.
     private var saved: [String: [Saved]] = [:]
     /// The last failed attempt for each record, by its ID.
     private var failed: [String: (group: [ClusterVolume], reason: String)] = [:]

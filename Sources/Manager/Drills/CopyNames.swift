@@ -4,7 +4,7 @@ internal import Platform
 /// Chooses the names of the objects of a stack's copy: `shop_db` becomes `COPY_db`. Each is valid and unique within its kind.
 struct CopyNames {
     private let drill: Drill
-    /// By the key of the original.
+    /// The names given so far, by the key of the original.
     private var names: [String: String] = [:]
     private var taken: Set<String> = []
 

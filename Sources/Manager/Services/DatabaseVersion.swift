@@ -10,7 +10,7 @@ struct DatabaseVersion {
         case mongo = "MongoDB"
     }
 
-    /// By the last part of the repository's name.
+    /// The known databases, by the last part of the repository's name.
     private static let products: [String: Product] = [
         "postgres": .postgres, "postgresql": .postgres, "postgis": .postgres, "mysql": .mysql, "mysql-server": .mysql,
         "mariadb": .mariadb, "mongo": .mongo, "mongodb": .mongo, "mongodb-community-server": .mongo,

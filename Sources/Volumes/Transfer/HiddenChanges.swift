@@ -16,7 +16,7 @@ struct HiddenChanges: Codable, Sendable, Equatable {
 
     /// The sender's directories at the passes of its moves.
     final class History: Sendable {
-        /// By operation, folder, and the time of the pass.
+        /// The directories of each pass, by operation, folder, and the time of the pass.
         private let passes = Mutex<[String: [String: [Timestamp: Set<Directory>]]]>([:])
 
         /// Forgets all other operations.

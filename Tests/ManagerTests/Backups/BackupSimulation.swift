@@ -45,7 +45,7 @@ actor BackupSimulation {
     private let nodes = ["node1", "node2", "node3"]
     private let clock = Clock()
     private var world: World
-    /// By node and by the name of the volume.
+    /// The data on the disks, by node and volume name.
     private var disks: [String: [String: Content]] = [:]
     private var steps: [String: [String: VolumeOperation.Step]] = [:]
     /// The names of the volumes that users have not removed, by the number of their data.

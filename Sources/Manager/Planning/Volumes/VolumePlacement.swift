@@ -20,7 +20,7 @@ struct VolumePlacement {
     private var creations: [String: Timestamp] = [:]
 
     private let asksForFolders: Bool
-    /// By service and folders: all new replicas of a service ask the same.
+    /// The surveys of this pass, by service and folders. All new replicas of a service share one.
     private var surveys: [[String]: FolderSurvey] = [:]
 
     /// The questions to nodes that the tasks so far wait for, and that are not in the state yet.

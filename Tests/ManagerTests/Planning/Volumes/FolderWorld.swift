@@ -16,7 +16,7 @@ struct FolderWorld {
     }
 
     var world: World
-    /// By node and path.
+    /// The folders and volumes on the disks, by node and name.
     var disks: [String: [String: Folder]] = [:]
 
     init(seed: UInt64 = 3) throws {
@@ -37,7 +37,7 @@ struct FolderWorld {
         ) { $0.taskTemplate.containerSpec?.mounts = Self.mounts(mounts) }
     }
 
-    /// From `SOURCE:TARGET` and `SOURCE:TARGET:ro`.
+    /// Parses mounts written as `SOURCE:TARGET` or `SOURCE:TARGET:ro`.
     static func mounts(_ texts: [String]) -> [Mount] {
         texts.map { text in
             let parts = text.split(separator: ":").map(String.init)
