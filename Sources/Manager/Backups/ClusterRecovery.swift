@@ -75,8 +75,22 @@ public struct ClusterRecovery: Sendable {
                     "the recovered backup \(backupID) has not saved \(record.volume.shortName) of \(record.hostname)")
             }
         }
+        warnings += snapshot.all(Service.self).flatMap { Self.warnings(aboutPathsOf: $0, saved: selection.volumes) }
         configuration.recoveryWarnings = warnings.isEmpty ? nil : Array(warnings.prefix(Self.warningLimit))
         try transaction.put(configuration)
+    }
+
+    /// Read-only paths of a node are no data, so no backup has them. Those below `/etc` mostly come with the operating system.
+    private static func warnings(aboutPathsOf service: Service, saved: [ClusterVolume]) -> [String] {
+        let folders = saved.map(\.volume.name).filter(NodeVolume.isFolder)
+        let paths = (service.spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly == true }
+            .compactMap(\.folder).filter {
+                !Files.isWithin($0, "/etc") && FolderPath.root(of: $0, among: folders) == nil
+            }
+        return paths.map {
+            "the service \(service.name ?? service.id) needs the read-only path \($0), which backups do not have. "
+                + "Copy it to its node, or deploy the project with --files send"
+        }
     }
 
     /// Removes all former nodes, and has their volumes wait to be restored. The leader would otherwise call the nodes of the cluster

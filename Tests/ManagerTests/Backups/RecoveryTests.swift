@@ -7,6 +7,18 @@ import Testing
 @testable import Manager
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct RecoveryTests {
+    @Test func recoveryNamesReadOnlyPathsThatNoBackupHas() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy("web", volumes: []) {
+            $0.taskTemplate.containerSpec?.mounts = ["/srv/site.conf", "/etc/localtime", "/run/docker.sock"].map {
+                Mount(type: .bind, source: $0, target: $0, readOnly: true)
+            }
+        }
+        try await cluster.recover(on: "other")
+        let warnings = try #require(cluster.world.snapshot.backupConfiguration?.recoveryWarnings)
+        #expect(warnings.count == 1 && warnings[0].hasPrefix("the service web needs the read-only path /srv/site.conf"))
+    }
+
     @Test(arguments: [nil, [PlacementLabels.lostNode: "replace"]])
     func taskOfARestoredClusterWaitsForItsVolume(labels: [String: String]?) async throws {
         var cluster = try BackedUpCluster(labels: labels)
