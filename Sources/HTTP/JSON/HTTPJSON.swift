@@ -26,11 +26,14 @@ public enum HTTPJSON {
         }
     }
 
+    /// Begins the message of an error in the syntax or the types of a body, as in Docker's API.
+    public static let invalid = "invalid JSON"
+
     /// The answer to a request whose JSON could not be read.
     static func refusal(of error: any Error) -> HTTPError {
         if let error = error as? HTTPError { return error }
         let reason = (error as? DecodingError)?.reason ?? "\(error)"
-        return HTTPError(.badRequest, "invalid JSON: \(reason)", cause: nil)
+        return HTTPError(.badRequest, "\(invalid): \(reason)", cause: nil)
     }
 
     /// `{"message":"...","reason":"..."}` and a line feed.

@@ -182,7 +182,7 @@ struct ServiceRoutes: Sendable {
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
             warnings.append(
-                "there is no service \(member.service) yet, which the label \(member.label) names. "
+                WarningStart.missingMainService + "\(member.service) yet, which the label \(member.label) names. "
                     + "No task runs until there is")
         }
         return warnings.isEmpty ? nil : warnings

@@ -114,7 +114,8 @@ struct ImageChoice {
         guard let digest = known.compactMap({ $0 }).first else {
             return Outcome(
                 warning:
-                    "No node has the image \(name), and its registry does not provide it: \(error). If it exists on another "
+                    WarningStart.missingImage
+                    + "\(name), and its registry does not provide it: \(error). If it exists on another "
                     + "machine, load it on any node with 'clusterctl image load'")
         }
         return Outcome(

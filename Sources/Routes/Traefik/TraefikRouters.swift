@@ -30,13 +30,13 @@ struct TraefikRouters {
                     guard kind != "udp" else { throw RouteMistake("UDP is not supported") }
                     found += try TraefikRule.routes(of: router["rule"] ?? "").map { route(at: $0, name, kind, router) }
                 } catch {
-                    notes.append("Traefik's router \(name) is not served: \(error)")
+                    notes.append("\(WarningStart.traefikRouter) \(name) is not served: \(error)")
                     if TraefikMiddlewares.mayProtect(router, labels) { guardian = guardian ?? name }
                 }
             }
         }
         guard found.count <= RouteSet.limit else {
-            notes.append("Traefik's routers are not served: they have more than \(RouteSet.limit) routes")
+            notes.append("\(WarningStart.traefikRouter)s are not served: they have more than \(RouteSet.limit) routes")
             return
         }
         // Those with TLS first, because the others yield to them.
@@ -44,7 +44,7 @@ struct TraefikRouters {
         guard let guardian else { return }
         for index in routes.indices where routes[index].problem == nil {
             routes[index].problem =
-                "Traefik's router \(guardian) is not served, and its middlewares may protect this route"
+                "\(WarningStart.traefikRouter) \(guardian) is not served, and its middlewares may protect this route"
         }
     }
 
@@ -62,7 +62,7 @@ struct TraefikRouters {
         guard (routes + [route]).firstClash != nil else { return routes.append(route) }
         // Nobody knows which of two routers has the protection that was meant.
         for index in routes.indices where routes[index].place == route.place && routes[index] != route {
-            routes[index].problem = routes[index].problem ?? "two of Traefik's routers have this route"
+            routes[index].problem = routes[index].problem ?? "two of \(WarningStart.traefikRouter)s have this route"
         }
         if !routes.contains(where: { $0.place == route.place }) {
             notes.append("\(route.place) is not served: TLS passthrough takes the whole host")
@@ -84,7 +84,9 @@ struct TraefikRouters {
             try TraefikMiddlewares(labels: labels, kind: kind).apply(router["middlewares"] ?? "", to: &route)
             if route.options.redirect == nil || route.tls != .off { try setService(of: router, kind, in: &route) }
         } catch {
-            (route.options, route.problem) = (RouteOptions(), "Traefik's router \(name) is not served: \(error)")
+            (route.options, route.problem) = (
+                RouteOptions(), "\(WarningStart.traefikRouter) \(name) is not served: \(error)"
+            )
         }
         return route
     }

@@ -218,7 +218,8 @@ package struct StackRollout {
             report(.init("service \(name) created"))
             // What runs before another service is created before it.
             let isEarly = spec.group?.role == .before
-            return warn(of: (made.warnings ?? []).filter { !isEarly || !$0.hasPrefix(bytes: "there is no service ") })
+            return warn(
+                of: (made.warnings ?? []).filter { !isEarly || !$0.hasPrefix(bytes: WarningStart.missingMainService) })
         }
         try await update(existing, to: spec)
         let isRerun = change.differences.isEmpty && release.images[name]?.isBuilt != true

@@ -159,7 +159,7 @@ enum AgentRequest {
     /// - Throws: `HTTPError` 400 in Consul's words.
     static func decode<Value: Decodable>(_ type: Value.Type, from body: [UInt8]) throws(HTTPError) -> Value {
         do { return try RequestJSON.peek(type, into: body) } catch {
-            let isAboutJSON = body.isEmpty || error.message.hasPrefix(bytes: "invalid JSON")
+            let isAboutJSON = body.isEmpty || error.message.hasPrefix(bytes: HTTPJSON.invalid)
             throw isAboutJSON ? HTTPError(.badRequest, "Request decode failed: \(error.message)") : error
         }
     }

@@ -63,6 +63,6 @@ extension Session {
             console.line("\(route.service) is served at \(route.url)\(note)")
         }
         // The managers have warned of these when the service was written.
-        console.warn(of: listing.warnings.filter { $0.cut(bytes: "Traefik's router").after == nil })
+        console.warn(of: listing.warnings.filter { $0.cut(bytes: WarningStart.traefikRouter).after == nil })
     }
 }

@@ -1,11 +1,11 @@
+import Model
 import Platform
 import Synchronization
 
 /// Managers warn of an image that they cannot find, and its tasks then fail with the same error. A command that waits for the tasks
 /// prints only one of the two.
 enum MissingImageWarnings {
-    /// Followed by the image and a comma.
-    private static let prefix = "Warning: No node has the image "
+    private static let prefix = "Warning: " + WarningStart.missingImage
 
     /// Holds these warnings back while `body` runs, and then prints those that no failure has made unnecessary.
     static func deferring(
@@ -32,6 +32,7 @@ enum MissingImageWarnings {
 
     private static func isRepeated(_ warning: String, in text: String) -> Bool {
         let image = warning.dropFirst(prefix.count).prefix { $0 != "," }
+        // These are the words of Docker's API.
         return text.contains("No such image: \(image) ")
     }
 }

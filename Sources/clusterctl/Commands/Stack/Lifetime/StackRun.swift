@@ -99,9 +99,7 @@ enum StackRun: Command {
                 [ClusterTask].self, ["tasks"], query: [EngineClient.filters(["service": [id]])]
             ).first
             if let task, task.status.state >= state { return task }
-            if let trouble = task?.trouble, task?.status.state == .pending, trouble != reason,
-                trouble.hasPrefix(bytes: "no suitable")
-            {
+            if let trouble = task?.status.error, task?.status.state == .pending, !trouble.isEmpty, trouble != reason {
                 session.console.warn(Terminal.harmless("waiting: \(trouble)"))
             }
             reason = task?.trouble ?? ""
