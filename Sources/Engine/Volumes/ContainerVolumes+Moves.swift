@@ -73,9 +73,8 @@ extension ContainerVolumes {
 extension VolumeStore {
     /// The description of a volume once it is set aside. It is no longer anonymous, and belongs to no stack.
     package func aside(_ volume: Volume, as reason: NodeVolume.SetAside, at now: Timestamp) -> Volume {
-        let digits = "\(now)".filter(\.isNumber)
         let stem = volume.name.prefix(volume.isAnonymous ? 12 : 200)
-        let name = "\(stem).old-\(digits.prefix(8))-\(digits.dropFirst(8).prefix(6))"
+        let name = "\(stem).\(NodeVolume.SetAside.suffix(at: now))"
         var aside = volume.independent(
             named: self.volume(name) == nil ? name : "\(name)-\(Identifier.randomHex(bytes: 3))")
         aside.labels[Volume.setAsideLabel] = reason.rawValue

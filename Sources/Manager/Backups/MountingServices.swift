@@ -26,9 +26,9 @@ struct MountingServices {
             // A service that mounts only a part of a folder cannot exclude the rest.
             if mounts.isEmpty, !parts.isEmpty, flag(BackupLabel.include) == false { return nil }
             // The label is split at commas, so a path that has one is compared in its pieces.
-            let listed = "," + excludedPaths.map(normalized).joined(separator: ",") + ","
+            let listed = "," + excludedPaths.map(\.normalizedSource).joined(separator: ",") + ","
             let isListed = mounts.contains { mount in
-                let pieces = mount.target.split(byte: ",").map { normalized(String($0).trimmed) }
+                let pieces = mount.target.split(byte: ",").map { String($0).trimmed.normalizedSource }
                 return listed.cut(bytes: "," + pieces.joined(separator: ",") + ",").after != nil
             }
             return isListed ? false : flag(BackupLabel.include)
@@ -45,7 +45,7 @@ struct MountingServices {
         self.snapshot = snapshot
         for service in snapshot.all(Service.self) {
             for source in service.spec.taskTemplate.containerSpec?.mounts?.compactMap(\.source) ?? [] {
-                bySource[normalized(source), default: []].append(service.id)
+                bySource[source.normalizedSource, default: []].append(service.id)
             }
         }
     }
@@ -105,13 +105,13 @@ struct MountingServices {
     }
 
     private func services(mounting name: String) -> [Service] {
-        (bySource[normalized(name)] ?? []).compactMap { snapshot.get(Service.self, $0) }
+        (bySource[name.normalizedSource] ?? []).compactMap { snapshot.get(Service.self, $0) }
     }
 }
 
-/// A path without `.` and needless slashes. The name of a volume stays as it is.
-private func normalized(_ source: String) -> String {
-    (source.hasPrefix(bytes: "/") ? "/" : "") + source.split(byte: "/").filter { $0 != "." }.joined(separator: "/")
+extension String {
+    /// An absolute path in its normal form. The name of a volume stays as it is.
+    var normalizedSource: String { hasPrefix(bytes: "/") ? FolderPath.normalized(self) : self }
 }
 
 extension ClusterTask {
@@ -124,7 +124,7 @@ extension ClusterTask {
             if mount.uses("{{") {
                 source = (try? TaskPlaceholders(self, nodeID: record.nodeID, node: node).expand(source)) ?? source
             }
-            return normalized(source) == normalized(record.volume.name)
+            return source.normalizedSource == record.volume.name.normalizedSource
         }
     }
 }
@@ -132,4 +132,10 @@ extension ClusterTask {
 extension ClusterVolume {
     /// The slots that are bound to it, and the one that an anonymous volume belongs to.
     var slotsAndOwner: [String] { slots + [volume.owner].compactMap(\.self) }
+
+    /// `the folder /srv/db on host1`. A share is on no node.
+    var title: String {
+        "the \(volume.isFolder ? "folder" : "volume") \(volume.shortName)"
+            + (volume.mounting == nil ? " on \(hostname)" : "")
+    }
 }

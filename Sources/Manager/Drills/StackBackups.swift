@@ -59,10 +59,10 @@ struct StackBackups {
     /// The backups of its anonymous volumes with their paths in the container, those of the lowest slot first.
     func anonymousBackups(of service: Service) -> [(target: String, row: VolumeBackup)] {
         let team = service.example(slot: 1).team(mounting: nil)
-        let taken = Set(service.mounts.filter { !$0.isAnonymous }.map(\.target.withoutFinalSlash))
+        let taken = Set(service.mounts.filter { !$0.isAnonymous }.map(\.target.normalizedSource))
         let found = rows.compactMap { row -> (slot: Int, target: String, row: VolumeBackup)? in
             guard let slot = row.volume.owner.flatMap({ Self.number(of: $0, named: service.name) }),
-                let target = row.volume.labels?["martlet.volume.target"]?.withoutFinalSlash, !taken.contains(target),
+                let target = row.volume.labels?["martlet.volume.target"]?.normalizedSource, !taken.contains(target),
                 team?.mayMount(row.volume) ?? true
             else { return nil }
             return (slot, target, row)
@@ -92,9 +92,9 @@ struct StackBackups {
     func source(of mount: Mount, in service: Service, slot: Int?, on node: Node?) -> String? {
         guard [.volume, .bind, .cluster].contains(mount.type ?? .volume), let source = mount.source, !source.isEmpty
         else { return nil }
-        guard mount.uses("{{") else { return source.withoutFinalSlash }
+        guard mount.uses("{{") else { return source.normalizedSource }
         let values = TaskPlaceholders(service.example(slot: slot), nodeID: node?.id ?? "", node: node?.description)
-        return ((try? values.expand(source)) ?? source).withoutFinalSlash
+        return ((try? values.expand(source)) ?? source).normalizedSource
     }
 
     private func isOfStack(_ slot: String) -> Bool { snapshot.service(ofSlot: slot)?.spec.stack == stack }
@@ -116,12 +116,4 @@ extension Service {
 
 extension Mount {
     fileprivate var isAnonymous: Bool { (type ?? .volume) == .volume && volumeName == nil }
-}
-
-extension String {
-    fileprivate var withoutFinalSlash: String {
-        var bytes = Array(utf8)
-        while bytes.count > 1, bytes.last == UInt8(ascii: "/") { bytes.removeLast() }
-        return String(decoding: bytes, as: UTF8.self)
-    }
 }

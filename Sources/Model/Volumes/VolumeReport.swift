@@ -1,4 +1,4 @@
-import Platform
+package import Platform
 
 /// All named volumes of a node, as its agent reports them.
 public struct VolumeReport: Codable, Sendable, Equatable {
@@ -109,5 +109,13 @@ public struct NodeVolume: Codable, Sendable, Equatable {
         guard driver != VolumeSettings.driver, driver != "local" || !pairs.isEmpty else { return nil }
         let digest = Digest.sha256(Array(pairs.sorted { $0.lexicographicallyPrecedes($1) }.joined()))
         return "\(driver) \(Digest.hex(digest.prefix(8)))"
+    }
+}
+
+extension NodeVolume.SetAside {
+    /// The end of the name of data that is set aside at a time, such as `old-20260102-030405`.
+    package static func suffix(at time: Timestamp) -> String {
+        let digits = "\(time)".filter(\.isNumber)
+        return "old-\(digits.prefix(8))-\(digits.dropFirst(8).prefix(6))"
     }
 }

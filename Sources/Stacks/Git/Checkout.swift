@@ -18,7 +18,7 @@ package struct Checkout: Sendable {
     package private(set) var submodules: [String] = []
 
     /// A folder that is already there.
-    init(root: String) { self.root = Self.resolved(root) ?? root }
+    init(root: String) { self.root = Files.resolved(root) ?? root }
 
     /// Writes the files of a commit below an empty folder.
     ///
@@ -56,7 +56,7 @@ package struct Checkout: Sendable {
 
     /// Whether a path exists and is in the folder, wherever links lead it.
     func contains(_ path: String) -> Bool {
-        path.hasPrefix(bytes: "/") && Self.resolved(path).map { $0 == root || $0.hasPrefix(bytes: root + "/") } == true
+        path.hasPrefix(bytes: "/") && Files.resolved(path).map { $0 == root || $0.hasPrefix(bytes: root + "/") } == true
     }
 
     /// Whether the commit has a file at a relative path.
@@ -81,11 +81,5 @@ package struct Checkout: Sendable {
         let ups = parts.prefix { $0 == ".." }.count
         return !target.hasPrefix(bytes: "/") && ups < link.split(byte: "/").count
             && !parts.dropFirst(ups).contains("..")
-    }
-
-    private static func resolved(_ path: String) -> String? {
-        guard let found = realpath(path, nil) else { return nil }
-        defer { free(found) }
-        return String(validatingCString: found)
     }
 }

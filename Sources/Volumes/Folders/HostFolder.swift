@@ -67,8 +67,7 @@ struct HostFolder: Sendable {
 
     /// The path at which an operation keeps the former content, such as `/srv/db.old-20260102-030405`.
     func asidePath(at time: Timestamp) -> String {
-        let digits = "\(time)".filter(\.isNumber)
-        let suffix = "old-\(digits.prefix(8))-\(digits.dropFirst(8).prefix(6))"
+        let suffix = NodeVolume.SetAside.suffix(at: time)
         return kind == .mountPoint ? "\(path)/\(FolderContent.workPrefix)\(suffix)" : "\(path).\(suffix)"
     }
 

@@ -61,15 +61,9 @@ struct BuildFiles {
     /// The path of a file within the folder; nil if it is elsewhere.
     private static func place(of file: String, in folder: String) throws(Failure) -> String? {
         if file == "-" { return nil }
-        guard let path = resolved(file) else { throw Failure("\(file) does not exist") }
-        guard let top = resolved(folder), path.hasPrefix(top == "/" ? top : top + "/") else { return nil }
+        guard let path = Files.resolved(file) else { throw Failure("\(file) does not exist") }
+        guard let top = Files.resolved(folder), path.hasPrefix(top == "/" ? top : top + "/") else { return nil }
         return String(path.dropFirst(top == "/" ? 1 : top.count + 1))
-    }
-
-    static func resolved(_ path: String) -> String? {
-        guard let found = realpath(path, nil) else { return nil }
-        defer { free(found) }
-        return String(cString: found)
     }
 
     /// Reads `NAME.dockerignore` beside the Dockerfile, or else the folder's `.dockerignore`.

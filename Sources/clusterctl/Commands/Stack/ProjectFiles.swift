@@ -103,7 +103,7 @@ struct ProjectFiles {
                 }
                 let hasTravelled = before?.type == .image || before?.volumeOptions?.seed != nil
                 guard choice != .same || hasTravelled else { continue }
-                guard let path = BuildFiles.resolved(source), path != "/" else {
+                guard let path = Files.resolved(source), path != "/" else {
                     if choice == .new, before == nil { continue }
                     throw Failure(
                         "\(service.place(of: .mount(mount.target))): \(source), which is mounted at \(mount.target), does not exist"
@@ -192,7 +192,7 @@ struct ProjectFiles {
 
     /// Nil if the project has nothing there.
     private static func archive(of path: ProjectPath) -> ProjectArchive? {
-        guard let resolved = BuildFiles.resolved(path.absolute), (try? Files.list(resolved))?.isEmpty != true else {
+        guard let resolved = Files.resolved(path.absolute), (try? Files.list(resolved))?.isEmpty != true else {
             return nil
         }
         return ProjectArchive(path: resolved, isSeed: true)

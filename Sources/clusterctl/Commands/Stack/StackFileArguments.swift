@@ -104,7 +104,7 @@ enum StackFileArguments {
 
     private static func name(ofFolder path: String) -> String {
         let folder =
-            (BuildFiles.resolved(path) ?? path).split(byte: "/").last.map { $0.lowercased() } ?? ""
+            (Files.resolved(path) ?? path).split(byte: "/").last.map { $0.lowercased() } ?? ""
         let plain = folder.utf8.filter {
             $0.isDigit || $0.isLowercaseLetter || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_")
         }
