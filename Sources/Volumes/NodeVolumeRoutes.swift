@@ -15,7 +15,7 @@ public struct NodeVolumeRoutes: Sendable {
     public static func serves(_ path: String) -> Bool {
         let paths = [
             VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path, DataPlace.writtenPath,
-            DrillCheckRequest.path,
+            DrillCheckRequest.path, ReleaseSnapshotRequest.path,
         ]
         return path.hasPrefix("/volumes/") || paths.contains(path)
     }
@@ -33,6 +33,9 @@ public struct NodeVolumeRoutes: Sendable {
                 volume.index.snapshots.removeAll { $0 == snapshot }
             }
             return HTTPResponse(.noContent)
+        }
+        router.change(.post, ReleaseSnapshotRequest.path) {
+            try .json(try await takeSnapshots(try await $0.decode(ReleaseSnapshotRequest.self)))
         }
         router.change(.post, "/volumes/{name}/clone") { try await clone($0) }
         router.change(.delete, "/volumes/{name}") { request in
@@ -69,7 +72,10 @@ public struct NodeVolumeRoutes: Sendable {
     }
 
     private func find(_ request: HTTPRequest) throws -> (volume: Volume, lineage: String) {
-        let name = try request.capture("name")
+        try find(try request.capture("name"))
+    }
+
+    private func find(_ name: String) throws -> (volume: Volume, lineage: String) {
         guard let volume = parts.volumes.store.volume(name), let lineage = volume.lineage else {
             throw EngineError(
                 .notFound, "this node has no volume \(name.prefix(255)) of the driver \(VolumeSettings.driver)")
@@ -84,16 +90,37 @@ public struct NodeVolumeRoutes: Sendable {
                 .invalid,
                 "the name of a snapshot has letters, digits, '_', '.' and '-', and begins with a letter or digit")
         }
-        let (volume, lineage) = try find(request)
-        // The last pass of a move may be over, and the snapshot would stay behind.
-        guard parts.volumes.holds[volume.name] == nil else {
-            throw EngineError(.conflict, "the volume \(volume.name) is being moved or replaced. Try again in a moment")
-        }
-        let snapshot = try await parts.pool.change(lineage) { volume in
+        let snapshot = try await parts.pool.change(try lineageForSnapshot(of: try request.capture("name"))) { volume in
             try volume.index.checkNew(named: name)
             return try await volume.takeSnapshot(.manual, named: name)
         }
         return try .json(snapshot, status: .created)
+    }
+
+    private func lineageForSnapshot(of name: String) throws -> String {
+        // The last pass of a move may be over, and the snapshot would stay behind.
+        guard parts.volumes.holds[name] == nil else {
+            throw EngineError(.conflict, "the volume \(name) is being moved or replaced. Try again in a moment")
+        }
+        return try find(name).lineage
+    }
+
+    /// The containers are paused if there are several volumes, because a database may keep its log on one and its tables on another.
+    private func takeSnapshots(_ request: ReleaseSnapshotRequest) async throws -> [VolumeSnapshot] {
+        let lineages = try request.volumes.map(lineageForSnapshot)
+        let take = { @Sendable () -> [VolumeSnapshot] in
+            var snapshots: [VolumeSnapshot] = []
+            for lineage in lineages {
+                let snapshot = try await parts.pool.change(lineage) {
+                    try await $0.takeSnapshot(.update, named: ReleaseData.snapshotPrefix + "\(request.release)")
+                }
+                snapshots.append(snapshot)
+            }
+            return snapshots
+        }
+        let snapshots = try await lineages.count > 1 ? parts.pause.during(volumes: request.volumes, take) : take()
+        for lineage in lineages { try await parts.pool.change(lineage) { $0.index.prune() } }
+        return snapshots
     }
 
     /// The clone shares its blocks with the snapshot, and has no standby copies.

@@ -58,6 +58,7 @@ extension Story {
         Story("requests", seconds: 65, needs: "python3"),
         Story("restarts", seconds: 15, needs: "docker"),
         Story("roles", seconds: 40, needs: "docker", "openssl"),
+        Story("rollback-data", seconds: 45, needs: "restic", "btrfs"),
         Story("root-rotation", seconds: 50, needs: "openssl"),
         Story("route-options", seconds: 15, needs: "haproxy", "python3", "openssl"),
         Story("route-updates", seconds: 95, needs: "haproxy", "python3"),

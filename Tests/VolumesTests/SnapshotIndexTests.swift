@@ -24,6 +24,13 @@ import Testing
         #expect(index.snapshots.map(\.id) == ["0", "2", "3", "4", "6", "7"])
     }
 
+    @Test func snapshotsOfReleasesAreNotPushedOutByThoseOfUpdates() {
+        var index = index([.update, .update, .update, .update], options: ["snapshot-keep": "1"])
+        for place in 0...1 { index.snapshots[place].name = "before-release-\(place)" }
+        index.prune()
+        #expect(index.snapshots.map(\.id) == ["1", "3"])
+    }
+
     @Test func standbyIsCompleteOnlyWithThePresentStateAndThenFollowsRemovals() {
         let primary = index([.manual, .manual, .copy])
         var standby = index([])

@@ -15,6 +15,8 @@ extension Stack {
             notices.append(Notice("not supported", key: "models", at: settings["models"]?.place))
         }
         rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
+        var own = SettingTaker(settings["x-martlet"], "x-martlet", at: settings.place)
+        savesData = try own.flag("save_data")
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }
         var files = StackFiles(names: names, sources: sources, settings: settings)

@@ -34,6 +34,8 @@ public struct Stack: Codable, Sendable {
     public internal(set) var relativeSources: [String: ProjectPath] = [:]
     /// Whether a release that fails is rolled back as a whole.
     public var rollsBack = false
+    /// True if a release that changes an image first backs up the data that has no snapshots.
+    public var savesData: Bool?
     /// By kind and name: `network shop_back`.
     var places: [String: Place] = [:]
 
@@ -52,6 +54,7 @@ public struct Stack: Codable, Sendable {
         case files = "Files"
         case services = "Services"
         case rollsBack = "RollsBack"
+        case savesData = "SavesData"
         case places = "Places"
     }
 }

@@ -164,6 +164,7 @@ declare namespace Api {
   }
   interface Backup {
     ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[]; LeftOut?: string[];
+    Only?: string;
   }
   interface Backups {
     Settings?: { Schedule?: string; WeeklyDrills?: boolean }; NextAt?: string; Backups: Backup[]; Warnings: string[];

@@ -113,9 +113,7 @@ extension BackupSelection {
     }
 
     func message(for record: ClusterVolume, _ reason: BackupCoverage.Reason) -> String {
-        let place = record.volume.mounting == nil ? " on \(record.hostname)" : ""
-        let subject = "the \(record.volume.isFolder ? "folder" : "volume") \(record.volume.shortName)\(place)"
-        return Self.message(about: subject, reason, services.uses(of: record))
+        Self.message(about: record.title, reason, services.uses(of: record))
     }
 
     private static func message(about subject: String, _ reason: BackupCoverage.Reason, _ uses: [MountingServices.Use])

@@ -80,7 +80,9 @@ public actor BackupLoop {
 
     /// Writes a backup for the loop to run.
     @discardableResult
-    static func begin(in transaction: inout Transaction, volumeID: String?) throws -> ClusterBackup {
+    static func begin(in transaction: inout Transaction, volumeID: String?, stack: String? = nil) throws
+        -> ClusterBackup
+    {
         let (snapshot, all) = (transaction.snapshot, transaction.snapshot.backups)
         _ = try snapshot.backupRepository(.cluster)
         guard snapshot.backupConfiguration?.settings.isEnabled == true else {
@@ -95,6 +97,7 @@ public actor BackupLoop {
         }
         var backup = ClusterBackup(id: Identifier.randomHex(bytes: 5), at: transaction.now)
         backup.volumeID = volumeID
+        backup.stack = stack
         try transaction.put(backup)
         return backup
     }

@@ -54,7 +54,7 @@ struct BackupOverview {
         let removal =
             backups.last { $0.phase == .done }?.removalError.map { ["old backups were not removed: \($0)"] } ?? []
         let ended = backups.filter { $0.phase != .running }
-        let recent = ended.filter { $0.volumeID == nil }.suffix(1) + ended.suffix(1).filter { $0.volumeID != nil }
+        let recent = ended.filter(\.isWhole).suffix(1) + ended.suffix(1).filter { !$0.isWhole }
         return Self.shortened(recent.flatMap(openFailures)) + removal
     }
 

@@ -40,9 +40,14 @@ struct BackupProgress {
         return id
     }
 
+    private func wantedGroups(_ selection: BackupSelection) -> [[ClusterVolume]] {
+        guard let stack = backup.stack else { return selection.groups(only: namedID(in: selection.snapshot)) }
+        return StackPlaces(of: stack, selection).backupGroups
+    }
+
     /// The groups with a volume that is not saved yet, unless another attempt would fail as the last one did.
     mutating func nextGroups(_ selection: BackupSelection) -> [[ClusterVolume]] {
-        let groups = selection.groups(only: namedID(in: selection.snapshot))
+        let groups = wantedGroups(selection)
         names.formUnion(groups.joined().map(\.volume.name))
         slots.formUnion(groups.joined().flatMap(\.slots))
         let operations = selection.snapshot.operations.filter { !$0.phase.isOver || $0.updatedAt >= backup.createdAt }
@@ -124,12 +129,12 @@ struct BackupProgress {
         let snapshot = selection.snapshot
         // Such a node may have any volume.
         let earlier = snapshot.all(Node.self) {
-            backup.volumeID == nil && !$0.takesVolumeOrders && ($0.status.state == .ready || $0.status.isDoubted)
+            backup.isWhole && !$0.takesVolumeOrders && ($0.status.state == .ready || $0.status.isDoubted)
         }
         var failures = earlier.map {
             ClusterBackup.Failure("the volumes of \($0.description.hostname): it runs an earlier version of clusterd")
         }
-        for group in selection.groups(only: namedID(in: snapshot)) {
+        for group in wantedGroups(selection) {
             let lacking = missing(in: group, selection).filter {
                 names.contains($0.volume.name) || $0.slots.contains(where: slots.contains)
             }
@@ -150,7 +155,7 @@ struct BackupProgress {
     func leftOut(_ selection: BackupSelection) -> [String] {
         let large = tooLarge.compactMap { selection.snapshot.get(ClusterVolume.self, $0) }
             .filter { selection.coverage(of: $0) != .noData }.map { selection.message(for: $0, .largeFolder) }
-        return Set(large + (backup.volumeID == nil ? selection.leftOut : [])).sorted()
+        return Set(large + (backup.isWhole ? selection.leftOut : [])).sorted()
     }
 }
 

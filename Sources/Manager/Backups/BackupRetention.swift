@@ -15,12 +15,13 @@ struct BackupRetention {
     var expired: [ClusterBackup] {
         let (all, stored) = (snapshot.backups, Set(cluster.filter { $0.has(BackupTag.state) }.compactMap(\.backupID)))
         let done = all.filter { $0.phase == .done && stored.contains($0.id) }
-        let whole = done.filter { $0.volumeID == nil }
+        let whole = done.filter(\.isWhole)
         let (lastWhole, settings) = (whole.last, snapshot.backupConfiguration?.settings ?? BackupSettings())
-        // Backups of single volumes and incomplete ones must not push out better ones.
+        // Backups of single volumes or stacks, and incomplete ones, must not push out better ones.
         let kept = Set([done, whole, whole.filter(\.failures.isEmpty)].flatMap { Self.kept(of: $0, by: settings) })
+            .union(snapshot.all(StackRelease.self).compactMap { $0.data?.backupID })
         // The schedule counts these, to know whether it tries again.
-        let attempts = all.filter { $0.volumeID == nil }.suffix(BackupTimetable.Limits.attempts).reversed().prefix {
+        let attempts = all.filter(\.isWhole).suffix(BackupTimetable.Limits.attempts).reversed().prefix {
             !$0.failures.isEmpty
         }
         return all.filter { backup in

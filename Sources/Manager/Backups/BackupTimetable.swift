@@ -2,7 +2,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// Decides when a backup is due, and when one is overdue. Backups of single volumes do not count. Pure.
+/// Decides when a backup is due, and when one is overdue. Backups of single volumes or stacks do not count. Pure.
 struct BackupTimetable {
     enum Limits {
         /// A backup that has failed in whole or in part is tried again after this time, up to `attempts` in all.
@@ -25,7 +25,7 @@ struct BackupTimetable {
         // Times in the future are from a leader whose clock ran ahead.
         (self.schedule, self.now) = (schedule, now)
         since = configuration.scheduledSince <= now ? configuration.scheduledSince : now + (.zero - Limits.grace)
-        backups = snapshot.backups.filter { $0.volumeID == nil && $0.createdAt <= now }
+        backups = snapshot.backups.filter { $0.isWhole && $0.createdAt <= now }
     }
 
     /// It is in the past if a backup is due. Times that were missed make one backup, not several.

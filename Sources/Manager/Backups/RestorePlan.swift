@@ -48,15 +48,25 @@ struct RestorePlan {
         }
         backupID = backup.id
         if backup.id != newest.id { warnings.append("the newer backup \(newest.id) lacks some data of \(title)") }
-        // Newest first: a restore on another node takes the other volumes of its tasks from the same backup or an earlier one.
-        let restored = rows(backup).sorted { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }
-        for row in restored {
-            try view.check(.write, row)
-            try add(row, request, rules)
-        }
+        let restored = rows(backup)
+        try add(restored, request, rules)
         warnOfEarlierBackups(in: snapshot)
         let kept = places.filter { record in view.shows(record) && !restored.contains { $0.isOf(record) } }
         warnings += kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
+    }
+
+    /// Restores these volumes of one backup.
+    init(_ rows: [VolumeBackup], _ rules: OperationRules) throws {
+        backupID = rows.first?.backupID ?? ""
+        try add(rows, OperationRequest(), rules)
+    }
+
+    private mutating func add(_ rows: [VolumeBackup], _ request: OperationRequest, _ rules: OperationRules) throws {
+        // Newest first: a restore on another node takes the other volumes of its tasks from the same backup or an earlier one.
+        for row in rows.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
+            try rules.view.check(.write, row)
+            try add(row, request, rules)
+        }
     }
 
     /// Whether a backup has saved these rows itself, and has not skipped one of the places.
@@ -64,7 +74,7 @@ struct RestorePlan {
         let lacking = places.filter { record in !rows.contains { $0.isOf(record) } }
         let failedNames = backup.failures.flatMap(\.volumeIDs).map { String($0.cut(byte: "/").after ?? "") }
         return rows.allSatisfy { $0.backupID == backup.id }
-            && (backup.volumeID == nil ? !lacking.contains { failedNames.contains($0.volume.name) } : lacking.isEmpty)
+            && (backup.isWhole ? !lacking.contains { failedNames.contains($0.volume.name) } : lacking.isEmpty)
     }
 
     /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.

@@ -17,6 +17,7 @@ struct ReleaseLoop: Sendable {
         static let failureCharacters = 8_000
         /// Failed services that a release names.
         static let failures = 5
+        static let rollbackInterval: Duration = .milliseconds(100)
     }
 
     let api: ClusterAPI
@@ -90,17 +91,20 @@ struct ReleaseLoop: Sendable {
         let engine = EngineClient(api, as: ReleaseAuthor(name: release.author, tokenID: release.tokenID)) { [api] in
             api.snapshot.underWay(release) != nil
         }
-        var rollout = StackRollout(spec, engine, clock: clock) { [logs] in logs.add($0, to: release.id) }
+        let report = { @Sendable [logs] (line: ReleaseProgress.Line) in logs.add(line, to: release.id) }
+        var rollout = StackRollout(spec, engine, clock: clock, report: report)
         var awaited = release.awaited ?? []
         if release.state == .applying {
+            if let data = release.data, data.savedAt == nil {
+                try await ReleaseSaver(release: release, spec: spec, api: api, clock: clock, report: report).run()
+            }
+            try await restoreData(of: release, within: spec.timeout ?? ConvergenceWatch.defaultTimeout)
             awaited = try await rollout.run()
-            do {
-                try await api.update { transaction in
-                    guard var present = transaction.snapshot.underWay(release) else { return }
-                    (present.state, present.awaited) = (.settling, awaited)
-                    try transaction.put(present)
-                }
-            } catch { throw EngineError(status: 503, message: "\(error)") }
+            try await api.change(release) { present, transaction in
+                present.state = .settling
+                present.awaited = awaited
+                try DataRollbackStep.startRest(of: present, in: &transaction)
+            }
         }
         var watch = ConvergenceWatch(engine, clock: clock, timeout: spec.timeout)
         (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
@@ -116,6 +120,26 @@ struct ReleaseLoop: Sendable {
         // The next release removes what is left.
         try? await rollout.removeOutdatedFiles { $0.createdAt < release.createdAt }
         return nil
+    }
+
+    /// Returns at once unless the release is a rollback with data.
+    private func restoreData(of release: StackRelease, within timeout: Duration) async throws {
+        var lastLine = ""
+        while let phase = api.snapshot.underWay(release)?.dataRollback?.phase, phase != .done {
+            do {
+                let line = try await api.change(release, DataRollbackStep(timeout: timeout).run)
+                if line != lastLine { logs.add(.init(line, isProgress: true), to: release.id) }
+                lastLine = line
+            } catch let refusal as Refusal {
+                let again = "Run 'clusterctl stack rollback \(release.stack) --to \(release.origin) --with-data' again."
+                throw Failure(
+                    refusal.description,
+                    hint: phase == .fetching
+                        ? "Nothing was changed. \(again)"
+                        : "The stack stays stopped, because only a part of its data may be restored. \(again)")
+            }
+            try await clock.pause(for: Limits.rollbackInterval)
+        }
     }
 
     /// Ends a release. If it has failed and asks for a rollback, that is the next release.
@@ -139,5 +163,27 @@ extension Snapshot {
     /// The release as it is now; nil if it has ended or is gone.
     fileprivate func underWay(_ release: StackRelease) -> StackRelease? {
         get(StackRelease.self, release.id).flatMap { $0.isUnderWay && $0.createdAt == release.createdAt ? $0 : nil }
+    }
+}
+
+extension ClusterAPI {
+    /// Changes a release that is under way.
+    ///
+    /// - Throws: `CancellationError` if it has ended, a `Refusal` of `body`, or `EngineError` 503 if the managers cannot write.
+    @discardableResult
+    func change<Value>(_ release: StackRelease, _ body: (inout StackRelease, inout Transaction) throws -> Value)
+        async throws -> Value
+    {
+        do {
+            return try await update { transaction in
+                guard let former = transaction.snapshot.underWay(release) else { throw CancellationError() }
+                var changed = former
+                let value = try body(&changed, &transaction)
+                if changed != former { try transaction.put(changed) }
+                return value
+            }
+        } catch let error where !(error is Refusal || error is CancellationError) {
+            throw EngineError(status: 503, message: "\(error)")
+        }
     }
 }

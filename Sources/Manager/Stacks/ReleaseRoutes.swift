@@ -44,6 +44,11 @@ struct ReleaseRoutes: Sendable {
             return try show(api.snapshot.rollback(to: try await Self(api, request).rollbackTarget()))
         }
         leader.post("/cluster/stacks/{name}/rollback", write) { try await Self($0, $1).rollBack() }
+        // A route of its own, because an earlier leader would ignore a parameter and roll back without the data.
+        leader.post("/cluster/stacks/{name}/rollback/data", write) { try await Self($0, $1).rollBackWithData() }
+        leader.post("/cluster/stacks/{name}/rollback/data/plan", write.unaudited) {
+            try .json(await Self($0, $1).planDataRollback())
+        }
         // Plans change nothing, and the editor asks for one at each pause in typing.
         leader.post("/cluster/stacks/{name}/plan", write.unaudited) { try .json(await Self($0, $1).planText()) }
         leader.post("/cluster/stacks/{name}/rollback/plan", write.unaudited) {
@@ -53,7 +58,7 @@ struct ReleaseRoutes: Sendable {
             let routes = try await Self(api, request)
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack, request)
-                guard transaction.forget(stack: routes.stack) else {
+                guard try transaction.forget(stack: routes.stack) else {
                     throw Refusal(.notFound, "the stack has no releases and no settings")
                 }
             }
@@ -91,9 +96,11 @@ struct ReleaseRoutes: Sendable {
         return release
     }
 
-    private func rollbackTarget() throws -> StackRelease {
+    private func rollbackTarget(_ usual: KeyPath<[StackRelease], StackRelease?> = \.rollbackTarget) throws
+        -> StackRelease
+    {
         if let number = request.query["to"] { return try find(number) }
-        guard let target = try releases().rollbackTarget else {
+        guard let target = try releases()[keyPath: usual] else {
             throw Refusal(.notFound, "the stack \(stack) has no earlier release that worked")
         }
         return target
@@ -103,11 +110,61 @@ struct ReleaseRoutes: Sendable {
         try await add(try await request.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes), origin: nil)
     }
 
-    private func rollBack() async throws -> HTTPResponse {
-        let target = try rollbackTarget()
+    private func rollback(to target: StackRelease) throws -> ReleaseSpec {
         var spec = try api.snapshot.rollback(to: target)
         spec.timeoutNanoseconds = request.query["timeout"].flatMap { Int64($0) } ?? spec.timeoutNanoseconds
-        return try await add(spec, origin: target.number)
+        return spec
+    }
+
+    private func rollBack() async throws -> HTTPResponse {
+        let target = try rollbackTarget()
+        return try await add(try rollback(to: target), origin: target.number)
+    }
+
+    private func rollBackWithData() async throws -> HTTPResponse {
+        let target = try rollbackTarget(\.dataRollbackTarget)
+        return try await add(
+            try rollback(to: target).withData, origin: target.number, try await dataPlanner(for: target))
+    }
+
+    private func planDataRollback() async throws -> DataRollbackSummary {
+        let target = try rollbackTarget(\.dataRollbackTarget)
+        var spec = try rollback(to: target).withData
+        try checkRights(to: spec)
+        spec.logins = [:]
+        spec.compose = nil
+        return try await dataPlanner(for: target)(api.snapshot).summary(with: spec)
+    }
+
+    /// Asks the nodes for their snapshots, and returns the function that plans the rollback of the data for a state.
+    private func dataPlanner(for target: StackRelease) async throws -> (Snapshot) throws -> DataRollbackPlan {
+        try requireDataLevel()
+        var lost: Set<String> = []
+        for place in try DataRollbackPlan.release(after: target, in: api.snapshot).data?.places ?? [] {
+            guard case .snapshot(let id, let lineage) = place.source,
+                let record = api.snapshot.volume(withLineage: lineage)
+            else { continue }
+            let path = "/volumes/\(PercentCoding.encode(record.volume.name))/snapshots"
+            if try await !api.ask(nodeOf: record, .get, path).contains(where: { $0.id == id }) { lost.insert(id) }
+        }
+        return { snapshot in
+            let rules = OperationRules(view: try AccessView(snapshot, for: request), now: api.now())
+            return try DataRollbackPlan(
+                to: target, isPartial: request.query.flag("partial"), lostSnapshots: lost, rules)
+        }
+    }
+
+    private func requireDataLevel() throws(Refusal) {
+        guard !api.proposer.reaches(level: CommandLevel.folders) else { return }
+        throw Refusal(
+            .invalid, "not all managers can save and restore the data of releases. Upgrade all managers first")
+    }
+
+    /// A first release has nothing to return to, and a rollback must not wait for a backup.
+    private func dataStep(of spec: ReleaseSpec, isRollback: Bool, in snapshot: Snapshot) throws -> ReleaseDataStep {
+        guard !isRollback, spec.changesImage, !snapshot.releases(of: stack).isEmpty else { return .none }
+        if spec.stack.savesData == true { try requireDataLevel() }
+        return api.proposer.reaches(level: CommandLevel.folders) ? .save : .none
     }
 
     private func composeFile() throws -> HTTPResponse {
@@ -132,8 +189,11 @@ struct ReleaseRoutes: Sendable {
 
     /// Checks a release as a whole, creates its secrets and configs, and stores it. `ReleaseLoop` does the rest.
     ///
+    /// - Parameter planData: for a rollback with data.
     /// - Returns: 201 with the new release, or 200 with the newest one if that runs and nothing differs from it.
-    private func add(_ given: ReleaseSpec, origin: Int?) async throws -> HTTPResponse {
+    private func add(_ given: ReleaseSpec, origin: Int?, _ planData: ((Snapshot) throws -> DataRollbackPlan)? = nil)
+        async throws -> HTTPResponse
+    {
         let engine = EngineClient(api, as: author)
         let lines = Mutex<[ReleaseProgress.Line]>([])
         var spec = given
@@ -143,7 +203,9 @@ struct ReleaseRoutes: Sendable {
             try checkBasis(of: given, in: api.snapshot)
             _ = try Transaction.stored(given)
             let changes = try await StackCheck.passed(by: given, engine) { try given.changes(from: $0) }.changes
-            if let newest = api.snapshot.releases(of: stack).last, try isSame(newest, as: given, changes) {
+            if planData == nil, let newest = api.snapshot.releases(of: stack).last,
+                try isSame(newest, as: given, changes)
+            {
                 return try .json(ReleaseProgress(newest))
             }
             spec.changed = changes.services.map(\.service.name)
@@ -160,7 +222,17 @@ struct ReleaseRoutes: Sendable {
         let release = try await api.update { transaction in
             try AccessView(transaction.snapshot, for: request).checkOwner(of: stack, request)
             try checkBasis(of: spec, in: transaction.snapshot)
-            return try transaction.add(spec, by: author, origin: origin)
+            let data =
+                try planData.map { .restore(try $0(transaction.snapshot)) }
+                ?? dataStep(of: spec, isRollback: origin != nil, in: transaction.snapshot)
+            return try transaction.add(spec, by: author, origin: origin, data: data)
+        }
+        if spec.stack.savesData == true, origin == nil, release.data == nil,
+            api.snapshot.backupConfiguration?.settings.isEnabled != true
+        {
+            let text =
+                "x-martlet.save_data needs backups, which are off. Run 'clusterctl backup configure' before an image changes"
+            lines.withLock { $0.append(.init(text, isWarning: true)) }
         }
         return try .json(ReleaseProgress(release, lines: lines.withLock { $0 }), status: .created)
     }

@@ -12,6 +12,13 @@ struct ReleaseAuthor: Sendable {
     let tokenID: String?
 }
 
+/// What a release does with the data of its stack, before it writes its services.
+enum ReleaseDataStep {
+    case none
+    case save
+    case restore(DataRollbackPlan)
+}
+
 extension Snapshot {
     /// The releases of a stack, the oldest first.
     func releases(of stack: String) -> [StackRelease] {
@@ -38,9 +45,17 @@ extension Snapshot {
 extension Transaction {
     /// Adds the next release of a stack. It replaces one that is under way, and the oldest ones are removed.
     ///
-    /// - Parameter origin: the release whose settings a rollback has.
-    mutating func add(_ spec: ReleaseSpec, by author: ReleaseAuthor, origin: Int? = nil) throws -> StackRelease {
+    /// - Parameters:
+    ///   - origin: the release whose settings a rollback has.
+    ///   - data: what it does with the stack's data.
+    mutating func add(
+        _ spec: ReleaseSpec, by author: ReleaseAuthor, origin: Int? = nil, data: ReleaseDataStep = .none
+    ) throws -> StackRelease {
         let earlier = snapshot.releases(of: spec.stack.name)
+        if let last = earlier.last, last.isUnderWay, last.dataRollback?.phase == .replacing {
+            throw HTTPError(
+                .conflict, "release \(last.number) is restoring the data of \(last.stack). Wait for its end")
+        }
         var release = StackRelease(
             stack: spec.stack.name, number: (earlier.last?.number ?? 0) + 1, reason: spec.reason, at: now)
         (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
@@ -54,6 +69,11 @@ extension Transaction {
         release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
+        switch data {
+        case .none: break
+        case .save: release.data = ReleaseData()
+        case .restore(let plan): release.dataRollback = try plan.begin(in: &self)
+        }
         try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
         try put(release)
         for var former in earlier where former.isUnderWay {
@@ -62,7 +82,7 @@ extension Transaction {
         }
         // The last one that worked stays, so that a rollback is possible after any number of failures.
         let working = earlier.last { $0.state == .done }
-        for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { remove(old) }
+        for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { try remove(old) }
         return release
     }
 
@@ -85,14 +105,15 @@ extension Transaction {
         var release = release
         (release.state, release.failure, release.endedAt) = (state, failure, now)
         try put(release)
+        try DataRollbackStep.cancelHeld(by: release, in: &self)
     }
 
     /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
     ///
     /// - Returns: false if it had none.
-    mutating func forget(stack: String) -> Bool {
+    mutating func forget(stack: String) throws -> Bool {
         let before = count
-        for release in snapshot.releases(of: stack) { remove(release) }
+        for release in snapshot.releases(of: stack) { try remove(release) }
         delete(StackSettings.self, stack)
         return count > before
     }
@@ -104,7 +125,7 @@ extension Transaction {
             let newest = snapshot.releases(of: stack).last
         else { return }
         guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
-            for release in snapshot.releases(of: stack) { remove(release) }
+            for release in snapshot.releases(of: stack) { try remove(release) }
             // The settings of a preview say when its volumes are removed.
             if get(StackSettings.self, stack)?.preview == nil { delete(StackSettings.self, stack) }
             return
@@ -115,7 +136,8 @@ extension Transaction {
         try end(newest, as: .failed, failure: "the service \(service.name ?? service.id) was removed in the meantime")
     }
 
-    private mutating func remove(_ release: StackRelease) {
+    private mutating func remove(_ release: StackRelease) throws {
+        try DataRollbackStep.cancelHeld(by: release, in: &self)
         delete(StackRelease.self, release.id)
         delete(ReleaseContent.self, release.id)
     }

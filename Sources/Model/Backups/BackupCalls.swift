@@ -70,6 +70,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
         public var failures: [String]
         /// See `ClusterBackup.leftOut`.
         public var leftOut: [String]?
+        /// `the stack shop` or `the volume data`; nil for a backup of the whole cluster.
+        public var only: String?
 
         public init(_ backup: ClusterBackup, saved: [VolumeBackup]) {
             (id, createdAt, phase, failures) = (
@@ -77,6 +79,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
             )
             (volumes, size) = (saved.count, saved.compactMap(\.volume.size).reduce(0, &+))
             leftOut = backup.leftOut
+            let volume = backup.volumeID?.cut(byte: "/").after
+            only = backup.stack.map { "the stack \($0)" } ?? volume.map { "the volume \($0)" }
         }
 
         /// Whether it has all data that no label excludes.
@@ -90,6 +94,7 @@ public struct BackupListing: Codable, Sendable, Equatable {
             case size = "Size"
             case failures = "Failures"
             case leftOut = "LeftOut"
+            case only = "Only"
         }
     }
 

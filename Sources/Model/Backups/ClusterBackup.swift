@@ -34,6 +34,8 @@ public struct ClusterBackup: ClusterObject {
     public var phase = Phase.running
     /// The record of the only volume that was asked for; nil for all volumes.
     public var volumeID: String?
+    /// For the backup before a release: the stack whose places without snapshots it saves. Needs `CommandLevel.folders`.
+    public var stack: String?
     /// The IDs of the newest `VolumeBackup` of each volume. Earlier ones stand in for volumes that this backup has not saved.
     public var volumeBackups: [String] = []
     public var failures: [Failure] = []
@@ -47,6 +49,9 @@ public struct ClusterBackup: ClusterObject {
     public var name: String? { nil }
 
     public init(id: String, at now: Timestamp) { (self.id, createdAt, updatedAt) = (id, now, now) }
+
+    /// Whether it is to save all volumes of the cluster.
+    public var isWhole: Bool { volumeID == nil && stack == nil }
 
     /// The tag of all its snapshots.
     public var tag: String { BackupTag.backup + id }

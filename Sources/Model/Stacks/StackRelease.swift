@@ -68,6 +68,10 @@ public struct StackRelease: ClusterObject {
     /// The release that replaced it, or that rolls it back.
     public var successor: Int?
     public var endedAt: Timestamp?
+    /// Nil unless it changes an image, and is no rollback.
+    public var data: ReleaseData?
+    /// Nil unless it is a rollback with data.
+    public var dataRollback: DataRollback?
 
     public var name: String? { nil }
     public var isUnderWay: Bool { state == .applying || state == .settling }
@@ -107,5 +111,7 @@ public struct StackRelease: ClusterObject {
         case failure = "Failure"
         case successor = "Successor"
         case endedAt = "EndedAt"
+        case data = "Data"
+        case dataRollback = "DataRollback"
     }
 }

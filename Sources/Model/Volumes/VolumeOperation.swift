@@ -62,6 +62,8 @@ public struct VolumeOperation: ClusterObject {
     public var neededPaths: [String]?
     /// For a move that no user has named: the bytes of a folder beyond which it fails.
     public var folderLimit: Int64?
+    /// For a recovery: true while a rollback keeps it in the phase `copying`, because its stack has not stopped yet.
+    public var isHeld: Bool?
     public var phase = Phase.waiting
     /// Why it has failed.
     public var error: String?

@@ -5,7 +5,7 @@ public struct VolumeSnapshot: Codable, Sendable, Equatable {
     /// Why it was taken.
     public enum Kind: String, Codable, Sendable {
         case manual, scheduled
-        /// Before a service started with another image, command or variables.
+        /// Before a service started with another image, command or variables. It has a name if a release has asked for it.
         case update
         /// Before another snapshot was restored.
         case restore
@@ -52,5 +52,21 @@ public struct SnapshotRequest: Codable, Sendable, Equatable {
     enum CodingKeys: String, CodingKey {
         case name = "Name"
         case snapshot = "Snapshot"
+    }
+}
+
+/// The leader's request that a node take snapshots of one moment before a release. The answer has one for each volume.
+/// Needs `DispatchLevel.folders`.
+public struct ReleaseSnapshotRequest: Codable, Sendable, Equatable {
+    public static let path = "/release-snapshots"
+
+    /// The names of the volumes.
+    public var volumes: [String]
+    /// The number of the release.
+    public var release: Int
+
+    public init(volumes: [String], release: Int) {
+        self.volumes = volumes
+        self.release = release
     }
 }

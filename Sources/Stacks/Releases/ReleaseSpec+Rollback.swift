@@ -19,6 +19,17 @@ extension ReleaseSpec {
         return rollback
     }
 
+    /// The same rollback for a stack whose data returns too.
+    ///
+    /// Its jobs return as well. A migration that stayed as the undone release has it would not run at the next deployment of that
+    /// release, although the data needs it again.
+    package var withData: ReleaseSpec {
+        var rollback = self
+        rollback.spared.removeAll(where: oneTimeServices.contains)
+        rollback.reason += " with data"
+        return rollback
+    }
+
     /// The names of the services that do their work once for each change, such as migrations. A rollback does not run them again.
     package var oneTimeServices: [String] {
         let awaited = Set(stack.services.flatMap { $0.dependencies.filter { $0.value == .completed }.keys })

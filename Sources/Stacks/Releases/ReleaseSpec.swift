@@ -80,6 +80,11 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The Compose file of a release from a `ComposeText`, for later editing. Its variables and other files are not kept.
     package var compose: String?
 
+    /// Whether a service is new, or may get another image.
+    package var changesImage: Bool {
+        changed.compactMap { images[$0] }.contains { $0.name != $0.former || $0.isRefreshed || $0.isBuilt }
+    }
+
     package var timeout: Duration? { timeoutNanoseconds.map { .nanoseconds($0) } }
 
     package init(_ stack: Stack, prunes: Bool) {

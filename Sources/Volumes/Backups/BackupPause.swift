@@ -1,7 +1,7 @@
 import Engine
 import Platform
 
-/// Pauses the containers that write to volumes, for the last part of a backup.
+/// Pauses the containers that write to volumes, for the last part of a backup or for several snapshots.
 struct BackupPause: Sendable {
     /// A backup that would need a longer pause fails.
     static let limit: Duration = .seconds(60)
@@ -9,6 +9,8 @@ struct BackupPause: Sendable {
     let containers: ContainerEngine
     let host: VolumeHost
     let time: any TimeSource
+    /// Admits one pause at a time, because the end of each resumes all containers in `file`.
+    let turn: Gate
 
     /// Lists the paused containers. The next daemon resumes them if a crash has ended their guards too.
     private var file: String { host.runDirectory + "/backup-paused" }
@@ -21,6 +23,8 @@ struct BackupPause: Sendable {
             .runtime,
             "the changed files took more than \(Int(Self.limit.seconds)) s to save, for which the tasks were paused. "
                 + "Use the driver martlet, or the label martlet.backup.command")
+        await turn.enter()
+        defer { turn.leave() }
         let result: Result<Value, any Error>
         var guards: [PauseGuard] = []
         defer { for pauseGuard in guards { pauseGuard.dismiss() } }

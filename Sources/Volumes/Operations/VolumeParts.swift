@@ -11,9 +11,10 @@ struct VolumeParts: Sendable {
     let containers: ContainerEngine
     let host: VolumeHost
     let loop: EventLoop
+    let pauseTurn = Gate(width: 1)
 
     var folders: NodeFolders { NodeFolders(containers: containers, host: host, loop: loop) }
-    var pause: BackupPause { BackupPause(containers: containers, host: host, time: loop.time) }
+    var pause: BackupPause { BackupPause(containers: containers, host: host, time: loop.time, turn: pauseTurn) }
 
     func restic(_ repository: BackupRepository) -> Restic { Restic(repository: repository, host: host, loop: loop) }
 

@@ -56,7 +56,12 @@ struct SnapshotIndex: Codable, Sendable, Equatable {
         let needed = Set(bases.values.joined()).union([current?.snapshotID].compactMap(\.self))
         let limit = settings.keptSnapshots
         var counts: [VolumeSnapshot.Kind: Int] = [:]
+        // Those of releases are counted apart, so that the snapshots of `snapshot-on-update` do not push them out.
+        let ofReleases = snapshots.filter { $0.kind == .update && $0.name != nil }
         snapshots = snapshots.reversed().filter { snapshot in
+            if ofReleases.contains(snapshot) {
+                return ofReleases.suffix(min(limit, StackRelease.limit)).contains(snapshot)
+            }
             counts[snapshot.kind, default: 0] += 1
             return switch snapshot.kind {
             case .manual: true

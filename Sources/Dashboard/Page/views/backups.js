@@ -24,8 +24,9 @@ export function backupsView() {
           { title: 'Volumes', width: 6, class: 'number minor', cell: (backup) => backup.Volumes },
           { title: 'Size', width: 7, class: 'number', cell: (backup) => bytes(backup.Size) },
           {
-            title: 'Failures', class: 'minor wrap',
-            cell: ({ Failures, LeftOut = [] }) => [...Failures, ...LeftOut].join('; '),
+            title: 'Notes', class: 'minor wrap',
+            cell: ({ Only, Failures, LeftOut = [] }) =>
+              [...(Only ? [`only ${Only}`] : []), ...Failures, ...LeftOut].join('; '),
           },
         ],
       }),

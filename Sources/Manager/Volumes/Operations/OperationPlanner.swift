@@ -36,7 +36,8 @@ enum OperationPlanner {
         // `Failover` lets a promotion go on.
         case .promotion: return
         case .move: prepare(move: &operation, snapshot)
-        case .restore, .recovery: if operation.phase == .waiting || operation.hasCopied { operation.advance() }
+        case .restore, .recovery:
+            if operation.phase == .waiting || operation.hasCopied && operation.isHeld != true { operation.advance() }
         }
         guard operation.phase == .stopping else { return }
         let tasks = VolumeGroup(of: operation, snapshot).tasks
@@ -140,9 +141,6 @@ enum OperationPlanner {
 
 extension VolumeOperation {
     fileprivate var isUnderWay: Bool { phase != .waiting && !phase.isOver }
-
-    /// Whether the target has reported the end of the phase `copying`, which is still the present one.
-    fileprivate var hasCopied: Bool { phase == .copying && steps[targetID]?.phase == .copying }
 }
 
 extension Snapshot {

@@ -56,11 +56,13 @@ enum BackupList: Command {
             let status = backup.phase != .done ? backup.phase.rawValue : backup.isComplete ? "ok" : "incomplete"
             let counts = backup.phase == .done ? ["\(backup.volumes)", ByteSize.decimal(backup.size)] : ["", ""]
             return Listing.Row(
-                cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts,
+                cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts
+                    + [backup.only.map { "only " + Terminal.harmless($0) } ?? ""],
                 object: try HTTPJSON.decode(JSONValue.self, from: HTTPJSON.encode(backup)), id: backup.id)
         }
         let columns: KeyValuePairs = [
             "BACKUP": "ID", "CREATED": "CreatedAt", "STATUS": "Status", "VOLUMES": "Volumes", "SIZE": "Size",
+            "NOTE": "Only",
         ]
         try show(Listing(columns, rows: rows), arguments, in: session)
         if !arguments.flag("quiet") { try await BackupDrill.list(after: listing, in: session) }

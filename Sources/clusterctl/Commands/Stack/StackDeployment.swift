@@ -100,6 +100,10 @@ struct StackDeployment {
     private func send(_ release: ReleaseSpec, _ state: StackState, _ session: Session) async throws -> ReleaseProgress?
     {
         guard let former = state.releases else {
+            guard stack.savesData != true else {
+                throw Failure(
+                    "x-martlet.save_data needs managers that keep releases", hint: "Upgrade all managers first.")
+            }
             if stack.rollsBack {
                 session.console.warn(of: ["a failure is not rolled back until all managers support releases"])
             }
@@ -110,6 +114,7 @@ struct StackDeployment {
                 ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
         } catch let error as EngineError
             where [403, 413].contains(error.status) && !former.contains(where: \.isUnderWay) && release.source == nil
+            && stack.savesData != true
         {
             // Such a deployment was possible before there were releases.
             session.console.warn(of: [

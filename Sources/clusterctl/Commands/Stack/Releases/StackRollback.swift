@@ -13,35 +13,64 @@ enum StackRollback: Command {
         options: [
             .value("to", "N", "Release to return to (default the last one that worked before the newest)"),
             .flag("plan", "Show what would change, without changing anything"),
+            .flag("with-data", "Also return the data to the moment before the release that is undone"),
+            .flag("partial", "With --with-data: leave data that was not saved as it is, instead of refusing"),
+            .flag("yes", short: "y", "With --with-data: do not ask"),
         ] + ConvergenceWait.options,
         notes: [
             "A rollback is a new release with the settings, images, secrets and configs of the earlier one. Services that later "
                 + "releases have added are removed.",
-            "It restores no data, and runs no finished job again.",
+            "Without --with-data, it restores no data and runs no finished job again.",
+            "--with-data stops the stack, and keeps its present data aside. A release that changes an image takes snapshots of "
+                + "volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
         ],
         examples: [
-            .init("clusterctl stack rollback shop --to 3 --plan", "Show what a return to release 3 would change")
+            .init("clusterctl stack rollback shop --to 3 --plan", "Show what a return to release 3 would change"),
+            .init("clusterctl stack rollback shop --with-data", "Undo the last release and its migration"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let stack = arguments.positionals[0]
-        let path = ["cluster", "stacks", stack, "rollback"]
+        var path = ["cluster", "stacks", stack, "rollback"]
         var query: [(String, String?)] = try arguments.integer("to", in: 1...Int.max).map { [("to", "\($0)")] } ?? []
+        guard arguments.flag("with-data") || !arguments.flag("partial") else {
+            throw arguments.usage("--partial needs --with-data")
+        }
         if try await session.engine.releases(of: stack).isEmpty {
             throw try await StackReleases.lack(of: stack, session)
         }
-        let release = try await session.engine.fetch(ReleaseSpec.self, path, query: query)
+        let release: ReleaseSpec
+        let remarks: [String]
+        if arguments.flag("with-data") {
+            path.append("data")
+            let partial: [(String, String?)] = arguments.flag("partial") ? [("partial", "1")] : []
+            let plan = try await session.engine.fetch(
+                DataRollbackSummary.self, path + ["plan"], query: query + partial, method: .post)
+            session.console.warn(of: plan.warnings)
+            // The answer of the user counts for this release, whatever is deployed meanwhile.
+            query = [("to", "\(plan.target)")] + partial
+            release = plan.release
+            remarks = notes(on: plan)
+        } else {
+            release = try await session.engine.fetch(ReleaseSpec.self, path, query: query)
+            remarks = notes(on: release)
+        }
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
         session.console.warn(of: check.changes.warnings)
         guard !arguments.flag("plan") else {
             let commit = release.source.map { ", commit \($0.commit.prefix(8))" } ?? ""
             let lines =
                 [release.reason + commit]
-                + StackChangesView.lines(namingImages(check.changes, of: release), prunes: true) + notes(on: release)
+                + StackChangesView.lines(namingImages(check.changes, of: release), prunes: true) + remarks
             for line in lines { session.console.line(Terminal.harmless(line)) }
             return
         }
-        if !arguments.flag("quiet") { for line in [release.reason] + notes(on: release) { session.console.line(line) } }
+        if !arguments.flag("quiet") {
+            for line in [release.reason] + remarks { session.console.line(Terminal.harmless(line)) }
+        }
+        if arguments.flag("with-data") {
+            try await arguments.confirm("Stop \(stack) and restore its data?", in: session)
+        }
         if let timeout = try arguments.nanoseconds("timeout") { query.append(("timeout", "\(timeout)")) }
         let progress = try await session.engine.fetch(ReleaseProgress.self, path, query: query, method: .post)
         try await ReleaseFollower(arguments, session).follow(progress)
@@ -62,7 +91,13 @@ enum StackRollback: Command {
         return changes
     }
 
-    /// The limits of a rollback.
+    private static func notes(on plan: DataRollbackSummary) -> [String] {
+        guard !plan.places.isEmpty else { return ["No data was saved before release \(plan.undone)."] }
+        return ["This data returns to \(Timestamp(seconds: plan.savedAt.seconds)), before release \(plan.undone):"]
+            + plan.places.map { "  \($0)" } + ["The present data is set aside, or kept as a snapshot."]
+    }
+
+    /// The limits of a rollback without data.
     static func notes(on release: ReleaseSpec) -> [String] {
         let jobs = release.oneTimeServices
         return ["No data is restored: volumes stay as they are."]

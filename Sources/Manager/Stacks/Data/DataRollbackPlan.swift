@@ -1,0 +1,137 @@
+internal import Model
+internal import Platform
+internal import Stacks
+internal import Store
+
+/// Checks that all data of a stack can return to the moment after an earlier release, and makes the operations for that. Pure.
+struct DataRollbackPlan {
+    private static let namedPlaces = 10
+
+    let target: StackRelease
+    /// The first release after the target that has changed anything.
+    let undone: StackRelease
+    private let savedAt: Timestamp
+    private var restored: [ReleaseData.Place] = []
+    private var warnings: [String] = []
+    private var recoveries: [VolumeOperation] = []
+
+    /// - Parameters:
+    ///   - isPartial: whether places that cannot be restored may stay as they are.
+    ///   - lostSnapshots: the IDs of saved snapshots that their nodes no longer have.
+    init(to target: StackRelease, isPartial: Bool, lostSnapshots: Set<String>, _ rules: OperationRules) throws {
+        let snapshot = rules.view.snapshot
+        self.target = target
+        undone = try Self.release(after: target, in: snapshot)
+        savedAt = undone.data?.savedAt ?? undone.createdAt
+        let present = StackPlaces(of: target.stack, BackupSelection(snapshot))
+        var rows: [VolumeBackup] = []
+        for place in undone.data?.places ?? [] {
+            if let reason = Self.obstacle(to: place, present, lostSnapshots, snapshot) {
+                warnings.append("\(place.title) cannot be restored: \(reason)")
+                continue
+            }
+            restored.append(place)
+            if case .backup(let id) = place.source, let row = snapshot.get(VolumeBackup.self, id) { rows.append(row) }
+            _ = try rules.restore(place)
+        }
+        guard warnings.isEmpty || isPartial else {
+            let more = warnings.count > Self.namedPlaces ? ["\(warnings.count - Self.namedPlaces) more"] : []
+            throw Refusal(
+                .invalid,
+                (["not all data from before release \(undone.number) is saved"] + warnings.prefix(Self.namedPlaces)
+                    + more)
+                    .joined(separator: "; ")
+                    + ". With --partial, these stay as they are. 'clusterctl backup restore --stack \(target.stack)' uses a backup"
+            )
+        }
+        recoveries = try RestorePlan(rows, rules).operations
+        if let moved = recoveries.first(where: { !$0.sourceID.isEmpty && $0.sourceID != $0.targetID }) {
+            throw Refusal(
+                .invalid,
+                "\(snapshot.hostname(of: moved.sourceID)), which has data of the stack, is down. Bring it back first")
+        }
+        let known = Set((undone.data?.places ?? []).map(\.name))
+        warnings += present.records.filter { !known.contains($0.volume.name) }.map {
+            "\($0.title) is newer than the saved data, and stays as it is"
+        }
+    }
+
+    /// The release whose saved data belongs to the target. Releases that ended while they saved data have changed nothing.
+    static func release(after target: StackRelease, in snapshot: Snapshot) throws(Refusal) -> StackRelease {
+        let later = snapshot.releases(of: target.stack).filter { $0.number > target.number }
+        for (number, release) in zip((target.number + 1)..., later) {
+            guard release.number == number else {
+                throw Refusal(.notFound, "release \(number) is not kept any more, nor is the data from before it")
+            }
+            if release.data?.savedAt != nil { return release }
+            // The automatic rollback of a release that has changed nothing changes nothing either.
+            if release.data != nil || release.origin == target.number && release.dataRollback == nil { continue }
+            let next = later.first { $0.data?.savedAt != nil }
+            throw Refusal(
+                .invalid,
+                "no data was saved before release \(number). Only a deployment that changes an image saves data. "
+                    + (next.map {
+                        "With '--to \($0.number - 1)', the data returns to the moment before release \($0.number)"
+                    }
+                        ?? "'clusterctl backup restore --stack \(target.stack)' uses a backup"))
+        }
+        throw Refusal(.invalid, "no release has changed \(target.stack) since release \(target.number)")
+    }
+
+    /// Why a place cannot be restored; nil if it can.
+    private static func obstacle(
+        to place: ReleaseData.Place, _ present: StackPlaces, _ lostSnapshots: Set<String>, _ snapshot: Snapshot
+    ) -> String? {
+        let records: [ClusterVolume]
+        switch place.source {
+        case .unsaved(let reason): return reason
+        case .snapshot(let id, let lineage):
+            guard let record = snapshot.volume(withLineage: lineage) else { return "it was removed" }
+            if lostSnapshots.contains(id) { return "its snapshot was removed" }
+            records = [record]
+        case .backup(let id):
+            guard let row = snapshot.get(VolumeBackup.self, id) else { return "its backup was removed" }
+            records = snapshot.volumes(named: place.name).filter(row.isOf)
+        }
+        return records.lazy.compactMap(present.otherWriter).first.map {
+            "the service \($0.name ?? $0.id) writes to it too"
+        }
+    }
+
+    func summary(with release: ReleaseSpec) -> DataRollbackSummary {
+        DataRollbackSummary(
+            release, target: target.number, undone: undone.number, savedAt: savedAt, places: restored.map(\.title),
+            warnings: warnings)
+    }
+
+    /// Has the nodes fetch the backups, and leaves the rest to `DataRollbackStep`.
+    func begin(in transaction: inout Transaction) throws -> DataRollback {
+        for var operation in recoveries {
+            operation.isHeld = true
+            try transaction.put(operation)
+        }
+        let snapshots = restored.filter { if case .snapshot = $0.source { true } else { false } }
+        return DataRollback(operationIDs: recoveries.map(\.id), snapshots: snapshots)
+    }
+}
+
+extension OperationRules {
+    /// The operation that restores the snapshot of a place; nil for a place with another source.
+    func restore(_ place: ReleaseData.Place) throws -> VolumeOperation? {
+        guard case .snapshot(let id, let lineage) = place.source else { return nil }
+        guard let record = view.snapshot.volume(withLineage: lineage) else {
+            throw Refusal(.notFound, "no node has the data of \(place.title)")
+        }
+        return try restore(record, to: id)
+    }
+}
+
+extension [StackRelease] {
+    /// The release that a rollback with data returns to. After a rollback that has left the data as it was, it is that rollback's target.
+    var dataRollbackTarget: StackRelease? {
+        guard let newest = last, newest.origin != newest.number, newest.dataRollback?.phase != .done else {
+            return rollbackTarget
+        }
+        return first { $0.number == newest.origin }
+    }
+}

@@ -1,0 +1,88 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// The volumes and folders that the services of a stack write to, and how each can be saved before a release. Pure.
+struct StackPlaces {
+    let stack: String
+    /// Sorted by their IDs.
+    let records: [ClusterVolume]
+    private let selection: BackupSelection
+
+    init(of stack: String, _ selection: BackupSelection) {
+        self.stack = stack
+        self.selection = selection
+        records = selection.snapshot.all(ClusterVolume.self) { record in
+            selection.coverage(of: record) != .noData
+                && selection.services.uses(of: record).contains { $0.service.spec.stack == stack && $0.mayWrite }
+        }
+    }
+
+    /// The groups that a backup saves before a release. Volumes with snapshots are among them if their tasks also use one without,
+    /// because only a backup has both as of one moment.
+    var backupGroups: [[ClusterVolume]] {
+        let wanted = Set(records.filter { $0.volume.lineage == nil && otherWriter(of: $0) == nil }.map(\.id))
+        return selection.groups(only: nil).filter { $0.contains { wanted.contains($0.id) } }
+    }
+
+    /// The volumes of the driver `martlet`, in the groups that the same tasks use.
+    var snapshotGroups: [[ClusterVolume]] {
+        let wanted = records.filter { $0.volume.lineage != nil && otherWriter(of: $0) == nil }
+        var left = Set(wanted.map(\.id))
+        return wanted.map { record in
+            VolumeGroup(of: [record], on: record.nodeID, selection.snapshot).records.filter {
+                left.remove($0.id) != nil
+            }
+        }.filter { !$0.isEmpty }
+    }
+
+    /// All places, with the sources from which they can be restored.
+    ///
+    /// - Parameters:
+    ///   - backup: nil if the stack asks for none.
+    ///   - snapshots: by the IDs of the records.
+    func places(savedIn backup: ClusterBackup?, snapshots: [String: ReleaseData.Source]) -> [ReleaseData.Place] {
+        let snapshot = selection.snapshot
+        let saved = Set(backup?.volumeBackups ?? []).filter {
+            snapshot.get(VolumeBackup.self, $0)?.backupID == backup?.id
+        }
+        let local = records.map { record in
+            let row = otherWriter(of: record) == nil ? snapshot.backup(of: record, among: saved) : nil
+            let source =
+                row.map { .backup(id: $0.id) } ?? snapshots[record.id]
+                ?? .unsaved(reason: reason(forSkipping: record, asksForBackup: backup != nil))
+            return ReleaseData.Place(name: record.volume.name, title: record.title, source: source)
+        }
+        let remote = snapshot.all(CSIVolume.self) { volume in
+            selection.coverage(of: volume) != .noData
+                && selection.services.uses(of: volume).contains { $0.service.spec.stack == stack && $0.writes }
+        }
+        return local
+            + remote.map {
+                let reason = BackupCoverage.Reason.driver($0.plugin).description
+                return .init(
+                    name: $0.volumeName, title: "the volume \($0.volumeName)", source: .unsaved(reason: reason))
+            }
+    }
+
+    /// A service outside the stack that writes to a place. A rollback of the stack must not undo its work.
+    func otherWriter(of record: ClusterVolume) -> Service? {
+        selection.services.uses(of: record).first { $0.service.spec.stack != stack && $0.writes }?.service
+    }
+
+    private func reason(forSkipping record: ClusterVolume, asksForBackup: Bool) -> String {
+        if let other = otherWriter(of: record) { return "the service \(other.name ?? other.id) writes to it too" }
+        switch selection.coverage(of: record) {
+        case .leftOut(let reason): return reason.description
+        case .excluded: return "it is excluded from backups"
+        case .saved, .noData:
+            return asksForBackup
+                ? "it was created after the backup" : "it has no snapshots, and the stack lacks x-martlet.save_data"
+        }
+    }
+}
+
+extension MountingServices.Use {
+    /// True also for a mount of a sidecar or of a former version, which the use does not list.
+    fileprivate var mayWrite: Bool { writes || mounts.isEmpty && parts.isEmpty }
+}

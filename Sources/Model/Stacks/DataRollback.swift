@@ -1,0 +1,32 @@
+/// How far a rollback has come with the data of its stack. Needs `CommandLevel.folders`.
+public struct DataRollback: Codable, Sendable, Equatable {
+    /// The phases in their order.
+    public enum Phase: String, Codable, Sendable {
+        /// The nodes fetch the backups while the stack runs. No data has changed.
+        case fetching
+        /// The stack is stopped, and its data is replaced.
+        case replacing
+        /// The data is restored, and the release writes its services.
+        case done
+    }
+
+    public var phase = Phase.fetching
+    /// The IDs of the `VolumeOperation`s that it waits for.
+    public var operationIDs: [String]
+    /// The places whose snapshots are restored after those operations, one at a time.
+    public var snapshots: [ReleaseData.Place]
+    /// The IDs of the services that it has stopped.
+    public var stoppedServiceIDs: [String] = []
+
+    public init(operationIDs: [String], snapshots: [ReleaseData.Place]) {
+        self.operationIDs = operationIDs
+        self.snapshots = snapshots
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case phase = "Phase"
+        case operationIDs = "OperationIDs"
+        case snapshots = "Snapshots"
+        case stoppedServiceIDs = "StoppedServiceIDs"
+    }
+}
