@@ -86,7 +86,7 @@ final class Exchange: @unchecked Sendable {
         handle.set(CURLOPT_CONNECT_ONLY, request.onlyConnects)
         handle.set(CURLOPT_BUFFERSIZE, Limits.bufferBytes)
         handle.set(CURLOPT_UPLOAD_BUFFERSIZE, Limits.bufferBytes)
-        handle.set(CURLOPT_PROXY, settings.proxy)
+        handle.set(CURLOPT_PROXY, settings.proxy.withCredentials)
         handle.set(CURLOPT_NOPROXY, settings.withoutProxy)
         handle.set(CURLOPT_SUPPRESS_CONNECT_HEADERS, true)
         try secure(handle, settings)
@@ -238,6 +238,6 @@ extension TransferError {
             case CURLE_UNSUPPORTED_PROTOCOL, CURLE_WEIRD_SERVER_REPLY, CURLE_URL_MALFORMAT: .malformed
             default: .interrupted
             }
-        self.init(reason: reason, description: text)
+        self.init(reason: reason, description: PrivateURL.hidingCredentials(in: text))
     }
 }

@@ -1,7 +1,9 @@
+public import Platform
+
 /// How connections to one server are made.
 public struct TransferSettings: Hashable, Sendable {
     /// The proxy's URL; empty for none.
-    public var proxy = ""
+    public var proxy: PrivateURL = ""
     /// Hosts, domains and networks that are reached without it, with commas between them.
     public var withoutProxy = ""
     /// Certificates of CAs in PEM that are trusted besides the system's.

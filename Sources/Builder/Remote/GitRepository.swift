@@ -95,11 +95,7 @@ struct GitRepository: Sendable {
     }
 
     /// The URL without a user name and password.
-    var publicURL: String {
-        let (scheme, rest) = url.cut(bytes: "://")
-        guard let address = rest, let end = address.cut(byte: "/").before.lastIndex(byte: "@") else { return url }
-        return "\(scheme)://\(address[address.utf8.index(after: end)...])"
-    }
+    var publicURL: String { PrivateURL(url).description }
 
     private static func isCommit(_ text: some StringProtocol) -> Bool {
         text.utf8.count == 40
@@ -122,7 +118,8 @@ struct GitRepository: Sendable {
                 "ADD of a git repository needs the program git on this node. Run 'apt-get install git' there")
         }
         guard output.status == .exited(0) else {
-            let complaint = String(output.stderrText.trimmed.suffix(Limits.complaintBytes))
+            let complaint = String(
+                PrivateURL.hidingCredentials(in: output.stderrText).trimmed.suffix(Limits.complaintBytes))
             throw EngineError(.runtime, "\(publicURL) cannot be fetched: \(complaint)")
         }
         return output.stdoutText
@@ -138,14 +135,14 @@ struct GitSettings: Sendable {
     /// - Parameters:
     ///   - home: a folder without settings of git.
     ///   - proxies: by their scheme.
-    init(loop: EventLoop, home: String, proxies: [String: String], withoutProxy: String) {
+    init(loop: EventLoop, home: String, proxies: [String: PrivateURL], withoutProxy: String) {
         self.loop = loop
         var environment = [
             "PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": home, "LC_ALL": "C.UTF-8", "GIT_CONFIG_NOSYSTEM": "1",
             // Nobody is there to answer, and a repository may name others by any address.
             "GIT_TERMINAL_PROMPT": "0", "GIT_ALLOW_PROTOCOL": "https:http:git",
         ]
-        for (scheme, proxy) in proxies where !proxy.isEmpty { environment[scheme + "_proxy"] = proxy }
+        for (scheme, proxy) in proxies where !proxy.isEmpty { environment[scheme + "_proxy"] = proxy.withCredentials }
         if !withoutProxy.isEmpty { environment["no_proxy"] = withoutProxy }
         self.environment = environment
     }

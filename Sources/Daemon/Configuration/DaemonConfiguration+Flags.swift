@@ -219,10 +219,10 @@ extension DaemonConfiguration {
         Flag(
             name: "http-proxy", value: "URL",
             help: "Proxy for registries that use plain HTTP (default: $http_proxy)"
-        ) { $0.registries.httpProxy = $1 },
+        ) { $0.registries.httpProxy = PrivateURL($1) },
         Flag(
             name: "https-proxy", value: "URL", help: "Proxy for registries and ACME directories (default: $https_proxy)"
-        ) { $0.registries.httpsProxy = $1 },
+        ) { $0.registries.httpsProxy = PrivateURL($1) },
         Flag(
             name: "no-proxy", value: "LIST",
             help:

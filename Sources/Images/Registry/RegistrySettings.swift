@@ -1,5 +1,5 @@
 import Glibc
-import Platform
+public import Platform
 import Transfers
 
 /// The administrator's settings for registries.
@@ -15,9 +15,9 @@ public struct RegistrySettings: Sendable {
     private(set) var insecureNames: Set<String> = []
     private(set) var insecureNetworks: [IPv4Prefix] = []
     /// The proxy for plain HTTP; empty for none.
-    public var httpProxy = ""
+    public var httpProxy: PrivateURL = ""
     /// The proxy for HTTPS; empty for none.
-    public var httpsProxy = ""
+    public var httpsProxy: PrivateURL = ""
     /// Hosts, domains and networks that are reached without a proxy, with commas between them.
     public var withoutProxy = ""
     /// Holds a folder for each registry with a CA of its own, named `host` or `host:port`: `*.crt` are CAs, `*.cert` and
@@ -34,8 +34,8 @@ public struct RegistrySettings: Sendable {
     /// The proxies that an environment names, as most programs read them.
     public init(environment: [String: String]) {
         func value(_ name: String) -> String { environment[name] ?? environment[name.uppercased()] ?? "" }
-        httpProxy = value("http_proxy")
-        httpsProxy = value("https_proxy")
+        httpProxy = PrivateURL(value("http_proxy"))
+        httpsProxy = PrivateURL(value("https_proxy"))
         withoutProxy = value("no_proxy")
     }
 
@@ -49,7 +49,8 @@ public struct RegistrySettings: Sendable {
             reference.domain == domain
         else {
             throw ImageError(
-                .invalid, "a mirror must be a URL without a query, such as https://mirror.example, not '\(text)'")
+                .invalid,
+                "a mirror must be a URL without a query, such as https://mirror.example, not '\(PrivateURL(text))'")
         }
         mirrors.append(Mirror(domain: domain, address: address))
     }

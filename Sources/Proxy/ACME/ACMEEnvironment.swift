@@ -19,7 +19,7 @@ public struct ACMEEnvironment: Sendable {
     /// - Parameters:
     ///   - proxy: the URL of the HTTP proxy that leads to the directory; empty for none.
     ///   - withoutProxy: hosts that are reached directly, with commas between them.
-    public init(proxy: String, withoutProxy: String, loop: EventLoop) {
+    public init(proxy: PrivateURL, withoutProxy: String, loop: EventLoop) {
         let pool = TransferPool()
         send = { request, roots in
             var settings = TransferSettings()

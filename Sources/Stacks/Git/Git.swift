@@ -34,7 +34,9 @@ package struct Git: Sendable {
                 "cannot run git: \(error.reason)",
                 hint: (try? ChildProcess.find("git")) == nil ? "Install the package git." : nil)
         }
-        guard output.status == .exited(0) else { throw Failure("git: \(output.stderrText.trimmed.suffix(600))") }
+        guard output.status == .exited(0) else {
+            throw Failure("git: \(PrivateURL.hidingCredentials(in: output.stderrText).trimmed.suffix(600))")
+        }
         guard !output.isTruncated else { throw Failure("git: the output has more than \(outputLimit) bytes") }
         return output.stdout
     }

@@ -258,7 +258,8 @@ package struct Restic: Sendable {
                 "the passphrase does not open the backups in \(repository.url). Give the right one with --passphrase-file"
             )
         }
-        return Self.failure(on: repository.url, errors: output.stderrText, status: output.status)
+        return Self.failure(
+            on: repository.url, errors: PrivateURL.hidingCredentials(in: output.stderrText), status: output.status)
     }
 
     /// An error for which another attempt is useless has the code `invalid`.

@@ -1,5 +1,5 @@
 internal import Model
-internal import Platform
+public import Platform
 internal import Transfers
 
 /// Delivers alerts to receivers outside of the cluster.
@@ -22,7 +22,7 @@ public struct AlertSender: Sendable {
     /// - Parameters:
     ///   - httpProxy: the URL of the proxy for plain HTTP; empty for none.
     ///   - withoutProxy: hosts that are reached directly, with commas between them.
-    public init(httpProxy: String = "", httpsProxy: String = "", withoutProxy: String = "") {
+    public init(httpProxy: PrivateURL = "", httpsProxy: PrivateURL = "", withoutProxy: String = "") {
         let pool = TransferPool()
         send = { formats in
             do {
