@@ -32,6 +32,17 @@ import Testing
         }
     }
 
+    /// Nine trees of ten entries each name a billion files.
+    @Test func commitWithTooManyFilesIsRefusedWithTheLimit() async throws {
+        let script = """
+            entry="100644 blob $(echo x | git hash-object -w --stdin)"
+            for _ in $(seq 9); do entry="040000 tree $(for name in $(seq 10); do printf '%s\\t%s\\n' "$entry" $name; done | git mktree)"; done
+            git update-ref HEAD $(git -c user.name=a -c user.email=a@example.com commit-tree -m a ${entry##* }); exit
+            """
+        let failure = await #expect(throws: Failure.self) { try await withCheckout(script) { _ in } }
+        #expect(failure?.message == "a commit can have up to 200000 files with 2 GiB")
+    }
+
     @Test(arguments: [
         "ln -s /etc/passwd link", "ln -s ../index link", "mkdir a; ln -s ../.. a/link",
         "ln -s . here; ln -s here/../index link",

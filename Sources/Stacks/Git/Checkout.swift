@@ -9,7 +9,7 @@ package struct Checkout: Sendable {
         static let bytes = 2 << 30
         /// Of the list of the files. A small commit can name billions of them.
         static let listBytes = 64 << 20
-        static let listTime: Duration = .seconds(20)
+        static let listTime: Duration = .seconds(60)
     }
 
     /// Absolute, and without links.
@@ -27,10 +27,16 @@ package struct Checkout: Sendable {
         try Files.createDirectories(folder + "/repository")
         self.init(root: folder + "/repository")
         let tooLarge = Failure("a commit can have up to \(Limits.files) files with \(Limits.bytes >> 30) GiB")
-        let list = try await git.run(
-            ["ls-tree", "-r", "-l", "-z", commit], timeout: Limits.listTime, outputLimit: Limits.listBytes
-        ).split(separator: 0)
-        guard list.count <= Limits.files else { throw tooLarge }
+        // `head` ends git at the limits. The last entry says that git has ended by itself.
+        let script = "{ \"$@\" && printf 'end\\0'; } | head -z -n \(Limits.files + 1) | head -c \(Limits.listBytes)"
+        let output = try await git.run(
+            ["ls-tree", "-r", "-l", "-z", commit], through: ["sh", "-c", script, "sh"], timeout: Limits.listTime,
+            outputLimit: Limits.listBytes)
+        var list = output.split(separator: 0)
+        guard list.popLast()?.elementsEqual("end".utf8) == true else {
+            if list.count >= Limits.files || output.count >= Limits.listBytes { throw tooLarge }
+            throw Failure("git cannot list the files of the commit \(commit.prefix(8))")
+        }
         var (links, bytes) = ([String](), 0)
         // Each entry is "MODE TYPE ID SIZE", a tab and the path.
         for entry in list {
