@@ -104,9 +104,9 @@ struct ServiceVersionRoutes: Sendable {
         let service =
             try former.map { try rules.change($0, to: given.pinning(image, unlessSameAs: $0.spec)) }
             ?? rules.create(given.pinning(image), id: Identifier.random(), at: now)
-        // A large service takes a while.
-        return try await runOnThread(named: "service-plan") {
-            rules.view.redacting(UpdateRehearsal(service, after: former, in: rules.view.snapshot, at: now).plan())
+        return try await RehearsalBudget.run { budget in
+            rules.view.redacting(
+                UpdateRehearsal(service, after: former, in: rules.view.snapshot, at: now, within: budget).plan())
         }
     }
 }

@@ -10,12 +10,15 @@ extension UpdateRehearsal {
     /// Tries the changes in their order, each in the state that the one before has left.
     ///
     /// - Returns: the plans by the names of the services.
-    static func plans(of changes: [Change], in snapshot: Snapshot, at now: Timestamp) -> [String: ServicePlan] {
+    static func plans(
+        of changes: [Change], in snapshot: Snapshot, at now: Timestamp,
+        within budget: RehearsalBudget = RehearsalBudget()
+    ) -> [String: ServicePlan] {
         var last = Stage(state: snapshot, now: now, identifiers: Identifiers())
         var plans: [String: ServicePlan] = [:]
         var waiting: [(rehearsal: UpdateRehearsal, promotion: Timestamp?)] = []
-        for (service, former) in changes {
-            let rehearsal = UpdateRehearsal(service, after: former, in: last.state, at: last.now)
+        for (service, former) in changes where !budget.isCancelled {
+            let rehearsal = UpdateRehearsal(service, after: former, in: last.state, at: last.now, within: budget)
             let stage = rehearsal.run(identifiers: last.identifiers)
             let plan = rehearsal.plan(at: stage)
             plans[service.name ?? ""] = plan

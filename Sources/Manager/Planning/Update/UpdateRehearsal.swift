@@ -35,9 +35,17 @@ struct UpdateRehearsal {
     private let former: Service?
     private let before: Snapshot
     private let begin: Timestamp
+    private let budget: RehearsalBudget
+    /// False if the service has too many tasks. Its plan then has only warnings.
+    private let isTried: Bool
 
     /// - Parameter former: the service as it is; nil for a new one.
-    init(_ service: Service, after former: Service?, in snapshot: Snapshot, at now: Timestamp) {
+    init(
+        _ service: Service, after former: Service?, in snapshot: Snapshot, at now: Timestamp,
+        within budget: RehearsalBudget = RehearsalBudget()
+    ) {
+        self.budget = budget
+        isTried = budget.admits(service, in: snapshot)
         var service = service
         let parallelism = service.spec.updateConfig?.parallelism ?? Defaults.updateParallelism
         if let replicas = service.spec.replicas, parallelism > 0 {
@@ -54,7 +62,14 @@ struct UpdateRehearsal {
 
     /// The difference between the state before the change and that of the stage.
     func plan(at stage: Stage) -> ServicePlan {
-        ServicePlan(
+        guard isTried else {
+            let note =
+                "the tasks of \(service.name ?? "") are not shown: a plan places at most \(RehearsalBudget.tasks)"
+            return ServicePlan(
+                steps: [], warnings: ServiceWarnings.list(for: service, after: former) + warnings + [note],
+                image: service.spec.taskTemplate.containerSpec?.image)
+        }
+        return ServicePlan(
             steps: steps(to: stage.state, promotion: stage.promotion),
             warnings: ServiceWarnings.list(for: service, after: former) + warnings
                 + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state),
@@ -70,7 +85,7 @@ struct UpdateRehearsal {
     func resume(_ stage: Stage) -> Stage {
         var (state, now, promotion) = (stage.state, stage.now, stage.promotion)
         var (reconciler, waits) = (Reconciler(), 0)
-        for _ in 0..<Limits.rounds {
+        for _ in 0..<Limits.rounds where isTried && !budget.isCancelled {
             let draft = reconciler.plan(
                 state, .services([service.id]), triesAll: false, folders: .known, now: now, monotonic: now - begin,
                 identifiers: stage.identifiers)
