@@ -53,6 +53,7 @@ public final class Certificate: Sendable {
     /// All certificates of a PEM text, in their order. Throws if one of them is damaged.
     public static func all(pem: [UInt8]) throws(CertificateError) -> [Certificate] {
         guard pem.count <= sizeLimit else { throw .tooLong("certificate", pem.count) }
+        try CertificateError.checkEncoding(of: pem)
         var certificates: [Certificate] = []
         let (pointers, isWhole) = OpenSSLBytes.reading(pem) { bio in
             var pointers: [OpaquePointer] = []

@@ -17,6 +17,24 @@ public enum CertificateError: Error, Sendable, Hashable, CustomStringConvertible
     case untrusted(String)
     /// Not a root that can issue certificates: why.
     case notARoot(String)
+    /// A file in another encoding: which one, and how it is converted.
+    case notPEM(String)
+    /// A key of a web site on a curve that browsers lack.
+    case curveOfNoBrowser(String)
+
+    /// Refuses the encodings in which certificates and keys come besides PEM.
+    public static func checkEncoding(of bytes: [UInt8]) throws(CertificateError) {
+        if SavedText.isUTF16(bytes) { throw .notPEM("UTF-16. Save it as UTF-8") }
+        // A SEQUENCE of ASN.1 with a long length. As text, that is no valid UTF-8.
+        guard bytes.count > 8, bytes[0] == 0x30, (0x80...0x83).contains(bytes[1]) else { return }
+        // PKCS #12 begins with its version, the INTEGER 3 (RFC 7292, section 4).
+        guard bytes.dropFirst(2 + Int(bytes[1] & 0x03)).starts(with: [0x02, 0x01, 0x03]) else {
+            throw .notPEM(
+                "DER. Convert it with 'openssl x509 -inform DER -in FILE', or a key with 'openssl pkey -inform DER -in FILE'"
+            )
+        }
+        throw .notPEM("PKCS #12. Convert it with 'openssl pkcs12 -nodes -in FILE'")
+    }
 
     public var description: String {
         switch self {
@@ -28,6 +46,9 @@ public enum CertificateError: Error, Sendable, Hashable, CustomStringConvertible
             "certificate: \(what) is not supported. Use P-256, P-384, P-521 or RSA with 2048 bits or more"
         case .untrusted(let reason): "certificate: not trusted: \(reason)"
         case .notARoot(let reason): "certificate: not a root that can issue certificates: \(reason)"
+        case .notPEM(let encoding): "certificate: the file is \(encoding)"
+        case .curveOfNoBrowser(let curve):
+            "certificate: not all browsers support the curve \(curve). Use P-256, P-384 or RSA"
         }
     }
 }

@@ -22,6 +22,7 @@ public final class PrivateKey: Sendable {
     /// The first private key of a PEM text (RFC 7468), without a passphrase.
     public init(pem: [UInt8]) throws(CertificateError) {
         guard pem.count <= Self.sizeLimit else { throw .tooLong("private key", pem.count) }
+        try CertificateError.checkEncoding(of: pem)
         var wasLocked = false
         let pointer = OpenSSLBytes.reading(pem) { bio in
             withUnsafeMutablePointer(to: &wasLocked) { flag in
@@ -54,14 +55,17 @@ public final class PrivateKey: Sendable {
     }
 
     /// Whether it is a key on P-256.
-    static func isP256(_ key: OpaquePointer) -> Bool {
-        guard EVP_PKEY_is_a(key, "EC") == 1 else { return false }
+    static func isP256(_ key: OpaquePointer) -> Bool { curve(of: key) == "prime256v1" }
+
+    /// OpenSSL's name of the key's curve; nil for RSA.
+    static func curve(of key: OpaquePointer) -> String? {
+        guard EVP_PKEY_is_a(key, "EC") == 1 else { return nil }
         return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 64) { name in
             var length = 0
             guard EVP_PKEY_get_group_name(key, name.baseAddress, name.count, &length) == 1,
                 let base = name.baseAddress
-            else { return false }
-            return String(cString: base) == "prime256v1"
+            else { return "without a name" }
+            return String(cString: base)
         }
     }
 }

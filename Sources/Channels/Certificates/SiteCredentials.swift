@@ -33,6 +33,14 @@ public struct SiteCredentials: Sendable {
 
     public var certificate: Certificate { chain[0] }
 
+    /// Refuses a key with which some browsers cannot connect. Chromium lacks P-521.
+    public func checkForBrowsers() throws(CertificateError) {
+        guard let curve = PrivateKey.curve(of: key.pointer), !["prime256v1", "secp384r1"].contains(curve) else {
+            return
+        }
+        throw .curveOfNoBrowser(curve)
+    }
+
     /// The chain, then the key: a secret.
     public var pem: [UInt8] { chain.flatMap(\.pem) + key.pem }
 

@@ -27,7 +27,8 @@ package struct ConsulServer: Sendable {
         let scheme =
             address.cut(bytes: "://").after != nil ? "" : variable("HTTP_SSL") == "true" ? "https://" : "http://"
         base = scheme + (address.hasSuffix("/") ? String(address.dropLast()) : address)
-        token = try variable("HTTP_TOKEN_FILE").map { try Files.readText($0).trimmed } ?? variable("HTTP_TOKEN")
+        token =
+            try variable("HTTP_TOKEN_FILE").map { try SavedText(Files.read($0)).text.trimmed } ?? variable("HTTP_TOKEN")
         settings.authorities = try variable("CACERT").map { Array(try Files.readText($0).utf8) } ?? []
         (settings.clientCertificate, settings.clientKey) = (variable("CLIENT_CERT"), variable("CLIENT_KEY"))
     }

@@ -17,13 +17,18 @@ public struct SavedText: Sendable {
     }
 
     public init(_ bytes: [UInt8]) throws(Mistake) {
-        if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) { throw .utf16 }
+        if Self.isUTF16(bytes) { throw .utf16 }
         let bytes = Self.withoutMark(bytes)
         guard let text = String(validating: bytes, as: UTF8.self) else {
             let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
             throw .notUTF8(line: (lines.firstIndex { String(validating: $0, as: UTF8.self) == nil } ?? 0) + 1)
         }
         self.text = text
+    }
+
+    /// Whether the bytes begin with a byte-order mark of UTF-16.
+    public static func isUTF16(_ bytes: [UInt8]) -> Bool {
+        bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
     }
 
     /// The bytes behind a byte-order mark of UTF-8, which editors of Windows put first.

@@ -83,7 +83,7 @@ struct RegistryLogins: Sendable {
     private func load() throws(Failure) -> JSONValue {
         guard let path, Files.exists(path) else { return .object([:]) }
         do {
-            let bytes = try Files.read(path, limit: Self.sizeLimit)
+            let bytes = Array(SavedText.withoutMark(try Files.read(path, limit: Self.sizeLimit)))
             if bytes.allSatisfy(" \t\r\n".utf8.contains) { return .object([:]) }
             return try HTTPJSON.decode(JSONValue.self, from: bytes)
         } catch let error as SystemError {

@@ -52,6 +52,18 @@ import Testing
         #expect(restored == nil)
     }
 
+    @Test func byteOrderMarkIsNoPartOfANewPassphraseAndStillOpensEarlierBackups() async throws {
+        let (path, file) = (folder.file("b"), folder.file("passphrase"))
+        try Files.write(file, [0xEF, 0xBB, 0xBF] + Array("correct horse\r\n".utf8))
+        #expect(await daemon.run(["manager", "backup", path, "--passphrase-file", file]).status == 0)
+        let typed = ["CLUSTER_BACKUP_PASSPHRASE": "correct horse"]
+        #expect(await daemon.run(["manager", "restore", path], environment: typed).status == 0)
+        #expect(await daemon.run(["manager", "restore", path, "--passphrase-file", file]).status == 0)
+        let (earlier, marked) = (folder.file("earlier"), ["CLUSTER_BACKUP_PASSPHRASE": "\u{FEFF}correct horse"])
+        #expect(await daemon.run(["manager", "backup", earlier], environment: marked).status == 0)
+        #expect(await daemon.run(["manager", "restore", earlier, "--passphrase-file", file]).status == 0)
+    }
+
     @Test func anEmptyPassphraseMakesNoPlainBackup() async throws {
         let path = folder.file("b")
         let empty = await daemon.run(["manager", "backup", path], environment: ["CLUSTER_BACKUP_PASSPHRASE": ""])

@@ -24,6 +24,7 @@ extension WebRoute {
         let (site, subject): (SiteCredentials, String)
         subject = "the secret \(names.joined(separator: " with "))"
         do {
+            for part in parts { try CertificateError.checkEncoding(of: part ?? []) }
             site = try SiteCredentials(pem: parts.flatMap { SavedText.withoutMark($0 ?? []) + [UInt8(ascii: "\n")] })
         } catch { throw RouteMistake("\(subject) must hold a certificate and its key in PEM (\(error))") }
         guard host == .any || site.covers(host.text) else {

@@ -66,9 +66,7 @@ enum AlertReceivers: Command {
 
     private static func receiver(named name: String, from arguments: Arguments) throws -> AlertReceiver {
         func content(of option: String) throws -> String? {
-            try arguments.value(option).map {
-                String(decoding: try Upload(path: $0).bytes(upTo: fileBytes), as: UTF8.self).trimmed
-            }
+            try arguments.value(option).map { try Upload.text(of: $0, upTo: fileBytes).trimmed }
         }
         guard arguments.flag("url") != arguments.flag("url-file") else {
             throw arguments.usage("give --url or --url-file")

@@ -76,12 +76,7 @@ enum BackupArguments {
 
     private static func text(of option: String, in arguments: Arguments) throws -> String? {
         try arguments.value(option).map { path in
-            let bytes = try Upload(path: path).bytes(upTo: fileBytes + 1)
-            guard bytes.count <= fileBytes else { throw Failure("\(path) is too long for --\(option)") }
-            let text: String
-            do { text = try SavedText(bytes).lines.joined(separator: "\n").trimmed } catch {
-                throw Failure("\(path): \(error)")
-            }
+            let text = try Upload.text(of: path, upTo: fileBytes).lines.joined(separator: "\n").trimmed
             guard !text.isEmpty else { throw Failure("\(path) is empty") }
             return text
         }

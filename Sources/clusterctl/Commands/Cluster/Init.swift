@@ -67,7 +67,7 @@ enum Init: Command {
         guard arguments.value(other) != nil else {
             throw arguments.usage("--\(name) and --\(other) must be used together")
         }
-        return try Files.readText(path, limit: PrivateKey.sizeLimit)
+        return try Upload.text(of: path, upTo: PrivateKey.sizeLimit) + "\n"
     }
 }
 

@@ -46,10 +46,7 @@ enum Join: Command {
         case (let token?, nil): return token
         case (nil, nil): throw arguments.usage("missing required option --token")
         case (_?, _?): throw arguments.usage("--token and --token-file cannot be used together")
-        case (nil, let path?):
-            do { return try SavedText(Files.read(path, limit: 1 << 10)).text.trimmed } catch {
-                throw Failure("cannot read \(path): \((error as? SystemError)?.reason ?? "\(error)")")
-            }
+        case (nil, let path?): return try Upload.text(of: path, upTo: 1 << 10).trimmed
         }
     }
 }

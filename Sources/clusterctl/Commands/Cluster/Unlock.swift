@@ -29,7 +29,7 @@ enum Unlock: Command {
             text = typed
         } else {
             let bytes = try Files.read(STDIN_FILENO, upTo: maximumBytes, "standard input")
-            text = String(decoding: bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+            text = String(decoding: SavedText.withoutMark(bytes).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
         }
         guard let key = UnlockKey(text) else {
             throw Failure(

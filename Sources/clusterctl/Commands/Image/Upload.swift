@@ -50,6 +50,19 @@ struct Upload: Sendable {
         return bytes
     }
 
+    /// The content of a small file that a person has saved, such as one with a password, a token or a URL. It has no byte-order mark,
+    /// and no line ends at its end.
+    ///
+    /// - Parameter path: `-` for standard input.
+    /// - Throws: `Failure` that names the file, if it is too long or no text in UTF-8.
+    static func text(of path: String, upTo limit: Int) throws(Failure) -> String {
+        let name = path == "-" ? "standard input" : path
+        var bytes = try Upload(path: path).bytes(upTo: limit + 1)
+        guard bytes.count <= limit else { throw Failure("\(name) has more than \(limit) bytes") }
+        while bytes.last == UInt8(ascii: "\n") || bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
+        do { return try SavedText(bytes).text } catch { throw Failure("\(name): \(error)") }
+    }
+
     /// The request's body; it tells how far it is on `progress`.
     ///
     /// - Parameter beginning: what was read already and belongs to it.

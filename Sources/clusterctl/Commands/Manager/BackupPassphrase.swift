@@ -9,11 +9,16 @@ enum BackupPassphrase {
     private static let maximumBytes = 64 << 10
 
     /// The content of `--passphrase-file` or of the environment variable; nil if there is neither.
-    static func given(_ arguments: Arguments, in session: Session) throws -> [UInt8]? {
+    ///
+    /// - Parameter keepsMark: whether a byte-order mark counts as a part of it, as it did up to version 0.3.0.
+    static func given(_ arguments: Arguments, in session: Session, keepsMark: Bool = false) throws -> [UInt8]? {
         let bytes: [UInt8]
         let source: String
         if let path = arguments.value("passphrase-file") {
-            bytes = try Upload(path: path).bytes(upTo: maximumBytes + 1)
+            // The file may be a random key, and no text.
+            let content = try Upload(path: path).bytes(upTo: maximumBytes + 1)
+            if !keepsMark, SavedText.isUTF16(content) { throw Failure("\(path): \(SavedText.Mistake.utf16)") }
+            bytes = keepsMark ? content : Array(SavedText.withoutMark(content))
             source = path
         } else if let text = session.environment[variable] {
             bytes = Array(text.utf8)

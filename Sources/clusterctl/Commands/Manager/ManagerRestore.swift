@@ -60,9 +60,12 @@ enum ManagerRestore: Command {
         let upload = try Upload(path: path)
         let head = try upload.bytes(upTo: PassphraseSeal.headBytes)
         guard PassphraseSeal.begins(head) else { return upload.body(progress: session.console, after: head) }
-        let passphrase = try BackupPassphrase.given(arguments, in: session) ?? BackupPassphrase.ask(isNew: false)
+        let passphrase =
+            try BackupPassphrase.given(arguments, in: session, keepsMark: true) ?? BackupPassphrase.ask(isNew: false)
         let key: PassphraseKey
-        do { key = try PassphraseSeal.key(for: head, passphrase: passphrase) } catch {
+        let unmarked = Array(SavedText.withoutMark(passphrase))
+        let earlierKey = unmarked == passphrase ? nil : try? PassphraseSeal.key(for: head, passphrase: passphrase)
+        do { key = try earlierKey ?? PassphraseSeal.key(for: head, passphrase: unmarked) } catch {
             throw Failure("\(path): \(error)")
         }
         let sealed = upload.body(progress: session.console)

@@ -55,7 +55,7 @@ enum ProxyUpdate: Command {
         let list = { (name: String) in arguments.values[name]?.filter { !$0.isEmpty } }
         let file = { (name: String) throws -> String? in
             try arguments.value(name).map { path in
-                path.isEmpty ? "" : try SavedText(Upload(path: path).bytes(upTo: fileBytes)).text.trimmed
+                path.isEmpty ? "" : try Upload.text(of: path, upTo: fileBytes).trimmed
             }
         }
         var settings = ProxySettings()

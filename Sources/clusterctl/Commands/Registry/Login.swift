@@ -55,14 +55,5 @@ enum Login: Command {
         return readLine(strippingNewline: true) ?? ""
     }
 
-    private static func readPassword() throws -> String {
-        var bytes: [UInt8] = []
-        while bytes.count < maximumBytes {
-            let piece = try Files.read(STDIN_FILENO, upTo: maximumBytes - bytes.count, "standard input")
-            if piece.isEmpty { break }
-            bytes += piece
-        }
-        while let last = bytes.last, last == 10 || last == 13 { bytes.removeLast() }
-        return String(decoding: bytes, as: UTF8.self)
-    }
+    private static func readPassword() throws -> String { try Upload.text(of: "-", upTo: maximumBytes) }
 }

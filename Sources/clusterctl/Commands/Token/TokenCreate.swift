@@ -55,7 +55,7 @@ enum TokenCreate: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let text = arguments.value("policy") ?? ""
-        let bytes = text.hasPrefix("{") ? Array(text.utf8) : try Upload(path: text).bytes(upTo: 1 << 20)
+        let bytes = Array((text.hasPrefix("{") ? text : try Upload.text(of: text, upTo: 1 << 20)).utf8)
         // Sent unchanged, so that the daemon can name fields it does not know.
         let policy = try HTTPJSON.decode(JSONValue.self, from: bytes)
         var request: [String: JSONValue] = ["Name": .string(arguments.positionals[0]), "Policy": policy]

@@ -74,12 +74,8 @@ enum StackEnv: Command {
             let (name, value) = word.split(at: "=")
             if let value { return (name, value) }
             guard words.count == 1 else { throw arguments.usage("only one variable can be read from standard input") }
-            var bytes = try Upload(path: "-").bytes(upTo: StackSettings.Limits.valueBytes + 3)
-            for end: UInt8 in [10, 13] where bytes.last == end { bytes.removeLast() }
-            guard let text = String(validating: bytes, as: UTF8.self) else {
-                throw Failure("the value of \(name) must be text in UTF-8")
-            }
-            return (name, text)
+            // Room for a byte-order mark and a line end.
+            return (name, try Upload.text(of: "-", upTo: StackSettings.Limits.valueBytes + 5))
         }
     }
 
