@@ -58,7 +58,8 @@ enum DrainWait {
     static func boundText(_ tasks: [ClusterTask], _ nodes: [String: String]) -> String {
         let lines = Set(
             tasks.map { task in
-                "  \(task.shortName(nodes: nodes))  on \(nodes[task.nodeID ?? ""] ?? ""), volume "
+                "  \(task.shortName(nodes: nodes))  on \(nodes[task.nodeID ?? ""] ?? ""), "
+                    + (task.boundVolumes?.allSatisfy(NodeVolume.isFolder) == true ? "folder " : "volume ")
                     + (task.boundVolumes ?? []).joined(separator: ", ")
             })
         let heading =

@@ -103,7 +103,8 @@ extension OperationSummary {
         }
         return switch kind {
         case "move":
-            "\(subject) moved to \(target). The old copy on \(source) is set aside until 'clusterctl volume rm' removes it"
+            "\(subject) moved to \(target). The old copy on \(source) is set aside. 'clusterctl volume ls --cluster' shows its "
+                + "new name, and 'clusterctl volume rm --node \(source) NAME' removes it"
         case "promotion": "\(subject) promoted on \(target)"
         case "recovery":
             "\(subject) restored on \(target)"
