@@ -132,13 +132,17 @@ public actor NodeVolumeWork {
 
     /// One at a time: the request of a former leader may still be running.
     nonisolated func backUp(_ request: VolumeBackupRequest) async throws -> [SavedVolume] {
+        // Each pass of restic counts from 0.
+        let saver = VolumeSaver(request: request, parts: parts) { bytes in
+            self.backedUp.withLock { $0 = max($0 ?? 0, bytes) }
+        }
+        try await saver.runCommands()
         await backupTurn.enter()
         defer {
             backedUp.withLock { $0 = nil }
             backupTurn.leave()
         }
-        return try await VolumeSaver(request: request, parts: parts) { bytes in self.backedUp.withLock { $0 = bytes } }
-            .run()
+        return try await saver.run()
     }
 
     // MARK: Reports

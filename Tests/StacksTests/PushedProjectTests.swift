@@ -117,11 +117,43 @@ import Testing
                 "martlet.route": "pr.apps.test:80", "martlet.routes.admin": "pr.apps.test/admin:80",
                 "martlet.routes.admin.allow": "192.0.2.0/24",
             ])
-        for setting in ["volumes: ['/srv:/srv']", "network_mode: host"] {
-            #expect(
-                refusal(["compose.yaml": "services: {web: {image: a, \(setting)}}"], isPreview: true).contains(
-                    "a preview cannot use"))
-        }
+    }
+
+    @Test(arguments: [
+        "volumes: ['/srv:/srv']", "network_mode: host", "privileged: true", "pid: host", "devices: [/dev/sda]",
+        "build: {context: ., network: shop_default}", "labels: {martlet.group: shop_web}",
+        "deploy: {labels: {martlet.init: db}}", "deploy: {labels: {martlet.csi.plugin: disks}}",
+    ])
+    func previewRefusesASettingThatReachesOtherStacks(setting: String) {
+        let files = ["compose.yaml": "services: {web: {image: a, \(setting)}}", "Dockerfile": ""]
+        #expect(refusal(files, isPreview: true).contains("a preview cannot use") && refusal(files) == "accepted shop")
+    }
+
+    @Test func previewKeepsOnlyTheLabelsThatTheTableAllows() throws {
+        let text = """
+            services:
+              web:
+                image: a
+                privileged: false
+                environment: [SERVICE_80_IGNORE=, SERVICE_URL=kept]
+                deploy:
+                  replicas: 500
+                  labels: {martlet.priority: "100", martlet.scale.max: "900", martlet.later: x, SERVICE_NAME: shop, note: kept,
+                           martlet.backup: "false", martlet.placement.apart: "shop_web, db:preferred"}
+              db: {image: a}
+              side: {image: a, deploy: {labels: {martlet.group: db}}}
+            """
+        let stack = try project(["compose.yaml": text], domain: nil, isPreview: true).stack
+        let specs = Dictionary(uniqueKeysWithValues: stack.services.map { ($0.key, $0.spec) })
+        let own = specs["web"]?.labels?.filter { !$0.key.contains(".stack.") }
+        #expect(
+            own == [
+                "note": "kept", "team": "red", "martlet.backup": "false", "martlet.placement.apart": "pr_db:preferred",
+            ])
+        #expect(
+            specs["web"]?.mode == .replicated(3)
+                && specs["web"]?.taskTemplate.containerSpec?.env == ["SERVICE_URL=kept"])
+        #expect(specs["side"]?.group?.service == "pr_db")
     }
 
     @Test func branchesHaveDifferentShortPreviewNames() {

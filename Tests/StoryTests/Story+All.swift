@@ -66,6 +66,7 @@ extension Story {
         Story("scaling", seconds: 35),
         Story("secrets", seconds: 10, needs: "docker", "python3"),
         Story("service-volumes", seconds: 45, needs: "docker"),
+        Story("setting-rights", seconds: 25, needs: "restic", "openssl"),
         Story("stacks", seconds: 30, needs: "docker", "curl"),
         Story("traffic", seconds: 15, needs: "tcpdump"),
         Story("updates", seconds: 70, needs: "docker"),

@@ -10,12 +10,17 @@ public struct ReachLimit: Sendable {
 
     /// The header that carries `isolation`, as its labels.
     public static let isolationField = "X-Martlet-Isolation"
+    /// The header that carries the names and IDs of the networks that a caller may read, behind the word `only`. Absent for all.
+    public static let networksField = "X-Martlet-Networks"
     /// For callers that may reach the node, and for tasks, which the leader has checked.
     public static let unlimited = ReachLimit(lack: nil, isolation: Isolation())
 
     private let lack: String?
     /// The isolation that the caller's token requires.
     public let isolation: Isolation
+
+    /// Nil for a caller who may read all networks.
+    private var networks: Set<String>?
 
     private init(lack: String?, isolation: Isolation) { (self.lack, self.isolation) = (lack, isolation) }
 
@@ -27,6 +32,17 @@ public struct ReachLimit: Sendable {
             labels[String(key)] = value.map(String.init)
         }
         self.init(lack: request.headers[Self.field], isolation: Isolation(labels: labels))
+        networks = request.headers[Self.networksField].map { Set($0.words.dropFirst().map(String.init)) }
+    }
+
+    /// Refuses a network that the caller may not read. `check` decides about the node's own and those of containers.
+    ///
+    /// - Throws: `HTTPError` 404, as for a network that does not exist.
+    public func check(network mode: String?) throws(HTTPError) {
+        guard let networks, let mode, !["", "default", "bridge", "none", "host"].contains(mode),
+            !mode.hasPrefix(bytes: "container:"), !networks.contains(mode)
+        else { return }
+        throw HTTPError(.notFound, "network \(mode.prefix(200)) not found")
     }
 
     /// Refuses any reach if the caller is limited.

@@ -1,8 +1,12 @@
+import DockerAPI
 import Model
 import Platform
 import Routes
 
 extension Stack {
+    /// The most replicas of a service in a preview.
+    private static let previewReplicas: UInt64 = 3
+
     /// Adds labels to all services, networks, secrets and configs that the stack creates. Volumes get those of their services.
     public mutating func add(labels: [String: String]) {
         for index in services.indices { services[index].spec.labels?.merge(labels) { $1 } }
@@ -31,7 +35,7 @@ extension Stack {
     }
 
     /// Makes the stack a preview, which shares nothing with other stacks: it has its own images, networks and empty volumes, no external
-    /// secrets and configs, and no published ports.
+    /// secrets and configs, and no published ports. It keeps only the settings that `SettingTable` allows.
     ///
     /// - Parameter host: takes the place of the first host of its routes. Other routes are left out.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
@@ -58,11 +62,16 @@ extension Stack {
         var firstHost: String?
         for index in services.indices {
             var service = services[index]
-            try separate(&service, from: external, images: images)
+            if let obstacle = obstacle(in: service, external: external) {
+                throw ComposeError("service \(service.key): a preview cannot use \(obstacle)", at: service.place)
+            }
+            limitReplicas(of: &service)
+            separate(&service, from: external, images: images)
             service.spec.labels = RouteLabels.moving(service.spec.labels ?? [:], from: &firstHost, to: host)
             services[index] = service
         }
         Self.groupByVolumes(&services)
+        savesData = nil
     }
 
     private func scoped(_ object: String) -> String {
@@ -70,23 +79,73 @@ extension Stack {
             ? object : "\(name)_\(object)"
     }
 
-    private func separate(_ service: inout StackService, from external: Set<String>, images: [String: String])
-        throws(ComposeError)
-    {
-        guard var container = service.spec.taskTemplate.containerSpec else { return }
+    /// A setting of a service that a preview can neither keep nor change; nil if it has none.
+    private func obstacle(in service: StackService, external: Set<String>) -> String? {
+        let spec = service.spec
+        guard let container = spec.taskTemplate.containerSpec else { return nil }
+        if spec.isOnHostNetwork { return "the network of its node" }
+        if let mount = container.mounts?.first(where: { $0.type == .bind && relativeSources[$0.source ?? ""] == nil }) {
+            return "the node's path \(mount.source ?? "")"
+        }
         let routeFiles = [AccessPolicy.Kind.secret, .config].flatMap { kind in
-            RouteLabels.files(kind, in: service.spec.labels?.filter { !$0.key.hasSuffix(".certificate") })
+            RouteLabels.files(kind, in: spec.labels?.filter { !$0.key.hasSuffix(".certificate") })
         }
-        let nodePath = container.mounts?.first { $0.type == .bind && relativeSources[$0.source ?? ""] == nil }?
-            .source
-        let obstacle =
-            service.spec.isOnHostNetwork
-            ? "the network of its node"
-            : nodePath.map { "the node's path \($0)" }
-                ?? routeFiles.first(where: external.contains).map { "the external \($0) for a route" }
-        if let obstacle {
-            throw ComposeError("service \(service.key): a preview cannot use \(obstacle)", at: service.place)
+        if let name = routeFiles.first(where: external.contains) { return "the external \(name) for a route" }
+        if let network = service.build?.network, !["default", "bridge", "none"].contains(network) {
+            return "the network \(network.prefix(80)) for its build"
         }
+        if let group = spec.group, ownService(group.service) == nil {
+            return "the label \(group.label)=\(group.service.prefix(80)), which names a service outside of it"
+        }
+        if let label = spec.labels?.keys.filter({ SettingTable.labels[$0]?.preview == .refuse }).min() {
+            return "the label \(label)"
+        }
+        var options = container.options
+        options.forgetDefaults()
+        let members = ([spec, spec.taskTemplate, container, options] as [Any]).flatMap {
+            SettingTable.memberNames(of: $0, onlySet: true)
+        }
+        let isRefused = members.contains { SettingTable.members[$0]?.preview ?? .refuse == .refuse }
+        return isRefused ? "privileged, devices, or the namespaces of its node" : nil
+    }
+
+    /// The full name of the stack's service that a label means; nil if the stack has none of that name.
+    private func ownService(_ reference: some StringProtocol) -> String? {
+        ["\(name)_\(reference)", String(reference)].first { name in services.contains { $0.name == name } }
+    }
+
+    private mutating func limitReplicas(of service: inout StackService) {
+        guard service.spec.mode?.replicated?.replicas ?? 0 > Self.previewReplicas else { return }
+        service.spec.mode = .replicated(Self.previewReplicas)
+        service.spec.labels?[Self.replicasLabel] = "\(Self.previewReplicas)"
+        notices.append(
+            Notice(
+                "a preview runs \(Self.previewReplicas) replicas", subject: "service \(service.key)", at: service.place)
+        )
+    }
+
+    /// The labels that a preview keeps. Names of other services are left out, and its own get their full names, so that they cannot
+    /// mean a service outside of it while its own does not exist yet.
+    private func previewLabels(_ labels: [String: String]?) -> [String: String] {
+        var kept: [String: String] = [:]
+        for (label, value) in labels ?? [:] {
+            switch SettingTable.labels[label]?.preview ?? (SettingTable.isReserved(label: label) ? .drop : .keep) {
+            case .keep: kept[label] = value
+            case .adapt where RouteLabels.isLabel(label): kept[label] = value
+            case .adapt:
+                let own = value.split(byte: ",").compactMap { entry -> String? in
+                    let (service, option) = String(entry).trimmed.cut(byte: ":")
+                    return ownService(service).map { $0 + (option.map { ":\($0)" } ?? "") }
+                }
+                kept[label] = own.isEmpty ? nil : own.joined(separator: ",")
+            case .drop, .refuse: break
+            }
+        }
+        return kept
+    }
+
+    private func separate(_ service: inout StackService, from external: Set<String>, images: [String: String]) {
+        guard var container = service.spec.taskTemplate.containerSpec else { return }
         container.mounts = container.mounts?.map { mount in
             guard mount.type == .volume || mount.type == .cluster, let source = mount.source else { return mount }
             var own = Mount(type: .volume, source: scoped(source), target: mount.target, readOnly: mount.readOnly)
@@ -97,10 +156,13 @@ extension Stack {
         }
         container.secrets?.removeAll { external.contains($0.name ?? "") }
         container.configs?.removeAll { external.contains($0.name ?? "") }
-        // Other clients of the catalog and of the proxy must not take it for the stack itself.
-        container.labels = (container.labels ?? [:]).filter { !$0.key.hasPrefix(bytes: "traefik.") }.merging([
-            "SERVICE_IGNORE": "true"
-        ]) { $1 }
+        // Clients of the catalog must not take it for the stack itself. A variable for one port would win over the label.
+        container.labels = previewLabels(container.labels).filter { !RouteLabels.isLabel($0.key) }
+        container.labels?["SERVICE_IGNORE"] = "true"
+        container.env?.removeAll { variable in
+            let words = variable.cut(byte: "=").before.uppercased().split(byte: "_")
+            return words.count == 3 && words[0] == "SERVICE" && UInt16(words[1]) != nil && words[2] == "IGNORE"
+        }
         if let image = images[PinnedImage(container.image).familiarName] {
             container.image = image
             service.spec.labels?[Self.imageLabel] = image
@@ -115,9 +177,6 @@ extension Stack {
         }
         service.spec.endpointSpec?.ports = nil
         service.portRanges = []
-        service.spec.labels = service.spec.labels?.filter {
-            !$0.key.hasPrefix(bytes: "traefik.")
-                && ![LocalPorts.label, VolumeLabel.group, VolumeLabel.groupConstraints].contains($0.key)
-        }
+        service.spec.labels = previewLabels(service.spec.labels)
     }
 }

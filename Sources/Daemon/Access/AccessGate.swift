@@ -1,5 +1,6 @@
 import Access
 import HTTP
+import Model
 import Platform
 
 /// The entrance of the API: finds out who calls, refuses what the caller may not do, and records changes in the audit log.
@@ -55,6 +56,9 @@ struct AccessGate: Sendable {
         guard caller.tokenID != nil || caller.endsAt != nil else { return try await route.handler(request) }
         var request = request
         try await caller.checkTransaction(&request)
+        if route.rights.need?.kind == .image, route.rights.reach == .possible {
+            request.headers[ReachLimit.networksField] = caller.readableNetworks(among: tokens()?.networks() ?? [])
+        }
         return try await calls.answer(request, needing: route.rights, by: caller, known: tokens, route.handler)
     }
 }

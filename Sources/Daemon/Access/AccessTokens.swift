@@ -10,6 +10,8 @@ struct AccessTokens: Sendable {
     /// Serial numbers of clients' certificates.
     var revoked: Set<String> = []
     let now: Timestamp
+    /// Reads the networks of the cluster. Only builds need them.
+    var networks: @Sendable () -> [Network] = { [] }
 
     /// The word that a request shows; on the discovery API in Consul's places, too.
     static func word(of request: HTTPRequest) -> String? {

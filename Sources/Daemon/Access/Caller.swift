@@ -141,6 +141,13 @@ struct Caller: Sendable, Equatable {
         return admitted
     }
 
+    /// The value of `ReachLimit.networksField`. A build cannot name more networks than fit into a header.
+    func readableNetworks(among networks: [Network]) -> String? {
+        guard case .policy(let policy) = right, !policy.allows(.read, .network) else { return nil }
+        let readable = networks.filter { policy.allows(.read, .network, labels: $0.labels) }
+        return (["only"] + readable.prefix(100).flatMap { [$0.networkName, $0.id] }).joined(separator: " ")
+    }
+
     /// The right that the caller lacks to reach the node. Nil also for a token that is admitted by labels: the leader checks these.
     private func reachLimit(for rights: RouteRights) -> String? {
         guard rights.reach == .possible, case .policy(let policy) = right, let need = rights.need,

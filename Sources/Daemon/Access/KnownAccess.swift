@@ -25,6 +25,7 @@ final class KnownAccess: Sendable {
     }
 
     private let time: any TimeSource
+    private let store: Store
     private let followed: Followed
     private let following: Task<Void, Never>
 
@@ -34,6 +35,7 @@ final class KnownAccess: Sendable {
         onChange: @escaping @Sendable (AccessTokens) -> Void = { _ in }
     ) {
         self.time = time
+        self.store = store
         let (snapshot, feed) = store.watch()
         let known = Followed(Self.read(snapshot))
         followed = known
@@ -55,7 +57,11 @@ final class KnownAccess: Sendable {
     deinit { following.cancel() }
 
     /// As it is now.
-    func now() -> AccessTokens { followed.now(time.wall) }
+    func now() -> AccessTokens {
+        var known = followed.now(time.wall)
+        known.networks = { [store] in store.snapshot.all(Network.self) }
+        return known
+    }
 
     /// False if none of them matters.
     private static func take(_ changes: [Change], into known: inout Known) -> Bool {

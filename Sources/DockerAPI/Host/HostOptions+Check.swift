@@ -154,7 +154,7 @@ extension HostOptions {
     }
 
     /// Docker's clients send many fields that say nothing. To mask no path is not among them.
-    private mutating func forgetDefaults() {
+    package mutating func forgetDefaults() {
         forget(\.disablesOutOfMemoryKiller, false)
         forget(\.cpuRealtimePeriod, 0)
         forget(\.cpuRealtimeRuntime, 0)

@@ -26,8 +26,10 @@ enum ServiceCheck {
     static func plans(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [String: ServicePlan] {
         let trial = try await trial(request, api, upTo: Limits.plannedChanges)
         let view = try AccessView(trial.transaction.snapshot, tokenID: trial.tokenID)
-        return try await runOnThread(named: "service-plan") {
-            UpdateRehearsal.plans(of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now).mapValues {
+        return try await RehearsalBudget.run { budget in
+            UpdateRehearsal.plans(
+                of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now, within: budget
+            ).mapValues {
                 view.redacting($0)
             }
         }
@@ -175,7 +177,7 @@ extension ServiceCheck {
                 service.map { RouteSet(of: $0.spec, transaction.snapshot.proxySettings).routes } ?? []
             }
             let held = Set(routes(former).map(\.place))
-            try RouteRules(view: view).checkHolders(
+            try RouteClaims(view: view).checkHolders(
                 of: routes(service).filter { !held.contains($0.place) }, besides: service.id)
         }
 

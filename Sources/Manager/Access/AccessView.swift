@@ -28,6 +28,15 @@ struct AccessView: Sendable {
     /// As the managers themselves see it.
     init(whole snapshot: Snapshot) { (self.snapshot, policy, caller) = (snapshot, nil, "") }
 
+    /// As the last author of a service would see it, for changes that the managers make in that author's name.
+    init(_ snapshot: Snapshot, asTeamOf service: Service) {
+        self.snapshot = snapshot
+        policy = service.team.map { team in
+            AccessPolicy(rules: [.init(kind: .any, access: .write, labels: team.labels.map { "\($0)=\($1)" }.sorted())])
+        }
+        caller = service.team?.description ?? ""
+    }
+
     /// Whether the caller may do everything.
     var isWhole: Bool { policy == nil }
 

@@ -1,8 +1,16 @@
+internal import Access
 internal import Model
+internal import Platform
 internal import Store
 
 /// The commands that run before a group of volumes is saved: one for each of its services that has `BackupLabel.command`. Pure.
 struct BackupCommands {
+    /// A backup ends only when all its commands have ended, so a longer time needs `admin`.
+    static let usualTimeout: Duration = .seconds(1_800)
+    static let longestTimeout: Duration = .seconds(6 * 3_600)
+
+    /// The time limit of each command, by container ID.
+    private(set) var seconds: [String: Int64] = [:]
     /// The commands to run, by container ID.
     private(set) var byContainer: [String: String] = [:]
     /// The services whose command cannot run. Their volumes may have an old dump.
@@ -20,11 +28,12 @@ struct BackupCommands {
                 $0.desiredState == .running && $0.status.state == .running
             }
             let task = running.first { task in
-                task.nodeID == nodeID
+                task.nodeID == nodeID && Self.reachesNoMore(task, than: service, snapshot)
                     && (slots.contains(task.slotName) || group.contains { !task.mounts(of: $0, node).isEmpty })
             }
             if let container = task?.status.containerStatus?.containerID {
                 byContainer[container] = command
+                seconds[container] = ((try? service.spec.backupTimeout()) ?? Self.usualTimeout).components.seconds
                 continue
             }
             // A slot that was given up, or that runs on another node with other data, has left these volumes for good.
@@ -35,6 +44,34 @@ struct BackupCommands {
             }
             if own.isEmpty || !own.allSatisfy(hasLeft) { servicesWithoutTask.append(service) }
         }
+    }
+
+    /// The author of a command has the rights to the service as it is now. A task of an earlier version may reach more.
+    private static func reachesNoMore(_ task: ClusterTask, than service: Service, _ snapshot: Snapshot) -> Bool {
+        let specs = [
+            ServiceSpec(name: service.name, labels: service.spec.labels, taskTemplate: task.spec), service.spec,
+        ]
+        let reach = specs.map {
+            ServiceReach(view: AccessView(whole: snapshot)).outline(of: $0, guessesNames: false).reach
+        }
+        let volumes = specs.map { Set($0.taskTemplate.containerSpec?.mounts?.compactMap(\.volumeName) ?? []) }
+        return reach[0].allSatisfy(reach[1].contains) && volumes[0].isSubset(of: volumes[1])
+    }
+}
+
+extension ServiceSpec {
+    /// How long its `BackupLabel.command` may run.
+    ///
+    /// - Throws: `Refusal` for a wrong label.
+    func backupTimeout() throws(Refusal) -> Duration {
+        guard let text = labels?[BackupLabel.timeout] else { return BackupCommands.usualTimeout }
+        guard let time = Quantity.nanoseconds(text).map(Duration.nanoseconds),
+            (.seconds(1)...BackupCommands.longestTimeout).contains(time)
+        else {
+            throw Refusal(
+                .invalid, "the label \(BackupLabel.timeout) must be a time from 1s to 6h, not '\(text.prefix(60))'")
+        }
+        return time
     }
 }
 

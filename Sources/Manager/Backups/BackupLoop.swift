@@ -15,6 +15,8 @@ public actor BackupLoop {
         static let nodesAtOnce = 4
         /// How long a backup waits for a node to connect, for the end of a move, or for the start of a task with a command.
         static let readiness: Duration = .seconds(60)
+        /// How long a group with a command has its node to itself.
+        static let commandTurn: Duration = .seconds(60)
         /// How often it looks for volumes that have moved, or were created, while it saved the others.
         static let rounds = 4
         static let failures = 100
@@ -29,7 +31,7 @@ public actor BackupLoop {
     private let nodes: Nodes
     private let log = Logger("backups")
     /// What is being saved, by the ID of the node that does it. The leader's own work has an empty key.
-    private(set) var subjects: [String: String] = [:]
+    private(set) var subjects: [String: [String]] = [:]
     private var progress = BackupProgress(ClusterBackup(id: "", at: .zero))
 
     init(_ storage: any BackupStorage, store: Store, proposer: any Proposer, clock: any TimeSource, nodes: Nodes) {
@@ -135,7 +137,7 @@ public actor BackupLoop {
         let (cluster, volumes) = (
             try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
         )
-        subjects[""] = "opening \(cluster.target.url ?? "")"
+        subjects[""] = ["opening \(cluster.target.url ?? "")"]
         // Each run of restic begins with half a second of key derivation, so those that do not depend on each other run at once.
         async let earlierSnapshots = storage.snapshots(in: volumes)
         async let clusterSnapshots = storage.snapshots(in: cluster)
@@ -147,14 +149,14 @@ public actor BackupLoop {
         let before = Set(try await earlierSnapshots.map(\.id))
         subjects[""] = nil
         for _ in 0..<Limits.rounds { await save(progress.nextGroups(BackupSelection(store.snapshot)), stored: before) }
-        subjects[""] = "images"
+        subjects[""] = ["images"]
         async let missingImages = saveImages(of: backup, to: cluster)
         let after = progress.count == 0 ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
         let rows = progress.rows(among: after)
         try await write { for row in rows { try $0.put(row) } }
         let imageFailures = try await missingImages.map { ClusterBackup.Failure($0) }
 
-        subjects[""] = "the state of the managers"
+        subjects[""] = ["the state of the managers"]
         let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
         let selection = BackupSelection(snapshot)
         let earlier = selection.volumes.filter { !selection.excludes($0) && !progress.has($0, selection) }
@@ -182,16 +184,34 @@ public actor BackupLoop {
         await withTaskGroup(of: Void.self) { tasks in
             for (number, queue) in queues.enumerated() {
                 if number >= Limits.nodesAtOnce { await tasks.next() }
+                tasks.addTask { await self.save(queue: queue.value, on: queue.key, stored: stored) }
+            }
+        }
+    }
+
+    /// Saves the groups of a node in turn. Those with commands are last, and one that takes long does not hold up the next.
+    private func save(queue: [[ClusterVolume]], on nodeID: String, stored: Set<String>) async {
+        let services = MountingServices(store.snapshot)
+        let byCommand = Dictionary(grouping: queue) { !BackupCommands(of: $0, services).byContainer.isEmpty }
+        for group in byCommand[false] ?? [] { await save(group, on: nodeID, stored: stored) }
+        await withDiscardingTaskGroup { [clock] tasks in
+            for group in byCommand[true] ?? [] {
+                let (ends, end) = AsyncStream.makeStream(of: Void.self)
                 tasks.addTask {
-                    for group in queue.value { await self.save(group, on: queue.key, stored: stored) }
+                    await self.save(group, on: nodeID, stored: stored)
+                    end.finish()
+                }
+                try? await withTimeLimit(Limits.commandTurn, on: clock, orThrow: CancellationError()) {
+                    for await _ in ends {}
                 }
             }
         }
     }
 
     private func save(_ planned: [ClusterVolume], on nodeID: String, stored: Set<String>) async {
-        subjects[nodeID] = "\(VolumeWait.names(planned)) on \(planned.first?.hostname ?? "")"
-        defer { subjects[nodeID] = nil }
+        let subject = "\(VolumeWait.names(planned)) on \(planned.first?.hostname ?? "")"
+        subjects[nodeID, default: []].append(subject)
+        defer { subjects[nodeID]?.removeAll { $0 == subject } }
         let (store, storage, clock, nodes) = (store, storage, clock, nodes)
         let down = Refusal(.invalid, "the node is down")
         do {

@@ -39,8 +39,10 @@ struct BackupRoutes: VolumeRecordRoutes {
     private func list() async throws -> HTTPResponse {
         var listing = BackupOverview(snapshot: api.snapshot, now: api.now()).listing
         let failover = await api.operations.failoverState()?.failover
-        listing.steps = (await api.operations.backupLoop?.subjects ?? [:]).map { nodeID, subject in
-            BackupListing.Step(subject, bytes: failover?.activity(of: nodeID)?.backedUp)
+        listing.steps = (await api.operations.backupLoop?.subjects ?? [:]).flatMap { nodeID, subjects in
+            subjects.map {
+                BackupListing.Step($0, bytes: subjects.count > 1 ? nil : failover?.activity(of: nodeID)?.backedUp)
+            }
         }.sorted { $0.subject < $1.subject }
         return try .json(listing)
     }

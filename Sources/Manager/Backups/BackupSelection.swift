@@ -117,7 +117,10 @@ struct BackupSelection {
             if record.id != only, hasSizeLimit(record) { item.sizeLimit = Self.folderSizeLimit }
             return item
         }
-        return VolumeBackupRequest(items, commands: commands.byContainer, to: try snapshot.backupRepository(.volumes))
+        var request = VolumeBackupRequest(
+            items, commands: commands.byContainer, to: try snapshot.backupRepository(.volumes))
+        request.commandSeconds = commands.seconds.isEmpty ? nil : commands.seconds
+        return request
     }
 
     /// Whether the volume has writers, and each of them has a command that stands in for the pause.

@@ -100,11 +100,15 @@ struct ServiceReach: Sendable {
 }
 
 extension ServiceSpec {
-    /// Whether both specs give the same containers. The source of a mount may depend on the service's labels.
+    /// Whether both specs give the same containers, and run the same commands in them. Mounts and variables may depend on any label.
     func hasSameContainers(as other: ServiceSpec?) -> Bool {
-        guard let other, other.taskTemplate.containerSpec == taskTemplate.containerSpec, other.isolation == isolation
-        else { return false }
-        return labels == other.labels
-            || taskTemplate.containerSpec?.mounts?.contains { $0.uses(".Service.Labels") } != true
+        let container = taskTemplate.containerSpec
+        guard let other, other.taskTemplate.containerSpec == container, other.isolation == isolation else {
+            return false
+        }
+        if labels == other.labels { return true }
+        let commands = [labels, other.labels].map { SettingTable.labels.filter($0, by: .runsCommand) }
+        return commands[0] == commands[1] && container?.mounts?.contains { $0.uses(".Service.Labels") } != true
+            && container?.env?.contains { $0.cut(bytes: ".Service.Labels").after != nil } != true
     }
 }

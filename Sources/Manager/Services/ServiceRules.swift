@@ -176,6 +176,11 @@ struct ServiceRules: Sendable {
         let result = try limiting(
             routes.checked(service, after: former), after: former?.spec,
             changesContainers: !service.spec.hasSameContainers(as: former?.spec))
+        if try service.spec.backupTimeout()
+            > max(BackupCommands.usualTimeout, (try? former?.spec.backupTimeout()) ?? .zero)
+        {
+            try view.check(.admin, .service, with: service.spec.labels, for: "a \(BackupLabel.timeout) above 30m")
+        }
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
         return result
     }

@@ -10,20 +10,10 @@ enum ServiceWarnings {
     /// Warnings of one kind in one answer.
     private static let limit = 10
 
-    /// The labels of the manual's page, sorted.
-    static let knownLabels =
-        ([
-            PlacementLabels.priority, PlacementLabels.with, PlacementLabels.apart, PlacementLabels.lostNode,
-            LocalPorts.label, JobParameters.label, ScheduleLabel.schedule, ScheduleLabel.timeZone,
-            ScheduleLabel.overlap,
-            ScheduleLabel.deadline, UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep, GroupLabels.besideLabel,
-            GroupLabels.beforeLabel, GroupLabels.orderLabel, GroupLabels.onceLabel, VolumeLabel.allowsOverlap,
-            UpdateLabel.maxErrors, RouteLabels.main, BackupLabel.include, BackupLabel.pause, BackupLabel.command,
-            CSILabel.plugin, CSILabel.type, LifetimeLabel.stopped, LifetimeLabel.command, LifetimeLabel.commandService,
-            BackupLabel.check, BackupLabel.exclude,
-        ] + groupsOfLabels).sorted()
-
-    private static let groupsOfLabels: [String] = ScaleLabel.all + PolicyLabels.names + Isolation.labelNames
+    /// The labels that a mistyped one may mean, sorted.
+    static let knownLabels = SettingTable.labels.names.filter {
+        $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
+    }
 
     /// - Parameter former: the service before the change; nil for a new one.
     static func list(for service: Service, after former: Service?) -> [String] {
@@ -42,8 +32,7 @@ enum ServiceWarnings {
 
     private static func unknownLabels(_ spec: ServiceSpec) -> [String] {
         let unknown = (spec.labels ?? [:]).keys.filter {
-            $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
-                && !knownLabels.contains($0) && !RouteLabels.isLabel($0)
+            SettingTable.isReserved(label: $0) && SettingTable.labels[$0] == nil && !RouteLabels.isLabel($0)
         }
         return unknown.sorted().prefix(limit).map { label in
             let meant =

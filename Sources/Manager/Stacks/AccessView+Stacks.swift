@@ -26,6 +26,32 @@ extension AccessView {
     }
 }
 
+/// Any team can configure a name that no stack has yet. It must not get what an administrator later stores or deploys under that name.
+extension AccessView {
+    /// See `StackSettings.claimant`.
+    func claimant(of given: StackSettings, after former: StackSettings) -> String? {
+        guard isTeam(for: given) else {
+            return given.claimant == "" || given.labels != former.labels ? nil : former.claimant
+        }
+        return given.labels == former.labels ? former.claimant : caller
+    }
+
+    /// Refuses an administrator's secret or first release for a stack that a team has claimed.
+    func checkClaim(of settings: StackSettings?) throws(Refusal) {
+        guard let settings, let claimant = settings.claimant, !isTeam(for: settings) else { return }
+        let options = settings.labels.map { "--label \($0)=\($1)" }.sorted().joined(separator: " ")
+        throw Refusal(
+            .invalid,
+            "the token \(claimant) has taken the name \(settings.id), and can read and change the stack's variables. If the stack is "
+                + "that team's, confirm it with 'clusterctl stack configure \(settings.id) \(options)'. Otherwise use another name"
+        )
+    }
+
+    private func isTeam(for settings: StackSettings) -> Bool {
+        policy?.team(writing: .service, with: settings.accessLabels(in: snapshot)) != nil
+    }
+}
+
 extension ClusterAPI {
     /// - Throws: `HTTPError` 501 while a manager is too old for releases. Clients then roll a stack out themselves.
     func requireReleases() async throws {

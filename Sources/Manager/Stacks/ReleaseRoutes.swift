@@ -254,6 +254,9 @@ struct ReleaseRoutes: Sendable {
     private func checkRights(to spec: ReleaseSpec) throws {
         let view = try api.view(for: request)
         try view.checkOwner(of: stack, request)
+        if view.snapshot.releases(of: stack).isEmpty {
+            try view.checkClaim(of: view.snapshot.get(StackSettings.self, stack))
+        }
         for service in spec.stack.services { try view.check(.write, .service, with: service.spec.labels) }
         guard view.policy?.mayAllow(.read, .task) ?? true else {
             throw Refusal(

@@ -87,6 +87,11 @@ enum StackSettingsRoutes {
         }
         var settings = given
         settings.createdAt = former.createdAt
+        settings.claimant = view.claimant(of: given, after: former)
+        let secrets = [\StackSettings.variables, \.previewVariables].flatMap { variables in
+            given[keyPath: variables].filter { $0.value.isSecret && former[keyPath: variables][$0.key] != $0.value }
+        }
+        if !secrets.isEmpty { try view.checkClaim(of: settings) }
         if let upstream = given.upstream, upstream.token == nil {
             // The client has sent back what it was shown.
             guard let known = former.upstream, known.shownURL == upstream.url else {

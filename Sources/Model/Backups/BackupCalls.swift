@@ -24,6 +24,8 @@ public struct VolumeBackupRequest: Codable, Sendable, Equatable {
     public var items: [Item]
     /// The shell commands that run first, by the ID of the container.
     public var commands: [String: String]
+    /// How long each of them may run. Nodes of earlier versions allow six hours.
+    public var commandSeconds: [String: Int64]?
 
     public init(_ items: [Item], commands: [String: String], to repository: BackupRepository) {
         (self.items, self.commands, self.repository) = (items, commands, repository)

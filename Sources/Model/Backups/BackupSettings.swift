@@ -112,6 +112,8 @@ public enum BackupLabel {
     public static let pause = "martlet.backup.pause"
     /// On a service: a shell command that runs in its container before the files are read.
     public static let command = "martlet.backup.command"
+    /// On a service: how long that command may run.
+    public static let timeout = "martlet.backup.timeout"
 
     /// The message for a label that a new volume must not get. Its labels cannot be corrected later.
     public static func mistake(inVolumeLabels labels: [String: String]) -> String? {

@@ -45,11 +45,7 @@ public struct StackSettings: ClusterObject {
         }
 
         /// The URL without its user and password.
-        public var shownURL: String {
-            let (scheme, rest) = url.cut(bytes: "://")
-            guard let rest, let at = rest.cut(byte: "/").before.lastIndex(byte: "@") else { return url }
-            return "\(scheme)://\(rest[at...].dropFirst())"
-        }
+        public var shownURL: String { PrivateURL(url).description }
 
         enum CodingKeys: String, CodingKey {
             case url = "URL"
@@ -99,6 +95,9 @@ public struct StackSettings: ClusterObject {
     public var previewSeconds: Int?
     public var upstream: Upstream?
     public var preview: Preview?
+    /// The team's token that has chosen `labels`; nil if an administrator has chosen or confirmed them. An administrator's request
+    /// confirms them with an empty text.
+    public var claimant: String?
 
     public var name: String? { nil }
 
@@ -120,5 +119,6 @@ public struct StackSettings: ClusterObject {
         case previewSeconds = "PreviewSeconds"
         case upstream = "Upstream"
         case preview = "Preview"
+        case claimant = "Claimant"
     }
 }

@@ -8,12 +8,7 @@ struct RouteGroup {
         "certificate": .secret, "auth": .secret, "error-page": .config, "maintenance-page": .config,
     ]
 
-    private static let names =
-        fileKinds.keys.sorted() + [
-            "tls", "protocol", "strip-path", "sticky", "redirect", "redirect-from", "hsts", "header.NAME",
-            "request-header.NAME", "allow", "rate-limit", "body-limit", "compress", "maintenance", "timeout",
-            "canary-share", "canary-header", "canary-cookie",
-        ]
+    private static let names = SettingTable.routeOptions.names + ["header.NAME", "request-header.NAME"]
     private static let year = 365 * 86_400
 
     private var places: [WebRoute] = []

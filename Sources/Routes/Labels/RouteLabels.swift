@@ -48,7 +48,7 @@ public enum RouteLabels {
         for (label, value) in labels.filter({ isLabel($0.key) }).sorted(by: { $0.key < $1.key }) {
             guard let (list, option) = parts(of: label) else { continue }
             if let option {
-                if result[list] != nil, !["certificate", "redirect-from"].contains(option) { result[label] = value }
+                if result[list] != nil, SettingTable.routeOptions[option]?.preview == .keep { result[label] = value }
                 continue
             }
             let moved = value.split(byte: ",").map { String($0).trimmed }.compactMap { route -> String? in

@@ -5,11 +5,6 @@ import Platform
 struct TraefikRouters {
     private static let plainEntryPoints: Set = ["web", "http", "insecure", "web-insecure"]
     private static let secureEntryPoints: Set = ["websecure", "web-secure", "https", "secure"]
-    /// Certificates come from the cluster's settings, and the longest path wins.
-    private static let routerSettings: Set = [
-        "rule", "rulesyntax", "entrypoints", "service", "middlewares", "priority", "tls", "tls.certresolver",
-        "tls.passthrough",
-    ]
 
     private(set) var routes: [WebRoute] = []
     private(set) var notes: [String] = []
@@ -74,9 +69,9 @@ struct TraefikRouters {
         var route = place
         do {
             route.tls = try Self.tls(of: router, kind, at: place)
+            // Certificates come from the cluster's settings, and the longest path wins.
             let isKnown = { (key: String) in
-                Self.routerSettings.contains(key) || key.hasPrefix("tls.domains") || key.hasPrefix("observability.")
-                    || key == "tls.options" && router[key] == "default"
+                SettingTable.traefikSettings["router.\(key)"] != nil || key == "tls.options" && router[key] == "default"
             }
             if let unknown = router.keys.sorted().first(where: { !isKnown($0) }) {
                 throw RouteMistake("its setting \(RouteMistake.shown(unknown)) is not supported")

@@ -29,8 +29,16 @@ struct VolumeSaver: Sendable {
 
     private var restic: Restic { parts.restic(request.repository) }
 
-    func run() async throws -> [SavedVolume] {
+    /// Runs the commands of the services. They need no turn of the node, so one that hangs holds up no other volume.
+    func runCommands() async throws {
         _ = try Tool.restic.command([])
+        for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
+            try await run(command, in: container)
+        }
+    }
+
+    /// Saves the volumes, after `runCommands`.
+    func run() async throws -> [SavedVolume] {
         var tooLarge: [String: SavedVolume] = [:]
         var wanted: [Part] = []
         for item in request.items {
@@ -59,9 +67,6 @@ struct VolumeSaver: Sendable {
 
     private func save(_ wanted: [Part]) async throws -> [SavedVolume] {
         var all = wanted
-        for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
-            try await run(command, in: container)
-        }
         // From here on, each write changes the time of its file, also one to a mapped page.
         let begin = parts.loop.time.wall
         for part in all where part.volume.lineage == nil { try await FileSystem(path: part.folder).sync() }
@@ -93,10 +98,14 @@ struct VolumeSaver: Sendable {
     }
 
     private func run(_ command: String, in container: String) async throws {
+        let timeout = request.commandSeconds?[container].map { Duration.seconds($0) } ?? Limits.command
         let result = try await parts.containers.run(
-            ["/bin/sh", "-c", command], in: container, timeout: Limits.command, outputLimit: Limits.commandOutput)
+            ["/bin/sh", "-c", command], in: container, timeout: timeout, outputLimit: Limits.commandOutput)
         guard result.exitCode != 0 else { return }
-        let how = result.isTimedOut ? "took too long" : "exited with code \(result.exitCode)"
+        let how =
+            result.isTimedOut
+            ? "took longer than its \(BackupLabel.timeout) of \(timeout.components.seconds) s"
+            : "exited with code \(result.exitCode)"
         let output = String(decoding: result.output, as: UTF8.self).words.joined(separator: " ")
         throw EngineError(.runtime, "\(BackupLabel.command) \(how)" + (output.isEmpty ? "" : ": \(output)"))
     }

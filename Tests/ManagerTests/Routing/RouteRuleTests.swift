@@ -7,25 +7,12 @@ import Testing
 @testable import Manager
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct RouteRuleTests {
-    /// A cluster with the tokens `red` and `blue`. Each has a domain of its own, and both have `shared.test`.
-    private func cluster() throws -> World {
-        var world = try World(seed: 30, nodes: 2)
-        for team in ["red", "blue"] {
-            var rule = AccessPolicy.Rule(kind: .any, access: .write, labels: ["team=\(team)"])
-            rule.domains = ["\(team).test", "shared.test"]
-            let token = AccessToken(
-                id: team, createdAt: world.now, name: team, hash: team, policy: .init(rules: [rule]))
-            try world.commit { try $0.put(token) }
-        }
-        return world
-    }
-
     private func refusal(_ body: () throws -> Void) -> String {
         #expect(throws: Refusal.self) { try body() }.map { "\($0)" } ?? ""
     }
 
     @Test func routeOfAnotherServiceIsRefusedWithItsName() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         try world.route("web", "shop.test")
         #expect(refusal { try world.route("other", "SHOP.test:81") }.contains("in use by the service web"))
         try world.route("api", "shop.test/api")
@@ -38,20 +25,20 @@ import Testing
         ("*.red.test", "lacks admin"), ("*", "lacks admin"),
     ])
     func teamUsesOnlyItsDomains(route: String, words: String) throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         try world.route("own", "red.test, a.b.red.test", as: "red")
         #expect(refusal { try world.route("web", route, as: "red") }.contains(words))
     }
 
     @Test func dashboardSharesItsHostWithNoService() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         try world.route("web", "shared.test/app", as: "red")
         var changes = ProxySettings()
         changes.dashboardHost = "shared.test"
         #expect(refusal { _ = try ProxySettings().updated(by: changes) }.contains("--dashboard-range"))
         changes.dashboardRanges = ["192.0.2.7/24"]
         let settings = try ProxySettings().updated(by: changes)
-        #expect(refusal { try RouteRules.checkDashboard(settings, in: world.snapshot) }.contains("by the service web"))
+        #expect(refusal { try world.changeProxy { $0 = settings } }.contains("by the service web"))
         // Traefik's labels can bring such a route back when they are turned on.
         try world.commit { transaction in
             var configuration = transaction.proxyConfiguration
@@ -65,7 +52,7 @@ import Testing
     }
 
     @Test func hostWithAllItsPathsBelongsToOneTeam() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         try world.route("hidden", "shared.test", as: "red")
         let message = refusal { try world.route("thief", "shared.test/login", as: "blue") }
         #expect(message.contains("in use by another service") && !message.contains("hidden"))
@@ -74,7 +61,7 @@ import Testing
     }
 
     @Test func traefikLabelsOutsideOfATeamsDomainsStayUnservedWhenTheyAreTurnedOn() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         let rule = ["traefik.http.routers.a.rule": "Host(`red.test`) || Host(`blue.test`)"]
         try world.route("web", nil, as: "red", labels: rule)
         try world.commit { transaction in
@@ -86,7 +73,7 @@ import Testing
     }
 
     @Test func routeOfDockerStackDeployIsAdoptedWithItsSecret() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         let users = Array("ops:$apr1$saltsalt$hhhhhhhhhhhhhhhhhhhhhh".utf8)
         let secret = Secret(id: "users", createdAt: world.now, spec: FileSpec(name: "shop_users", data: users))
         try world.commit { try $0.put(secret) }
@@ -98,7 +85,7 @@ import Testing
     }
 
     @Test func teamCannotUseTheSecretOfAnother() throws {
-        var world = try cluster()
+        var world = try World.withTeamsAndDomains()
         let users = Array("ops:$apr1$saltsalt$hhhhhhhhhhhhhhhhhhhhhh".utf8)
         let secret = Secret(id: "users", createdAt: world.now, spec: FileSpec(name: "users", data: users))
         try world.commit { try $0.put(secret) }

@@ -4,6 +4,30 @@ import Store
 @testable import Manager
 
 extension World {
+    /// A cluster with the tokens `red` and `blue`. Each has a domain of its own, and both have `shared.test`.
+    static func withTeamsAndDomains() throws -> World {
+        var world = try World(seed: 30, nodes: 2)
+        for team in ["red", "blue"] {
+            var rule = AccessPolicy.Rule(kind: .any, access: .write, labels: ["team=\(team)"])
+            rule.domains = ["\(team).test", "shared.test"]
+            let token = AccessToken(
+                id: team, createdAt: world.now, name: team, hash: team, policy: .init(rules: [rule]))
+            try world.commit { try $0.put(token) }
+        }
+        return world
+    }
+
+    /// Changes the settings of the proxy as its route does.
+    mutating func changeProxy(_ change: (inout ProxySettings) -> Void) throws {
+        try commit { transaction in
+            var configuration = transaction.proxyConfiguration
+            let former = configuration.settings
+            change(&configuration.settings)
+            try RouteClaims.apply(configuration.settings, after: former, in: &transaction)
+            try transaction.put(configuration)
+        }
+    }
+
     /// Creates or changes a service with two replicas by the rules of the API.
     ///
     /// - Parameter team: the token, whose label the service gets; nil for an administrator.

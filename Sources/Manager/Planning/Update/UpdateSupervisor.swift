@@ -245,14 +245,12 @@ struct UpdateSupervisor {
         let mayRollBack = rollsBack && service.updateStatus?.completedAt == nil
         let former = mayRollBack ? service.previousSpec : nil
         // Its tasks could not start: better keep what still runs.
-        let missing = former.map { VersionHistory.missing($0, in: draft.snapshot) } ?? []
-        guard let previous = former, missing.isEmpty else {
+        let obstacle = former.flatMap { self.obstacle(toReturnTo: $0, draft.snapshot) }
+        guard let previous = former, obstacle == nil else {
             var status = service.updateStatus
             status?.state = plan.isRollback ? UpdateState.rollbackPaused : UpdateState.paused
             status?.message = "\(plan.isRollback ? "rollback" : "update") paused \(reason)"
-            if !missing.isEmpty {
-                status?.message? += ". The former version needs what was removed: \(missing.joined(separator: ", "))"
-            }
+            if let obstacle { status?.message? += ". The former version \(obstacle)" }
             status?.errorRate = nil
             return setStatus(status, &draft)
         }
@@ -269,6 +267,15 @@ struct UpdateSupervisor {
         draft.put(reverted)
         draft.noteVersion(of: reverted, after: service, "rollback \(reason)", failure: .init(reason, taskID: taskID))
         draft.wake(service.id, at: draft.now)
+    }
+
+    private func obstacle(toReturnTo spec: ServiceSpec, _ snapshot: Snapshot) -> String? {
+        let missing = VersionHistory.missing(spec, in: snapshot)
+        guard missing.isEmpty else { return "needs what was removed: \(missing.joined(separator: ", "))" }
+        do { try RouteClaims.check(rollbackOf: service, to: spec, in: snapshot) } catch {
+            return "cannot return: \(error)"
+        }
+        return nil
     }
 
     /// The new tasks of a slot that failed during the update, oldest first.

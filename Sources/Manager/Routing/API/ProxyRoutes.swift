@@ -41,9 +41,7 @@ struct ProxyRoutes: Sendable {
             let former = configuration.settings
             configuration.settings = try former.updated(by: changes)
             guard configuration.settings != former else { return }
-            if configuration.settings.dashboardHost != former.dashboardHost {
-                try RouteRules.checkDashboard(configuration.settings, in: transaction.snapshot)
-            }
+            try RouteClaims.apply(configuration.settings, after: former, in: &transaction)
             // An account has the contact and the binding that it was created with.
             if (former.email, former.bindingID) != (configuration.settings.email, configuration.settings.bindingID) {
                 configuration.account = nil
@@ -51,7 +49,7 @@ struct ProxyRoutes: Sendable {
             try transaction.put(configuration)
             // The change may be what failed orders need.
             for var row in transaction.snapshot.all(SiteCertificate.self, where: { $0.failure != nil }).prefix(
-                Command.writesLimit - 1)
+                max(0, Command.writesLimit - transaction.count))
             {
                 row.failure = nil
                 try transaction.put(row)

@@ -29,7 +29,7 @@ final class RoutedService: Sendable {
             }
             let denied = service.deniedHosts ?? []
             notes += denied.filter { host in set.routes.contains { $0.host == host } }.map {
-                "\($0) is not served: the token that wrote its labels may not use this host. Remove them and add them again"
+                "\($0) is not served: the token that wrote its labels may not use this host, or another team has it. Remove them and add them again"
             }
             for var route in set.routes where !denied.contains(route.host) {
                 do {

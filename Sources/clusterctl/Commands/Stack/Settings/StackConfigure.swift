@@ -37,6 +37,7 @@ enum StackConfigure: Command {
         try await session.engine.editSettings(of: stack) { settings in
             settings.branch = arguments.value("branch") ?? settings.branch
             settings.labels.merge(try arguments.pairs("label") ?? [:]) { $1 }
+            if arguments.flag("label"), settings.claimant != nil { settings.claimant = "" }
             for label in arguments.values("label-rm") { settings.labels[label] = nil }
             if let text = arguments.value("previews") {
                 settings.previewSeconds = text == "off" ? nil : try seconds("previews", arguments)
@@ -59,7 +60,7 @@ enum StackConfigure: Command {
         guard let file = arguments.value("token-file") else {
             throw arguments.usage("--follow needs --token-file. 'clusterctl token create' makes a token")
         }
-        let token = String(decoding: try Upload(path: file).bytes(upTo: 4_096), as: UTF8.self).trimmed
+        let token = try Upload.text(of: file, upTo: 4_096).trimmed
         guard AccessToken.parts(of: token) != nil else { throw Failure("\(file) does not hold an access token") }
         return .init(url: url, intervalSeconds: try seconds("interval", arguments) ?? 60, token: token)
     }
@@ -85,6 +86,7 @@ enum StackConfigure: Command {
                 "Labels",
                 settings.labels.isEmpty ? nil : settings.labels.map { "\($0)=\($1)" }.sorted().joined(separator: ", ")
             ),
+            ("Labels chosen by", settings.claimant.map { "token \($0)" }),
             ("Previews", settings.previewSeconds.map { "stay for \(time($0))" } ?? "off"),
             ("Follows", settings.upstream.map { "\($0.url), every \(time($0.intervalSeconds))" }),
             ("Last commit", settings.upstream?.commit), ("Problem", settings.upstream?.problem),
