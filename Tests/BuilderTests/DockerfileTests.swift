@@ -1,5 +1,6 @@
 import DockerAPI
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Builder
@@ -163,11 +164,11 @@ struct DockerfileTests {
             "=",
             "\n", "#", "\u{0}", "é", "ONBUILD ", "ENV ", "${", "}", "$a", "--", " ", "\t",
         ]
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<3_000 {
             let text = "FROM a\n" + (0..<20).map { _ in pieces.randomElement(using: &random) ?? "" }.joined()
             var bytes = Array(text.utf8)
-            bytes[Int.random(in: 0..<bytes.count)] = UInt8.random(in: 0...255)
+            bytes[Int.random(in: 0..<bytes.count, using: &random)] = UInt8.random(in: 0...255, using: &random)
             _ = try? Dockerfile(bytes)
         }
         #expect(throws: DockerfileError.self) { try Dockerfile([UInt8](repeating: 10, count: 3 << 20)) }

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Platform
@@ -33,10 +34,12 @@ import Testing
     }
 
     @Test func garbageIsNoCrash() {
-        var generator = SystemRandomNumberGenerator()
+        var generator = Seeded(1)
         let alphabet = [UInt8](#"{}[]",:\ntrue01.e-"#.utf8)
         for _ in 0..<2000 {
-            let bytes = (0..<Int.random(in: 0..<40)).map { _ in alphabet.randomElement(using: &generator) ?? 0 }
+            let bytes = (0..<Int.random(in: 0..<40, using: &generator)).map { _ in
+                alphabet.randomElement(using: &generator) ?? 0
+            }
             _ = try? CanonicalJSON.decode(Sample.self, from: bytes)
         }
     }

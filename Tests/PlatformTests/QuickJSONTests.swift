@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Platform
@@ -170,12 +171,12 @@ import Testing
             #"{"a":[1,-2.5e3,true,null],"b\u0041":{"c":"\n\ud83d\ude00ä"}}"#, #"[[],{},"",0,[{"x":[false]}]]"#,
         ]
         let alphabet = Array(#"{}[]",:\u0tfn1.e-+ "#.utf8) + [0, 0x80, 0xc3]
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<4_000 {
             var bytes = Array((texts.randomElement(using: &random) ?? "").utf8)
-            for _ in 0..<Int.random(in: 1...3) {
-                let place = Int.random(in: 0..<bytes.count)
-                switch Int.random(in: 0..<3) {
+            for _ in 0..<Int.random(in: 1...3, using: &random) {
+                let place = Int.random(in: 0..<bytes.count, using: &random)
+                switch Int.random(in: 0..<3, using: &random) {
                 case 0: bytes[place] = alphabet.randomElement(using: &random) ?? 0
                 case 1: bytes.remove(at: place)
                 default: bytes.insert(alphabet.randomElement(using: &random) ?? 0, at: place)

@@ -99,7 +99,7 @@ import Testing
         #expect(try boss.container("web.1", for: .write).taskID == "aaa2")
     }
 
-    @Test func aRightThatIsTakenBackIsNoticed() async throws {
+    @Test func waitForAContainerEndsWhenItsTokenLosesTheRight() async throws {
         let cluster = try await cluster()
         try await cluster.change(Service.self, "web") { $0.spec.labels = ["team": "red"] }
         let token = AccessToken(
@@ -109,11 +109,15 @@ import Testing
         let manager = Manager(
             store: cluster.store, proposer: cluster.proposer, members: cluster.members, clock: cluster.time)
         let container = try manager.container("web.1", for: .write, tokenID: "red")
-        let waiting = Task { await manager.untilUnreachable(container, for: .write, tokenID: "red") }
+        // It runs up to its first wait before anything changes, and returns the service's labels at the end of the wait.
+        let waiting = Task.immediate {
+            await manager.untilUnreachable(container, for: .write, tokenID: "red")
+            return cluster.snapshot.get(Service.self, "web")?.spec.labels
+        }
         try await cluster.change(Service.self, "webshop") { $0.spec.labels = ["team": "blue"] }
         try await cluster.change(Service.self, "web") { $0.spec.labels = ["team": "blue"] }
-        await waiting.value
-        // At once where it is gone already.
+        #expect(await waiting.value == ["team": "blue"])
+        // It returns at once if the right is gone already.
         await manager.untilUnreachable(container, for: .write, tokenID: "red")
     }
 }

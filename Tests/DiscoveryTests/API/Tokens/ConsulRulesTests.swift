@@ -1,5 +1,6 @@
 import HTTP
 import Model
+import TestSupport
 import Testing
 
 @testable import Discovery
@@ -94,7 +95,7 @@ import Testing
     }
 
     @Test func damagedRulesAreRefusedOrRead() {
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         let whole = Array(#"key_prefix "app/\u00e9" { policy = "write" } /* */ operator = "read" # end"#.utf8)
         for _ in 0..<2_000 {
             var bytes = whole
@@ -102,7 +103,7 @@ import Testing
                 bytes[Int.random(in: 0..<bytes.count, using: &random)] = UInt8.random(in: 0...255, using: &random)
             }
             _ = try? ConsulRules.policy(
-                of: String(decoding: bytes.prefix(Int.random(in: 0...bytes.count)), as: UTF8.self))
+                of: String(decoding: bytes.prefix(Int.random(in: 0...bytes.count, using: &random)), as: UTF8.self))
         }
     }
 }
