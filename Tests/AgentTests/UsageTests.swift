@@ -95,7 +95,7 @@ struct UsageTests {
 
     /// Whatever a program sends, reading it ends and the sum is a number.
     @Test func damagedPagesAreRead() {
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         let bytes = Array(Self.page.utf8)
         for _ in 0..<2_000 {
             var damaged = bytes

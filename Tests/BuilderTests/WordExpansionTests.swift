@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Builder
@@ -41,7 +42,7 @@ struct WordExpansionTests {
         let long = String(repeating: "a", count: 200_000)
         let expansion = WordExpansion(escape: 0x5C) { _ in long }
         #expect(throws: WordExpansion.Problem.self) { try expansion.expand("$a$a$a$a$a$a") }
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<5_000 {
             let bytes = (0..<12).map { _ in Array("$${}:-+?#%/x*\\'\" é".utf8).randomElement(using: &random) ?? 0 }
             _ = try? expand(String(decoding: bytes, as: UTF8.self))

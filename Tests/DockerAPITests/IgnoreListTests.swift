@@ -1,4 +1,5 @@
 import DockerAPI
+import TestSupport
 import Testing
 
 struct IgnoreListTests {
@@ -72,7 +73,7 @@ struct IgnoreListTests {
         #expect(throws: IgnoreList.Problem.self) { try IgnoreList(Array("!".utf8)) }
         let stars = try #require(PathPattern(String(repeating: "*a", count: 1_000).utf8))
         #expect(!stars.matches(String(repeating: "a", count: 900).utf8))
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<2_000 {
             let bytes = (0..<12).map { _ in Array("ab*?[]^-\\/.!é".utf8).randomElement(using: &random) ?? 0 }
             _ = PathPattern(bytes)?.matches(bytes)

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Platform
@@ -35,7 +36,7 @@ struct TimeZoneRulesTests {
         for length in stride(from: 0, to: bytes.count - 100, by: 7) {
             #expect(throws: TimeZoneRules.Failure.self) { try TimeZoneRules(parsing: Array(bytes.prefix(length))) }
         }
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<2_000 {
             var damaged = bytes
             damaged[Int.random(in: 0..<damaged.count, using: &random)] = .random(in: 0...255, using: &random)

@@ -1,5 +1,6 @@
 import Channels
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import APIClient
@@ -34,7 +35,7 @@ import Testing
             var demultiplexer = LogDemultiplexer()
             #expect(throws: Failure.self) { try demultiplexer.feed(head) }
         }
-        var random = SystemRandomNumberGenerator()
+        var random = Seeded(1)
         for _ in 0..<2000 {
             var demultiplexer = LogDemultiplexer()
             let bytes = (0..<Int.random(in: 0...64, using: &random)).map { _ in
