@@ -8,7 +8,7 @@ import pathlib
 import re
 import sys
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/manual/docker-differences.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/manual/docker.md"
 ABSENT = "(absent)"
 # Values that differ between two runs of the same engine. The steps choose addresses only in 10.20x and MAC addresses in 02:00.
 VARYING_TEXT = [
@@ -66,7 +66,8 @@ def differences(docker, martlet, path=()):
 
 def listed_differences():
     """The manual's pairs of a part of a step and a member. A row without members covers the whole result."""
-    for row in MANUAL.read_text().splitlines():
+    section = MANUAL.read_text().split("\n## Differences from Docker\n")[1].split("\n## ")[0]
+    for row in section.splitlines():
         if row.startswith("| `"):
             steps, members = (re.findall("`(.+?)`", cell) for cell in row.split("|")[1:3])
             yield from ((tuple(steps), member) for member in members or ["*"])
