@@ -30,7 +30,7 @@ help:
 	@echo 'make image      as root: a disk image that boots into a node, and its update files, in .build/image; KEY= names the gpg key that signs them'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
 	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
-	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, both runtimes, fuzzing'
+	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, the guide, both runtimes, fuzzing'
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
