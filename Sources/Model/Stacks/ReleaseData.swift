@@ -36,7 +36,7 @@ public struct ReleaseData: Codable, Sendable, Equatable {
     /// The `ClusterBackup` with the places that have no snapshots. It is kept as long as the release.
     public var backupID: String?
     public var places: [Place] = []
-    /// Nil until the data is saved. The release changes nothing before that.
+    /// When the saving began, so no place has older data. Nil until all is saved, and the release changes nothing before that.
     public var savedAt: Timestamp?
 
     public init() {}

@@ -28,15 +28,16 @@ struct ReleaseSaver {
     /// - Throws: `Failure` if the stack has `save_data`, and a backup or a snapshot fails.
     func run() async throws {
         let backup = isRequired ? try await backUp() : nil
+        let begin = backup?.createdAt ?? api.now()
         let present = places
         var snapshots: [String: ReleaseData.Source] = [:]
         for group in present.snapshotGroups {
             snapshots.merge(zip(group.map(\.id), try await takeSnapshots(of: group))) { $1 }
         }
         let saved = present.places(savedIn: backup, snapshots: snapshots)
-        try await api.change(release) { release, transaction in
+        try await api.change(release) { release, _ in
             release.data?.places = saved
-            release.data?.savedAt = transaction.now
+            release.data?.savedAt = begin
         }
         for place in saved {
             guard case .unsaved(let reason) = place.source else {
