@@ -34,7 +34,7 @@ public struct ClusterBackup: ClusterObject {
     public var phase = Phase.running
     /// The record of the only volume that was asked for; nil for all volumes.
     public var volumeID: String?
-    /// For the backup before a release: the stack whose places without snapshots it saves. Needs `CommandLevel.folders`.
+    /// For the backup before a release: the only stack whose data it saves. Needs `CommandLevel.folders`.
     public var stack: String?
     /// The IDs of the newest `VolumeBackup` of each volume. Earlier ones stand in for volumes that this backup has not saved.
     public var volumeBackups: [String] = []

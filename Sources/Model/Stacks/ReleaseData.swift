@@ -33,7 +33,7 @@ public struct ReleaseData: Codable, Sendable, Equatable {
     /// Begins the names of the snapshots, and is followed by the number of the release.
     public static let snapshotPrefix = "before-release-"
 
-    /// The `ClusterBackup` with the places that have no snapshots. It is kept as long as the release.
+    /// The `ClusterBackup` of the stack, if it has places without snapshots. It is kept as long as the release.
     public var backupID: String?
     public var places: [Place] = []
     /// When the saving began, so no place has older data. Nil until all is saved, and the release changes nothing before that.

@@ -29,7 +29,7 @@ import Testing
         data.savedAt = cluster.world.now
         data.places = StackPlaces(of: "shop", BackupSelection(snapshot)).places(
             savedIn: snapshot.backups.last,
-            snapshots: [ClusterVolume.id("jobs", on: "node3"): .snapshot(id: "saved", lineage: "0123456789abcdef")])
+            snapshots: ["0123456789abcdef": .snapshot(id: "saved", lineage: "0123456789abcdef")])
         try cluster.world.addRelease(1)
         try cluster.world.addRelease(2) { $0.data = data }
         return cluster
@@ -46,10 +46,11 @@ import Testing
         return "accepted"
     }
 
-    @Test func backupBeforeAReleaseHasOnlyTheStacksPlacesWithoutSnapshotsAndIsKeptWithTheRelease() async throws {
+    @Test func backupBeforeAReleaseHasAllDataOfItsStackAndIsKeptWithTheRelease() async throws {
         var cluster = try await cluster()
         let backup = try #require(cluster.world.snapshot.backups.last)
-        #expect(cluster.world.snapshot.all(VolumeBackup.self).map(\.volume.name).sorted() == ["pages", "tables"])
+        #expect(
+            cluster.world.snapshot.all(VolumeBackup.self).map(\.volume.name).sorted() == ["jobs", "pages", "tables"])
         #expect(cluster.listing.backups.map(\.only) == ["the stack shop"])
         for _ in 0..<10 { await cluster.pass(.seconds(400 * 86_400)) }
         #expect(cluster.world.snapshot.get(ClusterBackup.self, backup.id)?.phase == .done)

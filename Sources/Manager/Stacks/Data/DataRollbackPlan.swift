@@ -25,8 +25,11 @@ struct DataRollbackPlan {
         savedAt = undone.data?.savedAt ?? undone.createdAt
         let present = StackPlaces(of: target.stack, BackupSelection(snapshot))
         var rows: [VolumeBackup] = []
-        for place in undone.data?.places ?? [] {
-            if let reason = Self.obstacle(to: place, present, lostSnapshots, snapshot) {
+        for var place in undone.data?.places ?? [] {
+            let record = Self.record(of: place, snapshot)
+            place.title = record?.title ?? place.title
+            let sharing = record.flatMap(present.otherWriter).map { "the service \($0.name ?? $0.id) writes to it too" }
+            if let reason = Self.obstacle(to: place, record, lostSnapshots, snapshot) ?? sharing {
                 warnings.append("\(place.title) cannot be restored: \(reason)")
                 continue
             }
@@ -78,23 +81,27 @@ struct DataRollbackPlan {
         throw Refusal(.invalid, "no release has changed \(target.stack) since release \(target.number)")
     }
 
+    /// The present record of a place, which may have moved since it was saved.
+    private static func record(of place: ReleaseData.Place, _ snapshot: Snapshot) -> ClusterVolume? {
+        switch place.source {
+        case .unsaved: nil
+        case .snapshot(_, let lineage): snapshot.volume(withLineage: lineage)
+        case .backup(let id):
+            snapshot.get(VolumeBackup.self, id).flatMap { row in
+                snapshot.volumes(named: place.name).first { row.isOf($0) && $0.isReleased != true }
+            }
+        }
+    }
+
     /// Why a place cannot be restored; nil if it can.
     private static func obstacle(
-        to place: ReleaseData.Place, _ present: StackPlaces, _ lostSnapshots: Set<String>, _ snapshot: Snapshot
+        to place: ReleaseData.Place, _ record: ClusterVolume?, _ lostSnapshots: Set<String>, _ snapshot: Snapshot
     ) -> String? {
-        let records: [ClusterVolume]
         switch place.source {
-        case .unsaved(let reason): return reason
-        case .snapshot(let id, let lineage):
-            guard let record = snapshot.volume(withLineage: lineage) else { return "it was removed" }
-            if lostSnapshots.contains(id) { return "its snapshot was removed" }
-            records = [record]
-        case .backup(let id):
-            guard let row = snapshot.get(VolumeBackup.self, id) else { return "its backup was removed" }
-            records = snapshot.volumes(named: place.name).filter(row.isOf)
-        }
-        return records.lazy.compactMap(present.otherWriter).first.map {
-            "the service \($0.name ?? $0.id) writes to it too"
+        case .unsaved(let reason): reason
+        case .snapshot(let id, _):
+            record == nil ? "it was removed" : lostSnapshots.contains(id) ? "its snapshot was removed" : nil
+        case .backup(let id): snapshot.has(VolumeBackup.self, id) ? nil : "its backup was removed"
         }
     }
 

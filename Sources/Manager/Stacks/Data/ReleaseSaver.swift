@@ -6,9 +6,9 @@ internal import Platform
 internal import Stacks
 internal import Store
 
-/// Saves the data of a stack before a release changes an image: a backup if the stack asks for one, and then snapshots.
+/// Saves the data of a stack before a release changes an image: snapshots, and then a backup if the stack asks for one.
 ///
-/// A new leader waits for the same backup, and takes the snapshots again.
+/// A new leader takes the snapshots again, and waits for the same backup.
 struct ReleaseSaver {
     private enum Limits {
         static let interval: Duration = .milliseconds(200)
@@ -27,14 +27,13 @@ struct ReleaseSaver {
 
     /// - Throws: `Failure` if the stack has `save_data`, and a backup or a snapshot fails.
     func run() async throws {
-        let backup = isRequired ? try await backUp() : nil
-        let begin = backup?.createdAt ?? api.now()
-        let present = places
+        let begin = release.data?.backupID.flatMap { api.snapshot.get(ClusterBackup.self, $0) }?.createdAt ?? api.now()
         var snapshots: [String: ReleaseData.Source] = [:]
-        for group in present.snapshotGroups {
-            snapshots.merge(zip(group.map(\.id), try await takeSnapshots(of: group))) { $1 }
+        for group in places.snapshotGroups {
+            snapshots.merge(zip(group.compactMap(\.volume.lineage), try await takeSnapshots(of: group))) { $1 }
         }
-        let saved = present.places(savedIn: backup, snapshots: snapshots)
+        let backup = isRequired ? try await backUp() : nil
+        let saved = places.places(savedIn: backup, snapshots: snapshots)
         try await api.change(release) { release, _ in
             release.data?.places = saved
             release.data?.savedAt = begin
@@ -73,7 +72,7 @@ struct ReleaseSaver {
 
     private func beginBackup() async throws -> String? {
         if let id = release.data?.backupID { return id }
-        guard !places.backupGroups.isEmpty else { return nil }
+        guard places.needsBackup else { return nil }
         let running = { api.snapshot.backups.first { $0.phase == .running } }
         if let other = running() { report(.init("the release waits for the backup \(other.id)", isProgress: true)) }
         try await clock.poll(every: Limits.interval, within: spec.timeout ?? ConvergenceWatch.defaultTimeout) {

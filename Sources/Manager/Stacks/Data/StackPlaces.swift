@@ -18,12 +18,14 @@ struct StackPlaces {
         }
     }
 
-    /// The groups that a backup saves before a release. Volumes with snapshots are among them if their tasks also use one without,
-    /// because only a backup has both as of one moment.
+    /// The groups that a backup of the stack saves. It has the volumes with snapshots too, because the cluster may be recovered from it.
     var backupGroups: [[ClusterVolume]] {
-        let wanted = Set(records.filter { $0.volume.lineage == nil && otherWriter(of: $0) == nil }.map(\.id))
-        return selection.groups(only: nil).filter { $0.contains { wanted.contains($0.id) } }
+        let ids = Set(records.map(\.id))
+        return selection.groups(only: nil).filter { $0.contains { ids.contains($0.id) } }
     }
+
+    /// Whether a backup would save a place that has no snapshots.
+    var needsBackup: Bool { backupGroups.joined().contains { $0.volume.lineage == nil } }
 
     /// The volumes of the driver `martlet`, in the groups that the same tasks use.
     var snapshotGroups: [[ClusterVolume]] {
@@ -40,16 +42,20 @@ struct StackPlaces {
     ///
     /// - Parameters:
     ///   - backup: nil if the stack asks for none.
-    ///   - snapshots: by the IDs of the records.
+    ///   - snapshots: by the lineages of the volumes, which may have moved since.
     func places(savedIn backup: ClusterBackup?, snapshots: [String: ReleaseData.Source]) -> [ReleaseData.Place] {
         let snapshot = selection.snapshot
         let saved = Set(backup?.volumeBackups ?? []).filter {
             snapshot.get(VolumeBackup.self, $0)?.backupID == backup?.id
         }
+        // Only a backup has plain volumes and those with snapshots as of one moment.
+        let mixed = Set(backupGroups.filter { $0.contains { $0.volume.lineage == nil } }.joined().map(\.id))
         let local = records.map { record in
-            let row = otherWriter(of: record) == nil ? snapshot.backup(of: record, among: saved) : nil
+            let taken = record.volume.lineage.flatMap { snapshots[$0] }
+            let needsRow = otherWriter(of: record) == nil && (mixed.contains(record.id) || taken == nil)
+            let row = needsRow ? snapshot.backup(of: record, among: saved) : nil
             let source =
-                row.map { .backup(id: $0.id) } ?? snapshots[record.id]
+                row.map { .backup(id: $0.id) } ?? taken
                 ?? .unsaved(reason: reason(forSkipping: record, asksForBackup: backup != nil))
             return ReleaseData.Place(name: record.volume.name, title: record.title, source: source)
         }
