@@ -51,8 +51,18 @@ struct FormerVersion {
     /// - Parameter previous: the last task of the slot, if there was one.
     func model(after previous: ClusterTask?, _ draft: Draft) -> ClusterTask? {
         guard let model else { return nil }
-        if let previous, !TaskFactory.isDirty(previous, in: service, draft.snapshot) { return nil }
+        if let previous, !TaskFactory.isDirty(previous, in: service, draft.snapshot) {
+            return hasAllCanaries(draft) ? model : nil
+        }
         // Another slot may have ended with a canary that was given up.
         return hasEnded ? previous ?? model : model
+    }
+
+    /// True for an empty slot whose canary was lost with its node, if another slot has become the canary since.
+    private func hasAllCanaries(_ draft: Draft) -> Bool {
+        guard service.needsPromotion, let limit = service.canaryLimit else { return false }
+        return Slot.group(draft.snapshot.tasks(ofService: service.id)).count { slot in
+            slot.active.contains { !TaskFactory.isDirty($0, in: service, draft.snapshot) }
+        } >= limit
     }
 }

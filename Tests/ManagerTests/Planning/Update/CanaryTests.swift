@@ -61,6 +61,22 @@ import Testing
         #expect(web.images == ["bb:1", "bb:1", "bb:2"])
     }
 
+    @Test func slotThatHasLostItsCanaryKeepsTheFormerVersionOnceAnotherSlotIsTheCanary() throws {
+        var web = try web(replicas: 2)
+        let old = web.tasks("bb:1").sorted { $0.slot ?? 0 < $1.slot ?? 0 }
+        try web.deploy("bb:2")
+        try web.world.reconcile()
+        let canary = try #require(web.world.snapshot.tasks(ofService: "web").first { $0.spec != old[0].spec })
+        try #require(canary.slot == 1)
+        // The loss of a node with the canary and the task of slot 2 stops both.
+        for task in [canary, old[1]] { try web.world.change(ClusterTask.self, task.id) { $0.desiredState = .shutdown } }
+        try web.world.settle()
+        try #require(web.tasks("bb:2").map(\.slot) == [2])
+        try web.fail(old[0])
+        try web.world.settle()
+        #expect(web.images == ["bb:1", "bb:2"])
+    }
+
     @Test(arguments: [ServiceMode.replicated(2), .global])
     func theOnlyTaskBesideACanaryIsFollowedByItsOwnVersion(mode: ServiceMode) throws {
         var web = try UpdatedService(mode, labels: [UpdateLabel.canary: "1"], nodes: 2)
