@@ -32,6 +32,16 @@ import Testing
         #expect(cluster.snapshot.lastDrill(of: "shop") == drill && cluster.leftovers == [] && cluster.alerts == [])
     }
 
+    @Test func drainDuringDrillMovesOnlyTheVolumesOfUsers() throws {
+        var cluster = try shop()
+        try cluster.drill(until: .checking)
+        let record = try #require(cluster.snapshot.all(ClusterVolume.self) { $0.volume.drillID != nil }.first)
+        let node = try #require(cluster.snapshot.get(Node.self, record.nodeID))
+        let rules = OperationRules(view: AccessView(whole: cluster.snapshot), now: cluster.world.now)
+        #expect(throws: Refusal.self) { try rules.unnamedMove(record, OperationRequest()) }
+        #expect(rules.groupsKeeping(tasksOn: node).map(\.volume.name) == ["shop_data"])
+    }
+
     @Test func healthyServiceIsNotWatchedLonger() throws {
         var cluster = try DrilledCluster()
         try cluster.deploy("shop_db", [data]) {

@@ -81,11 +81,11 @@ struct OperationRules {
         return move
     }
 
-    /// The first record of each group whose tasks a drain leaves on a node.
+    /// The first record of each group whose tasks a drain leaves on a node. The volumes of drills cannot move, and are removed soon.
     func groupsKeeping(tasksOn node: Node) -> [ClusterVolume] {
         var (first, seen) = ([ClusterVolume](), Set<String>())
         for record in snapshot.volumes(onNode: node.id)
-        where !seen.contains(record.id)
+        where !seen.contains(record.id) && record.volume.drillID == nil
             && record.slots.contains(where: { snapshot.service(usingSlot: $0)?.spec.leavesDataBehind == false })
         {
             first.append(record)
