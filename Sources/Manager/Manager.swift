@@ -78,6 +78,15 @@ public final class Manager: Sendable {
     ///   - storage: nil makes no backups.
     public func startLeading(nodeClient: ClusterAPI.NodeClient? = nil, backingUpTo storage: (any BackupStorage)? = nil)
     {
+        let drillNodes = nodeClient.map { RemoteDrillNodes(store: store, client: $0) }
+        startLeading(nodeClient: nodeClient, backingUpTo: storage, drillingOn: drillNodes)
+    }
+
+    /// - Parameter drillNodes: nil runs no drills.
+    func startLeading(
+        nodeClient: ClusterAPI.NodeClient?, backingUpTo storage: (any BackupStorage)?,
+        drillingOn drillNodes: (any DrillNodes)?
+    ) {
         stopLeading()
         let dispatcher = Dispatcher(store: store, proposer: proposer, clock: clock, members: members, logs: logs)
         let controlPlane = ControlPlane(store: store, proposer: proposer, clock: clock, identifiers: identifiers)
@@ -112,7 +121,7 @@ public final class Manager: Sendable {
                 members: members.members(), failover: (dispatcher.failover, clock.monotonic),
                 proxies: dispatcher.proxyStatus)
         }
-        let drills = nodeClient.map { DrillLoop(store: store, proposer: proposer, clock: clock, client: $0) }
+        let drills = drillNodes.map { DrillLoop(store: store, proposer: proposer, clock: clock, nodes: $0) }
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }

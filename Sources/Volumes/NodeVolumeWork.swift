@@ -94,8 +94,7 @@ public actor NodeVolumeWork {
 
     private func isHoldWanted(by holder: String) -> Bool {
         if case .yield = running[holder]?.job { return true }
-        guard let operation = orders?.operations.first(where: { $0.id == holder }) else { return false }
-        return operation.phase != .failed || operation.course.origin != .source
+        return orders?.wantsHold(by: holder) ?? false
     }
 
     /// Whether the node has to ask the leader for leases.

@@ -2,7 +2,6 @@ import Engine
 public import Model
 public import Platform
 public import Proxy
-import Volumes
 
 /// An agent's talk with its managers: registers, takes assignments, reports statuses, sends logs; and does it again with
 /// another manager whenever one is lost. Tasks go on meanwhile.
@@ -391,7 +390,7 @@ public actor DispatcherSession {
         if worker.images == nil { features.remove(.images) }
         if volumes == nil { features.remove(.volumes) }
         if volumes?.work == nil { features.remove(.volumeOrders) }
-        let programs = volumes?.work == nil ? [] : NodeVolumeWork.installedPrograms
+        let programs = volumes?.work?.abilities ?? []
         if programs.contains(.btrfs) { features.insert(.btrfs) }
         if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
         words.features = features

@@ -12,7 +12,7 @@ public protocol NodeVolumes: Sendable {
     /// Wakes the signal from now on when a volume is created or removed.
     func notify(_ listener: Signal)
     /// Moves and copies them; nil if the node cannot.
-    var work: NodeVolumeWork? { get }
+    var work: (any VolumeWork)? { get }
 }
 
 /// The volumes of the node's engine.
@@ -22,19 +22,21 @@ public struct EngineVolumes: NodeVolumes {
 
     private let agent: NodeAgent
     private var engine: NodeEngine { agent.engine }
+    private let nodeWork: NodeVolumeWork?
 
-    public let work: NodeVolumeWork?
+    /// Nil if the node cannot move or copy volumes.
+    public var work: (any VolumeWork)? { nodeWork }
 
     public init(of agent: NodeAgent, work: NodeVolumeWork? = nil) {
         self.agent = agent
-        self.work = work
+        nodeWork = work
     }
 
     /// Lists the volumes with the containers that mount them, the standby copies, and the steps of operations.
     public func report() async -> VolumeReport {
         await agent.passAnonymousVolumes()
-        guard let work else { return await listVolumes() }
-        return await work.report(listVolumes)
+        guard let nodeWork else { return await listVolumes() }
+        return await nodeWork.report(listVolumes)
     }
 
     private func listVolumes() async -> VolumeReport {
@@ -64,7 +66,7 @@ public struct EngineVolumes: NodeVolumes {
 
     /// Counts the bytes of a volume on a thread of its own.
     public func size(of name: String) async -> Int64? {
-        guard !NodeVolume.isFolder(name) else { return await work?.size(ofFolder: name) }
+        guard !NodeVolume.isFolder(name) else { return await nodeWork?.size(ofFolder: name) }
         guard let volume = engine.containers.volumes.volume(name) else { return nil }
         return await engine.containers.volumes.size(volume)
     }

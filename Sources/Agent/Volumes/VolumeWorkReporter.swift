@@ -1,6 +1,5 @@
 import Model
 import Platform
-import Volumes
 
 /// Asks the leader of one connection for the leases of the node's volumes, and tells it of transfers and standby copies.
 struct VolumeWorkReporter: Sendable {
@@ -12,7 +11,7 @@ struct VolumeWorkReporter: Sendable {
         static let ageStep: Int64 = 500
     }
 
-    let work: NodeVolumeWork
+    let work: any VolumeWork
     let time: any TimeSource
 
     func run(_ connection: any DispatcherConnection) async throws {

@@ -136,7 +136,7 @@ extension OperationRules {
     ) -> VolumeOperation {
         let ids = Dictionary(zip(volumes.map(\.name), backups.map(\.id))) { first, _ in first }
         return VolumeOperation(
-            id: Identifier.random(), .recovery(backups: ids), volumes, from: sourceID, to: target.id, at: now)
+            id: identifiers.next(), .recovery(backups: ids), volumes, from: sourceID, to: target.id, at: now)
     }
 }
 

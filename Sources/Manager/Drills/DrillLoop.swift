@@ -1,4 +1,3 @@
-internal import HTTP
 internal import Model
 internal import Platform
 internal import Store
@@ -18,7 +17,7 @@ struct DrillLoop: Sendable {
     let store: Store
     let proposer: any Proposer
     let clock: any TimeSource
-    let client: ClusterAPI.NodeClient
+    let nodes: any DrillNodes
 
     /// Runs until the term ends.
     func run() async {
@@ -79,14 +78,11 @@ struct DrillLoop: Sendable {
     private func make(_ call: DrillCall) async throws {
         switch call {
         case .check(let request, let nodeID, let drillID, let serviceID):
-            let answer = try await client(nodeID, store.snapshot.hostname(of: nodeID))
-                .callNode(.post, DrillCheckRequest.path, json: request).decode(DrillCheckRequest.Answer.self)
+            let failure = try await nodes.check(request, on: nodeID)
             try await store.update(through: proposer, at: clock.wall) {
-                try DrillPlanner.note(answer.failure, ofService: serviceID, drillID: drillID, in: &$0)
+                try DrillPlanner.note(failure, ofService: serviceID, drillID: drillID, in: &$0)
             }
-        case .removeVolume(let name, let nodeID):
-            _ = try await client(nodeID, store.snapshot.hostname(of: nodeID))
-                .callNode(.delete, "/volumes/" + PercentCoding.encode(name), json: nil)
+        case .removeVolume(let name, let nodeID): try await nodes.removeVolume(name, on: nodeID)
         }
     }
 }

@@ -43,3 +43,10 @@ enum VolumeJob: Equatable, Sendable {
         return jobs
     }
 }
+
+extension VolumeOrders {
+    /// Whether the volumes that an operation holds stay held.
+    func wantsHold(by operationID: String) -> Bool {
+        operations.contains { $0.id == operationID && ($0.phase != .failed || $0.course.origin != .source) }
+    }
+}

@@ -6,6 +6,7 @@ internal import Store
 struct OperationRules {
     let view: AccessView
     let now: Timestamp
+    var identifiers: any IdentifierSource = RandomIdentifiers()
 
     private var snapshot: Snapshot { view.snapshot }
 
@@ -248,7 +249,7 @@ struct OperationRules {
     private func operation(
         _ kind: VolumeOperation.Kind, _ volumes: [NodeVolume], from source: String, to target: String
     ) -> VolumeOperation {
-        VolumeOperation(id: Identifier.random(), kind, volumes, from: source, to: target, at: now)
+        VolumeOperation(id: identifiers.next(), kind, volumes, from: source, to: target, at: now)
     }
 
     func refuseBusy(_ names: [String], on nodeID: String) throws(Refusal) {

@@ -1,0 +1,21 @@
+public import Model
+public import Volumes
+
+/// The part of a node that carries out the leader's orders for its volumes, as the agent's session uses it.
+public protocol VolumeWork: Sendable {
+    /// The programs for volumes that the host has.
+    var abilities: [HostAbility] { get }
+    /// Whether the node has to ask the leader for leases.
+    var needsLeases: Bool { get }
+    /// Takes the leader's orders. The work goes on beside the caller.
+    func take(_ orders: VolumeOrders) async
+    /// Extends leases, counted from the moment when the node asked for them.
+    func take(leases lineages: [String], from start: Duration) async
+    /// The progress of transfers, and the ages of the standby copies.
+    func activity() async -> VolumeActivity
+}
+
+extension NodeVolumeWork: VolumeWork {
+    /// See `installedPrograms`.
+    public nonisolated var abilities: [HostAbility] { Self.installedPrograms }
+}
