@@ -120,14 +120,22 @@ extension MemoryStorage.State {
     }
 }
 
-extension World {
-    mutating func setUpBackups() throws {
+extension BackupConfiguration {
+    /// Nightly backups to a folder.
+    static func example(at now: Timestamp) throws -> BackupConfiguration {
         var settings = BackupSettings()
         settings.target = BackupTarget(url: "/backups")
         settings.passphrase = "correct horse battery"
         var configuration = BackupConfiguration(createdAt: now)
         configuration.settings = try BackupSettings().updated(by: settings)
         configuration.nodeKey = .init(password: "node")
+        return configuration
+    }
+}
+
+extension World {
+    mutating func setUpBackups() throws {
+        let configuration = try BackupConfiguration.example(at: now)
         try commit { try $0.put(configuration) }
         for node in snapshot.all(Node.self) {
             try change(Node.self, node.id) { $0.dispatchLevel = DispatchLevel.current }

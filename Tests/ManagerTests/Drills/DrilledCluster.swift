@@ -27,13 +27,8 @@ struct DrilledCluster {
         for node in world.snapshot.all(Node.self) {
             try world.change(Node.self, node.id) { $0.dispatchLevel = DispatchLevel.current }
         }
-        var settings = BackupSettings()
-        settings.target = BackupTarget(url: "/backups")
-        settings.passphrase = "correct horse battery"
-        var configuration = BackupConfiguration(createdAt: world.now)
-        configuration.settings = try BackupSettings().updated(by: settings)
+        var configuration = try BackupConfiguration.example(at: world.now)
         configuration.settings.hasWeeklyDrills = hasWeeklyDrills
-        configuration.nodeKey = .init(password: "node")
         try world.commit { try $0.put(configuration) }
     }
 
@@ -145,13 +140,7 @@ struct DrilledCluster {
 
     /// The names of all objects of drills, in the state and on the disks.
     var leftovers: [String] {
-        var names: [String] = snapshot.all(Service.self).compactMap(\.name)
-        names += snapshot.all(Network.self).map(\.networkName)
-        names += snapshot.all(Secret.self).map(\.spec.name)
-        names += snapshot.all(ClusterTask.self).map(\.serviceName)
-        names += snapshot.all(ClusterVolume.self).map(\.volume.name)
-        names += disks.values.joined().map(\.name)
-        return names.filter { $0.hasPrefix(DrillName.prefix) }.sorted()
+        (snapshot.drillObjects + disks.values.joined().map(\.name).filter { $0.hasPrefix(DrillName.prefix) }).sorted()
     }
 
     var alerts: [Alert] {
@@ -221,5 +210,17 @@ struct DrilledCluster {
             return .init(.failed)
         case .done: return .init(.done)
         }
+    }
+}
+
+extension Snapshot {
+    /// The names of the objects that drills have made.
+    var drillObjects: [String] {
+        var names: [String] = all(Service.self).compactMap(\.name)
+        names += all(Network.self).map(\.networkName)
+        names += all(Secret.self).map(\.spec.name)
+        names += all(ClusterTask.self).map(\.serviceName)
+        names += all(ClusterVolume.self).map { $0.volume.owner ?? $0.volume.name }
+        return names.filter { $0.hasPrefix(DrillName.prefix) }
     }
 }

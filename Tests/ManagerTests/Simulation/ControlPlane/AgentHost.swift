@@ -7,16 +7,18 @@ import TestSupport
 
 @testable import Platform
 
-/// One machine that runs tasks: its containers, what its agent has written down, and the agent while there is one. @unchecked: of the
+/// One machine that runs tasks: its containers and its disk, what its agent has written down, and the agent while there is one. @unchecked: of the
 /// simulation's thread alone.
 final class AgentHost: @unchecked Sendable {
     /// The loop that the agent's worker lives on. A process that has ended takes no more turns, whatever its tasks were at.
     final class Life: @unchecked Sendable {
         let loop: EventLoop
+        let volumes: MachineVolumes
         private var driver: EventLoop.Driver
         var task: Task<Void, Never>?
 
-        init(_ name: String, _ clock: MachineClock) throws {
+        init(_ name: String, _ clock: MachineClock, _ volumes: MachineVolumes) throws {
+            self.volumes = volumes
             loop = try EventLoop(drivenAs: name, time: clock)
             driver = EventLoop.Driver(loop)
         }
@@ -31,6 +33,7 @@ final class AgentHost: @unchecked Sendable {
     private unowned let simulation: ControlPlaneSimulation
     let id: String
     let clock: MachineClock
+    let disk: MachineDisk
     private let address: String
     private let folder: String
     private var starts = 0
@@ -46,7 +49,8 @@ final class AgentHost: @unchecked Sendable {
         address = "192.0.2.\(number)"
         self.folder = folder
         clock = MachineClock(simulation.time)
-        containers = MachineContainers(simulation, nodeID: id, clock: clock)
+        disk = MachineDisk(nodeID: id)
+        containers = MachineContainers(simulation, disk: disk, clock: clock)
     }
 
     func beginTrouble() { troubles += 1 }
@@ -63,8 +67,9 @@ final class AgentHost: @unchecked Sendable {
 
     func start() throws {
         guard life == nil else { return }
+        containers.daemonStarts += 1
         let path = try takeRecords()
-        let life = try Life(id, clock)
+        let life = try Life(id, clock, MachineVolumes(simulation, disk: disk))
         self.life = life
         let registration = Registration(
             description: TestCluster.description(id), dataPathAddress: address, clusterAddress: "\(address):2377",
@@ -76,7 +81,7 @@ final class AgentHost: @unchecked Sendable {
                     nodeID: id, path: path, engine: containers, networking: networking, loop: life.loop)
                 let session = DispatcherSession(
                     worker: worker, connector: HostConnector(host: self, life: life),
-                    managers: simulation.managers.map(\.endpoint), volumes: containers,
+                    managers: simulation.managers.map(\.endpoint), volumes: life.volumes,
                     jitter: { [simulation] in simulation.jitter },
                     registration: { registration })
                 await session.run()
@@ -99,6 +104,7 @@ final class AgentHost: @unchecked Sendable {
     func stop(byPowerLoss: Bool) {
         if let life {
             self.life = nil
+            life.volumes.hasEnded = true
             simulation.loseWires(silently: byPowerLoss) { $0.nodeID == self.id }
             life.task?.cancel()
         }

@@ -23,6 +23,7 @@ extension ControlPlaneSimulation {
         while elapsed < end {
             if random.below(3) > 0 { command() } else { try befall() }
             if random.below(3) == 0 { try workloadCommand() }
+            if kinds.contains(.backups), random.below(3) > 0 { dataCommand() }
             try run(for: .milliseconds(Int64(random.below(1_500))))
         }
     }
@@ -34,6 +35,7 @@ extension ControlPlaneSimulation {
         try mend()
         try endSchedules()
         try waitForServices()
+        if kinds.contains(.backups) { try exerciseData() }
         try loseNode()
         try judge()
     }
@@ -115,7 +117,8 @@ extension ControlPlaneSimulation {
                 }
             }
             createMissingServices()
-            for service in state.snapshot.all(Service.self) where Self.mended(service) != service.spec {
+            for service in state.snapshot.all(Service.self)
+            where service.spec.drillID == nil && Self.mended(service) != service.spec {
                 apply(to: service, "as it should be") { rules, service, _ in
                     try rules.change(service, to: Self.mended(service))
                 }
@@ -169,6 +172,6 @@ extension ControlPlaneSimulation {
 }
 
 extension ClusterTask {
-    /// Whether it has a volume on its node. The image of each stack's service declares one here.
-    fileprivate var hasData: Bool { spec.hasLocalVolume || passesAnonymousVolumes }
+    /// Whether a volume keeps its slot on its node. Every image declares one here.
+    fileprivate var hasData: Bool { slot != nil && (spec.hasLocalVolume || passesAnonymousVolumes) }
 }

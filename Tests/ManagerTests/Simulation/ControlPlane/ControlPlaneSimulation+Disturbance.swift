@@ -15,7 +15,7 @@ extension ControlPlaneSimulation {
     // MARK: Users
 
     func command() {
-        let services = state.snapshot.all(Service.self).filter { WorkloadService($0) == nil }
+        let services = state.snapshot.all(Service.self).filter { WorkloadService($0) == nil && $0.spec.drillID == nil }
         switch random.below(10) {
         case 0, 1: if services.count < 4 { create() }
         case 2, 3, 4:
@@ -99,7 +99,7 @@ extension ControlPlaneSimulation {
         guard let manager = pick(managers), let node = pick(nodes) else { return }
         let isPower = random.below(2) == 0
         let pause = Duration.milliseconds(Int64(random.below(random.below(3) == 0 ? 30_000 : 3_000)))
-        switch random.below(9) {
+        switch random.below(10) {
         case 0, 1:
             note("\(manager.id) ends\(isPower ? " with its machine" : "")")
             manager.stop(byPowerLoss: isPower)
@@ -115,7 +115,8 @@ extension ControlPlaneSimulation {
         case 4: cut(node.id, managers.map(\.id), for: pause)
         case 5: cut(manager.id, managers.map(\.id) + nodes.map(\.id), for: pause)
         case 6: cut(node.id, [manager.id], for: pause)
-        case 7:
+        case 7: cut(node.id, nodes.map(\.id), for: pause)
+        case 8:
             manager.disk.stallNanoseconds = random.below(3_000_000_000)
             manager.disk.operationsUntilStall = 1 + Int(random.below(20))
         default:
@@ -140,7 +141,7 @@ extension ControlPlaneSimulation {
         for pair in pairs {
             let reasons = (cuts[pair] ?? 0) + (areCut ? 1 : -1)
             cuts[pair] = reasons > 0 ? reasons : nil
-            for node in nodes where pair.contains(node.id) {
+            for node in nodes where pair.contains(node.id) && managers.contains(where: { pair.contains($0.id) }) {
                 if areCut { node.beginTrouble() } else { node.endTrouble() }
             }
             let ends = managers.filter { pair.contains($0.id) }.map(\.place)

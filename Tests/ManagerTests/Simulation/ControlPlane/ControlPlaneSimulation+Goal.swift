@@ -34,6 +34,7 @@ extension ControlPlaneSimulation {
     ///
     /// - Parameter withJobs: whether jobs must have ended, so that nothing else runs.
     func difference(withJobs: Bool = true) -> String? {
+        if let difference = dataDifference() { return difference }
         let snapshot = state.snapshot
         var wanted: Set<String> = []
         for service in snapshot.all(Service.self) where !service.spec.isJob {

@@ -3,7 +3,7 @@ import Store
 
 /// What the replay of one seed tells of the state.
 extension ControlPlaneSimulation {
-    /// Prints the services and tasks that have changed.
+    /// Prints the services, tasks, volumes, operations, backups and drills that have changed.
     func tell(_ before: Snapshot, _ after: Snapshot) {
         guard isTold else { return }
         for service in after.all(Service.self) {
@@ -20,6 +20,28 @@ extension ControlPlaneSimulation {
         for task in before.all(ClusterTask.self) where after.get(ClusterTask.self, task.id) == nil {
             note("  \(task.serviceName) \(task.id) is deleted")
         }
+        let (old, new) = (Self.dataSummaries(of: before), Self.dataSummaries(of: after))
+        for (id, text) in new.sorted(by: { $0.key < $1.key }) where old[id] != text { note("  \(id) \(text)") }
+        for id in old.keys.sorted() where new[id] == nil { note("  \(id) is deleted") }
+    }
+
+    private static func dataSummaries(of state: Snapshot) -> [String: String] {
+        var texts: [String: String] = [:]
+        for record in state.all(ClusterVolume.self) {
+            texts[record.id] = "\(record.state) \(record.slots)\(record.isReleased == true ? ", released" : "")"
+        }
+        for operation in state.all(VolumeOperation.self) {
+            texts["\(operation.course.name) \(operation.id)"] =
+                "of \(operation.volumes.map(\.name)) from \(operation.sourceID) to \(operation.targetID): "
+                + "\(operation.phase) \(operation.error ?? "")"
+        }
+        for backup in state.all(ClusterBackup.self) {
+            texts["backup \(backup.id)"] = "\(backup.phase) \(backup.failures.map(\.message))"
+        }
+        for drill in state.all(Drill.self).map(DrillSummary.init) {
+            texts["drill \(drill.id)"] = "\(drill.phase) \(drill.reason ?? "")"
+        }
+        return texts
     }
 
     private static func summary(of service: Service) -> String {

@@ -34,6 +34,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
     let workload: [ServiceSpec]
     var containers: ContainerWatch!
     var volumes: VolumeWatch!
+    var backups: BackupWatch!
     var jobs: JobWatch!
     var groups: GroupWatch!
     /// How often each has happened.
@@ -68,6 +69,7 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
         self.settings = settings
         containers = ContainerWatch(self)
         volumes = VolumeWatch(self)
+        backups = BackupWatch(self)
         jobs = JobWatch(self)
         groups = GroupWatch(self)
         watch = InvariantWatch(delay: .seconds(10)) { [unowned self] in fail($0) }
@@ -113,6 +115,8 @@ final class ControlPlaneSimulation: Transport, @unchecked Sendable {
             if time.leap != .zero || managers.contains(where: { $0.clock.error != .zero }) { watch.checksRest = false }
             look(at: before, after)
             watch.check(before, after, at: elapsed)
+            volumes.check(before, after)
+            backups.check(before, after)
             jobs.check(before, after)
             groups.check(before, after)
             StagedUpdateWatch(simulation: self).check(before, after)

@@ -4,7 +4,6 @@ import Images
 import Model
 import Platform
 import Raft
-import Volumes
 
 @testable import Engine
 
@@ -26,26 +25,26 @@ enum PretendImage: String, CaseIterable {
     init(_ reference: String) { self = Self.allCases.first { reference.hasPrefix($0.rawValue) } ?? .steady }
 }
 
-/// The containers and volumes of a machine, without processes: they outlive its daemon. @unchecked: of the simulation's thread alone.
-final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
+/// The containers of a machine, without processes: they outlive its daemon. @unchecked: of the simulation's thread alone.
+final class MachineContainers: TaskEngine, @unchecked Sendable {
     private struct Container {
         var record: ContainerRecord
         var waiters: [UnsafeContinuation<ContainerExit, Never>] = []
     }
 
     private unowned let simulation: ControlPlaneSimulation
-    private let nodeID: String
+    private let disk: MachineDisk
     private let clock: MachineClock
     private var containers: [String: Container] = [:]
-    private var volumes: [String: NodeVolume] = [:]
-    private var volumeListener: Signal?
     /// How often the machine has lost its power: what was being done then is never answered.
     private var boot = 0
+    /// How often its daemon has started. The calls of a former one have no effect beside the next one.
+    var daemonStarts = 0
     private var nextProcess: Int32 = 100
 
-    init(_ simulation: ControlPlaneSimulation, nodeID: String, clock: MachineClock) {
+    init(_ simulation: ControlPlaneSimulation, disk: MachineDisk, clock: MachineClock) {
         self.simulation = simulation
-        self.nodeID = nodeID
+        self.disk = disk
         self.clock = clock
     }
 
@@ -74,9 +73,9 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
 
     /// Takes up to so long.
     private func work(_ milliseconds: UInt64) async throws {
-        let begun = boot
+        let begun = (boot, daemonStarts)
         try await clock.sleep(for: .milliseconds(Int64(1 + simulation.random.below(milliseconds))))
-        if boot != begun { await withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in } }
+        if (boot, daemonStarts) != begun { await withUnsafeContinuation { (_: UnsafeContinuation<Void, Never>) in } }
     }
 
     private func end(_ id: String, code: Int32, error: String? = nil) {
@@ -88,6 +87,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         containers[id] = container
         simulation.containers.ended(Self.task(of: container.record))
         simulation.volumes.ended(Self.task(of: container.record))
+        disk.unmount(id)
         for waiter in waiters { waiter.resume(returning: exit) }
     }
 
@@ -95,21 +95,6 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         guard let container = containers[id] else { throw EngineError(.notFound, "no such container") }
         return container
     }
-
-    // MARK: Volumes
-
-    /// Its named volumes, and an anonymous one if it belongs to a stack.
-    private static func volumes(of specification: ContainerSpecification) -> [NodeVolume] {
-        specification.mounts.compactMap(\.volumeName).map { NodeVolume(name: $0) }
-            + [specification.volumeOwner].compactMap { $0.map { NodeVolume(name: "of-\($0)", owner: $0) } }
-    }
-
-    func report() async -> VolumeReport {
-        VolumeReport(engineID: nodeID, volumes: volumes.values.sorted { $0.name < $1.name })
-    }
-    func size(of name: String) async -> Int64? { 0 }
-    func notify(_ listener: Signal) { volumeListener = listener }
-    nonisolated var work: NodeVolumeWork? { nil }
 
     // MARK: Engine
 
@@ -123,10 +108,8 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         let record = ContainerRecord(
             specification: specification, image: ContentDigest(of: []), arguments: [],
             stopSignal: 15, createdAt: clock.wall)
+        try disk.add(specification)
         containers[specification.id] = Container(record: record)
-        for volume in Self.volumes(of: specification) where volumes.updateValue(volume, forKey: volume.name) == nil {
-            volumeListener?.wake()
-        }
         return record
     }
 
@@ -135,13 +118,12 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         var container = try find(id)
         let image = PretendImage(container.record.specification.image)
         if image == .broken { throw EngineError(.runtime, "exec: no such file") }
+        try disk.mount(container.record.specification)
         nextProcess += 1
         container.record.life.phase = .running(.init(startedAt: clock.wall))
         containers[id] = container
-        simulation.containers.began(Self.task(of: container.record), on: nodeID)
-        simulation.volumes.began(
-            Self.task(of: container.record), on: nodeID,
-            with: Self.volumes(of: container.record.specification).map(\.name))
+        simulation.containers.began(Self.task(of: container.record), on: disk.nodeID)
+        simulation.volumes.began(Self.task(of: container.record), container.record.specification, on: disk)
         switch image {
         case .steady, .broken: break
         case .brief: end(id, code: 0, within: 0..<5_000)
@@ -181,6 +163,7 @@ final class MachineContainers: TaskEngine, NodeVolumes, @unchecked Sendable {
         try await work(100)
         end(id, code: 137)
         containers[id] = nil
+        disk.forget(id)
     }
 
     func wait(_ id: String) async throws -> ContainerExit {

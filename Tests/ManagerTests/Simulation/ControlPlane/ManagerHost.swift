@@ -148,7 +148,8 @@ final class ManagerHost: @unchecked Sendable {
                 }
                 life.leading = term
                 simulation.note("\(id) leads in term \(term)")
-                life.manager.startLeading()
+                let calls = LeaderCalls(simulation: simulation, managerID: id)
+                life.manager.startLeading(nodeClient: nil, backingUpTo: calls, drillingOn: calls)
             })
     }
 
@@ -199,7 +200,13 @@ private struct HostMembers: MemberGroup {
     func managers() async -> [ManagerEndpoint] { host.endpoints(life) }
     var knowsLeader: Bool { life.driver.core.leader != nil }
     var isLeading: Bool { life.driver.core.leader == host.place }
-    func confirmLeadership() throws { if !isLeading { throw Fixed() } }
+    /// A quorum confirms it, so that a deposed leader sends no orders for volumes.
+    func confirmLeadership() async throws {
+        _ = try await withUnsafeThrowingContinuation { (continuation: UnsafeContinuation<[UInt8], any Error>) in
+            host.ask(life, { $0.read(token: $1) }, then: { continuation.resume(with: $0.mapError { $0 }) })
+        }
+        if !isLeading { throw Fixed() }
+    }
     func members() async -> [GroupMember] { [] }
     func commandLevel() async -> Int { CommandLevel.current }
     var consensus: ConsensusSettings {

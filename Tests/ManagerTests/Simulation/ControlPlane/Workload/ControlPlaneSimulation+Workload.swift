@@ -19,6 +19,7 @@ extension ControlPlaneSimulation {
             if elapsed > .seconds(60) { fail("the services cannot be created") }
         }
         try wait(atMost: .seconds(60)) { difference(withJobs: false) }
+        if kinds.contains(.backups) { try setUpBackups() }
         if kinds.contains(.priorities) {
             scale(.high, within: 2...2)
             try run(for: .seconds(1))
@@ -59,7 +60,8 @@ extension ControlPlaneSimulation {
             default: scale(.high, within: 0...4)
             }
         case .autoscaling: if random.below(3) == 0 { update(service(.scaled)) } else { try leapToNextMinute() }
-        case .volumes: volumeCommand()
+        case .volumes: volumeCommand(among: [.database, .shards, .anonymous])
+        case .backups: volumeCommand(among: [.shopDatabase, .shopFiles])
         case nil: break
         }
     }
@@ -113,8 +115,8 @@ extension ControlPlaneSimulation {
     }
 
     /// A removed service is created again at once, while its tasks still stop.
-    private func volumeCommand() {
-        let name = pick([WorkloadService.database, .shards, .anonymous]) ?? .database
+    private func volumeCommand(among names: [WorkloadService]) {
+        let name = pick(names) ?? .database
         guard let id = service(name)?.id else { return createMissingServices() }
         switch random.below(5) {
         case 0, 1:
@@ -165,7 +167,7 @@ extension ControlPlaneSimulation {
             spec.taskTemplate.containerSpec?.env = ["STEP=last"]
             spec.mode = .replicated(3)
         }
-        if name == .database || name == .anonymous {
+        if [.database, .anonymous, .shopDatabase, .shopFiles].contains(name) {
             spec.taskTemplate.containerSpec?.env = ["STEP=last"]
             spec.mode = .replicated(1)
         }

@@ -1,3 +1,4 @@
+import DockerAPI
 import Model
 import Raft
 
@@ -5,7 +6,7 @@ import Raft
 
 /// What a simulated cluster runs besides the replicated and global services that all of them have.
 enum WorkloadKind: CaseIterable {
-    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling, volumes
+    case jobs, scheduledJobs, group, canaries, blueGreen, priorities, autoscaling, volumes, backups
 
     /// About half of the kinds: one that is always present hides what others show. An odd seed and the next one have all of them
     /// together.
@@ -25,6 +26,7 @@ enum WorkloadKind: CaseIterable {
         case .priorities: [.taskDisplaced]
         case .autoscaling: [.scaledBySchedule]
         case .volumes: [.taskReturnedToVolume]
+        case .backups: [.volumeMoved, .backupComplete, .restoredInPlace, .drillPassed]
         }
     }
 
@@ -76,7 +78,25 @@ enum WorkloadKind: CaseIterable {
                 spec.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: volume, target: "/data")]
                 return spec
             } + [Self.spec(.anonymous, .steady, .replicated(1), [StackLabel.name: "stack"])]
+        case .backups:
+            let commands = [BackupLabel.command: "dump", BackupLabel.check: "query"]
+            // With data on every node, no backup is ok while a node is away.
+            let collector = Self.spec(.collector, .global, mounting: ["/spool": "/srv/spool"], [:])
+            return (random.below(2) == 0 ? [collector] : []) + [
+                Self.spec(.shopDatabase, mounting: ["/data": Self.shopVolume, "/logs": "/srv/shop/logs"], commands),
+                Self.spec(
+                    .shopFiles, mounting: ["/files": "/srv/shop/files", "/cache": "/srv/shop/cache"],
+                    [BackupLabel.exclude: "/cache"]),
+                Self.spec(.shopCache, mounting: ["/data": "shop_cache"], [BackupLabel.include: "false"]),
+            ]
         }
+    }
+
+    static let shopVolume = "shop_data"
+
+    /// Whether the labels above keep a path in the containers of a service out of backups.
+    static func excludes(_ target: String, of service: String) -> Bool {
+        target == "/cache" || service == WorkloadService.shopCache.rawValue
     }
 
     /// The schedule asks for more than that in even minutes, and for fewer in odd ones.
@@ -85,6 +105,22 @@ enum WorkloadKind: CaseIterable {
     static let reservingTasksPerNode = 2
 
     private static let blueGreenLabels = [UpdateLabel.strategy: "blue-green", UpdateLabel.keep: "10s"]
+
+    /// A service of a stack. Its health check spares a drill the 30 s of probation.
+    ///
+    /// - Parameter sources: the volume or folder for each path in the container.
+    private static func spec(
+        _ name: WorkloadService, _ mode: ServiceMode = .replicated(1), mounting sources: KeyValuePairs<String, String>,
+        _ labels: [String: String]
+    ) -> ServiceSpec {
+        var spec = spec(name, .steady, mode, labels)
+        spec.labels?[StackLabel.name] = name.stack
+        spec.taskTemplate.containerSpec?.healthcheck = HealthCheck(test: ["CMD", "true"])
+        spec.taskTemplate.containerSpec?.mounts = sources.map {
+            Mount(type: NodeVolume.isFolder($0.value) ? .bind : .volume, source: $0.value, target: $0.key)
+        }
+        return spec
+    }
 
     private static func spec(
         _ name: WorkloadService, _ image: PretendImage, _ mode: ServiceMode?, _ labels: [String: String] = [:]
@@ -103,6 +139,14 @@ enum WorkloadService: String {
     case database, shards
     /// The service of a stack whose image declares a volume.
     case anonymous
+    case shopDatabase = "shop_db"
+    case shopFiles = "shop_files"
+    case shopCache = "shop_cache"
+    /// A global service with a folder on each node.
+    case collector = "logs_collector"
+
+    /// The stack that its name begins with.
+    var stack: String { String(rawValue.prefix { $0 != "_" }) }
 
     /// Nil for an ordinary service.
     init?(_ service: Service) { self.init(rawValue: service.name ?? "") }
@@ -114,4 +158,5 @@ enum Milestone: CaseIterable {
     case scheduledRunBegan, scheduledRunSkipped, scheduledRunReplaced
     case initTaskCompleted, sidecarStarted
     case canariesPromoted, requestsMoved, taskDisplaced, scaledBySchedule, taskReturnedToVolume
+    case volumeMoved, backupComplete, backupIncomplete, restoredInPlace, restoredElsewhere, drillPassed
 }
