@@ -6,6 +6,7 @@ internal import Store
 struct OperationRules {
     let view: AccessView
     let now: Timestamp
+    var identifiers: any IdentifierSource = RandomIdentifiers()
 
     private var snapshot: Snapshot { view.snapshot }
 
@@ -81,11 +82,11 @@ struct OperationRules {
         return move
     }
 
-    /// The first record of each group whose tasks a drain leaves on a node.
+    /// The first record of each group whose tasks a drain leaves on a node. The volumes of drills cannot move, and are removed soon.
     func groupsKeeping(tasksOn node: Node) -> [ClusterVolume] {
         var (first, seen) = ([ClusterVolume](), Set<String>())
         for record in snapshot.volumes(onNode: node.id)
-        where !seen.contains(record.id)
+        where !seen.contains(record.id) && record.volume.drillID == nil
             && record.slots.contains(where: { snapshot.service(usingSlot: $0)?.spec.leavesDataBehind == false })
         {
             first.append(record)
@@ -248,7 +249,7 @@ struct OperationRules {
     private func operation(
         _ kind: VolumeOperation.Kind, _ volumes: [NodeVolume], from source: String, to target: String
     ) -> VolumeOperation {
-        VolumeOperation(id: Identifier.random(), kind, volumes, from: source, to: target, at: now)
+        VolumeOperation(id: identifiers.next(), kind, volumes, from: source, to: target, at: now)
     }
 
     func refuseBusy(_ names: [String], on nodeID: String) throws(Refusal) {
