@@ -75,21 +75,26 @@ public struct ClusterRecovery: Sendable {
                     "the recovered backup \(backupID) has not saved \(record.volume.shortName) of \(record.hostname)")
             }
         }
-        warnings += snapshot.all(Service.self).flatMap { Self.warnings(aboutPathsOf: $0, saved: selection.volumes) }
+        warnings += Self.warningsAboutPaths(in: snapshot, saved: selection.volumes)
         configuration.recoveryWarnings = warnings.isEmpty ? nil : Array(warnings.prefix(Self.warningLimit))
         try transaction.put(configuration)
     }
 
-    /// Read-only paths of a node are no data, so no backup has them. Those below `/etc` mostly come with the operating system.
-    private static func warnings(aboutPathsOf service: Service, saved: [ClusterVolume]) -> [String] {
+    /// Read-only paths of a node, and files that no task has changed, are no data. So no backup has them. Those below `/etc` mostly
+    /// come with the operating system.
+    private static func warningsAboutPaths(in snapshot: Snapshot, saved: [ClusterVolume]) -> [String] {
         let folders = saved.map(\.volume.name).filter(NodeVolume.isFolder)
-        let paths = (service.spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly == true }
-            .compactMap(\.folder).filter {
-                !Files.isWithin($0, "/etc") && FolderPath.root(of: $0, among: folders) == nil
+        let files = Set(snapshot.all(ClusterVolume.self) { $0.volume.folderKind == .unchangedFile }.map(\.volume.name))
+        return snapshot.all(Service.self).flatMap { service in
+            (service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { mount -> String? in
+                guard let path = mount.folder, mount.readOnly == true || files.contains(path),
+                    !Files.isWithin(path, "/etc"),
+                    FolderPath.root(of: path, among: folders) == nil
+                else { return nil }
+                return
+                    "the service \(service.name ?? service.id) reads \(path), which backups do not have. Copy it to its node. "
+                    + "A file of a project can also get :ro, and travel with 'stack deploy --files send'"
             }
-        return paths.map {
-            "the service \(service.name ?? service.id) needs the read-only path \($0), which backups do not have. "
-                + "Copy it to its node, or deploy the project with --files send"
         }
     }
 

@@ -16,7 +16,7 @@ import Testing
         }
         try await cluster.recover(on: "other")
         let warnings = try #require(cluster.world.snapshot.backupConfiguration?.recoveryWarnings)
-        #expect(warnings.count == 1 && warnings[0].hasPrefix("the service web needs the read-only path /srv/site.conf"))
+        #expect(warnings.count == 1 && warnings[0].hasPrefix("the service web reads /srv/site.conf"))
     }
 
     @Test(arguments: [nil, [PlacementLabels.lostNode: "replace"]])
