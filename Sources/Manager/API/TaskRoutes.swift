@@ -62,9 +62,18 @@ struct TaskRoutes: Sendable {
         task.desiredState.rawValue == state
     }
 
-    /// Whether the task is made from its service's spec of today.
+    /// Whether the task has the service's present settings. Work that has completed does not count once a task with other settings has
+    /// followed it: a migration that returns to earlier settings runs again, and its dependents must wait for that.
     private static func isUpToDate(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
-        guard let service = snapshot.get(Service.self, task.serviceID) else { return false }
-        return !TaskFactory.isDirty(task, in: service, snapshot)
+        guard let service = snapshot.get(Service.self, task.serviceID),
+            !TaskFactory.isDirty(task, in: service, snapshot)
+        else { return false }
+        guard task.status.state == .complete, task.specVersion != service.specVersion, !service.spec.isJob,
+            task.spec.restartPolicy?.condition ?? .any != .any
+        else { return true }
+        return !snapshot.taskSet(ofService: service.id).contains {
+            $0.slot == task.slot && (task.slot != nil || $0.nodeID == task.nodeID) && $0.createdAt > task.createdAt
+                && TaskFactory.isDirty($0, in: service, snapshot)
+        }
     }
 }
