@@ -34,9 +34,14 @@ extension Stack {
         for group in groups {
             let constraints = Set(
                 group.services.flatMap { services[$0].spec.taskTemplate.placement?.constraints ?? [] })
+            // The first task must go to the node that has the folder of a later one.
+            let own = group.services.filter { services[$0].spec.hasOneSlot }.flatMap { volumes[$0] }.filter { name in
+                NodeVolume.isFolder(name) && placed.count { volumes[$0].contains(name) } == 1
+            }
             for index in group.services {
                 let others = constraints.subtracting(services[index].spec.taskTemplate.placement?.constraints ?? [])
-                services[index].spec.labels?[VolumeLabel.group] = group.volumes.sorted().joined(separator: ",")
+                services[index].spec.labels?[VolumeLabel.group] = group.volumes.union(own).sorted().joined(
+                    separator: ",")
                 services[index].spec.labels?[VolumeLabel.groupConstraints] =
                     others.isEmpty ? nil : others.sorted().joined(separator: "\n")
             }

@@ -29,4 +29,17 @@ struct VolumeGroupTests {
                 "web": "node.labels.disk==ssd", "worker": "node.labels.disk==ssd",
             ])
     }
+
+    @Test func groupNamesTheFolderOfOneMemberSoThatTheFirstTaskFindsIt() throws {
+        let text = """
+            services:
+              migrate: {image: a, volumes: ["data:/d"]}
+              app: {image: a, volumes: ["data:/d", "/srv/up:/up", "/srv/conf:/conf:ro"]}
+            volumes: {data: }
+            """
+        let labels = try ProjectFiles(["compose.yaml": text]).stack().services.map {
+            $0.spec.labels?[VolumeLabel.group]
+        }
+        #expect(labels == ["/srv/up,shop_data", "/srv/up,shop_data"])
+    }
 }
