@@ -136,9 +136,11 @@ struct BackupSelection {
         let specs =
             snapshot.all(Service.self).flatMap { [$0.spec, $0.previousSpec].compactMap(\.self) }
             + snapshot.all(ServiceVersion.self).map(\.spec)
-        let pinned =
-            (specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages))
-            .map { PinnedImage($0) }
+        // A recovered cluster goes on with the releases that are under way.
+        let coming = snapshot.all(StackRelease.self, where: \.isUnderWay).flatMap(\.images)
+        let names =
+            specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages)
+        let pinned = (names + coming).map { PinnedImage($0) }
         var images = Set(
             snapshot.all(RepositoryManifest.self).map {
                 BackupImage(name: $0.repository, digest: $0.digest, isNamed: false)
