@@ -32,8 +32,10 @@ struct RestorePlan {
         let rows = { (backup: ClusterBackup) in
             backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter { scope.includes($0) }
         }
-        let candidates = (chosen.map { [$0] } ?? snapshot.backups).filter {
-            $0.phase == .done && rows($0).contains { view.shows($0) }
+        let candidates = (chosen.map { [$0] } ?? snapshot.backups).filter { backup in
+            // The backup of another stack lists only earlier data of this one.
+            let isOwn = { (row: VolumeBackup) in chosen != nil || backup.stack == nil || row.backupID == backup.id }
+            return backup.phase == .done && rows(backup).contains { view.shows($0) && isOwn($0) }
         }
         guard let newest = candidates.last else {
             throw Refusal(

@@ -35,9 +35,12 @@ extension Snapshot {
     }
 
     /// The complete backup with this ID, or the newest one.
-    func completeBackup(_ id: String?) throws(Refusal) -> ClusterBackup {
+    ///
+    /// - Parameter stack: the newest one is not a backup of another stack than this.
+    func completeBackup(_ id: String?, for stack: String? = nil) throws(Refusal) -> ClusterBackup {
         _ = try backupRepository(.volumes)
-        if let backup = backups.last(where: { $0.phase == .done && $0.id == id ?? $0.id }) { return backup }
+        let done = backups.filter { $0.phase == .done && $0.id == id ?? $0.id }
+        if let backup = done.last(where: { stack == nil || $0.stack ?? stack == stack }) ?? done.last { return backup }
         guard let id else { throw Refusal(.invalid, "there is no backup yet. Run 'clusterctl backup run'") }
         throw Refusal(.notFound, "there is no complete backup \(id.prefix(40)). 'clusterctl backup ls' lists them")
     }

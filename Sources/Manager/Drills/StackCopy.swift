@@ -32,7 +32,8 @@ struct StackCopy {
         self.drill = drill
         self.transaction = transaction
         snapshot = transaction.snapshot
-        data = StackBackups(of: drill.stack, in: try snapshot.completeBackup(drill.backupID), snapshot)
+        data = StackBackups(
+            of: drill.stack, in: try snapshot.completeBackup(drill.backupID, for: drill.stack), snapshot)
         networkNames = CopyNames(for: drill)
         fileNames = CopyNames(for: drill)
     }

@@ -90,8 +90,9 @@ extension Session {
     func volumeBackups(named name: String?, in backupID: String?, of scope: BackupScope = BackupScope()) async throws
         -> [Fetched<VolumeBackup>]
     {
+        let name = name.map { NodeVolume.isFolder($0) ? FolderPath.normalized($0) : $0 }
         // A leader of an earlier version ignores the scope.
-        try await engine.fetch(
+        return try await engine.fetch(
             [Fetched<VolumeBackup>].self, ["cluster", "volume-backups"],
             query: ([("name", name), ("backup", backupID)] + scope.query).filter { $0.1 != nil }
         ).filter { scope.includes($0.value) }

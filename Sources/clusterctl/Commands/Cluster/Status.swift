@@ -74,7 +74,7 @@ enum Status: Command {
             rows.append(["routes", "\(served) of \(all.count) served"])
         }
         if let backups, backups.settings != nil {
-            let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty }.map {
+            let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty && $0.only == nil }.map {
                 "\(Timestamp(seconds: $0.createdAt.seconds))"
             }
             rows.append(["backups", "last: \(last ?? "none"), next: \(backups.nextAt.map { "\($0)" } ?? "none")"])
