@@ -73,7 +73,7 @@ extension OperationRules {
         try checkTarget(node, for: record.volume)
         if record.volume.isFolder { try checkFolders(of: group, on: node) }
         if group.records.allSatisfy({ $0.state == .present }), let obstacle = group.obstacle {
-            throw Refusal(.invalid, "\(obstacle). --as restores it under a new name")
+            throw Refusal(.invalid, "\(obstacle). 'clusterctl backup restore --as' restores it under a new name")
         }
         return recovery([record.volume.restored(from: backup)], from: [backup], replacing: node.id, on: node)
     }

@@ -131,7 +131,7 @@ struct ReleaseLoop: Sendable {
                 if line != lastLine { logs.add(.init(line, isProgress: true), to: release.id) }
                 lastLine = line
             } catch let refusal as Refusal {
-                let again = "Run 'clusterctl stack rollback \(release.stack) --to \(release.origin) --with-data' again."
+                let again = "Run '\(release.dataRollbackCommand)' again."
                 throw Failure(
                     refusal.description,
                     hint: phase == .fetching

@@ -69,10 +69,15 @@ extension Transaction {
         release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
+        let unfinished = earlier.unfinishedDataRollback
         switch data {
-        case .none: break
-        case .save: release.data = ReleaseData()
-        case .restore(let plan): release.dataRollback = try plan.begin(in: &self)
+        case .none: try refuseMixedData(after: unfinished)
+        case .save:
+            try refuseMixedData(after: unfinished)
+            release.data = ReleaseData()
+        case .restore(let plan):
+            release.dataRollback = try plan.begin(in: &self)
+            release.dataRollback?.stoppedServiceIDs = unfinished?.dataRollback?.stoppedServiceIDs ?? []
         }
         try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
         try put(release)
@@ -84,6 +89,18 @@ extension Transaction {
         let working = earlier.last { $0.state == .done }
         for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { try remove(old) }
         return release
+    }
+
+    /// A user who starts the services by hand has accepted the data as it is.
+    private func refuseMixedData(after rollback: StackRelease?) throws(Refusal) {
+        guard let rollback,
+            !snapshot.contains(Service.self, where: { $0.spec.stack == rollback.stack && !$0.spec.isStopped })
+        else { return }
+        throw Refusal(
+            .invalid,
+            "release \(rollback.number) may have restored only a part of the data of \(rollback.stack). Repeat it with "
+                + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(rollback.stack)'"
+        )
     }
 
     /// The JSON of a release without the data of its secrets and configs, which exist as objects by now.

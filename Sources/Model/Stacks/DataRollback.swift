@@ -17,6 +17,8 @@ public struct DataRollback: Codable, Sendable, Equatable {
     public var snapshots: [ReleaseData.Place]
     /// The IDs of the services that it has stopped.
     public var stoppedServiceIDs: [String] = []
+    /// Whether places that were not saved stay as they are.
+    public var isPartial = false
 
     public init(operationIDs: [String], snapshots: [ReleaseData.Place]) {
         self.operationIDs = operationIDs
@@ -28,5 +30,23 @@ public struct DataRollback: Codable, Sendable, Equatable {
         case operationIDs = "OperationIDs"
         case snapshots = "Snapshots"
         case stoppedServiceIDs = "StoppedServiceIDs"
+        case isPartial = "Partial"
+    }
+}
+
+extension StackRelease {
+    /// The command that repeats a rollback with data.
+    public var dataRollbackCommand: String {
+        "clusterctl stack rollback \(stack) --to \(origin) --with-data"
+            + (dataRollback?.isPartial == true ? " --partial" : "")
+    }
+}
+
+extension [StackRelease] {
+    /// The rollback that has failed while it replaced the stack's data, unless a release has worked since. Some places may then be from
+    /// another time than others. For the releases of one stack, the oldest first.
+    public var unfinishedDataRollback: StackRelease? {
+        reversed().prefix { [.fetching, .replacing].contains($0.dataRollback?.phase) }
+            .first { $0.state == .failed && $0.dataRollback?.phase == .replacing }
     }
 }

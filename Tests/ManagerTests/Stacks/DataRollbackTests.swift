@@ -65,12 +65,33 @@ import Testing
             refusal { try plan(unsaved) }.contains("the volume tables on node1 cannot be restored: it has no snapshots")
         )
         #expect(refusal { try plan(unsaved, isPartial: true) } == "accepted")
-        var world = try await cluster().world
         #expect(
-            refusal { try plan(world, lost: ["saved"]) }.contains("jobs on node3 cannot be restored: its snapshot was"))
+            refusal { try plan(unsaved, lost: ["saved"]) }.contains(
+                "jobs on node3 cannot be restored: its snapshot was"))
+        var world = try await cluster().world
+        var transaction = Transaction(world.snapshot, at: world.now)
+        #expect(try plan(world, lost: ["saved"]).begin(in: &transaction).snapshots == [])
+        #expect(transaction.snapshot.operations.flatMap(\.volumes).map(\.name).sorted() == ["jobs", "pages", "tables"])
         try world.deploy("other", volumes: ["pages"], on: "node.hostname==node3")
         #expect(
             refusal { try plan(world) }.contains("pages on node3 cannot be restored: the service other writes to it"))
+    }
+
+    @Test func rollbackThatFailedWhileReplacingCountsUntilAReleaseWorks() throws {
+        var world = try World(seed: 1, nodes: 1)
+        func add(_ number: Int, _ state: StackRelease.State, _ phase: DataRollback.Phase) throws -> Int? {
+            try world.addRelease(number) { release in
+                release.state = state
+                release.dataRollback = DataRollback(operationIDs: [], snapshots: [])
+                release.dataRollback?.phase = phase
+            }
+            return world.snapshot.releases(of: "shop").unfinishedDataRollback?.number
+        }
+        let found = [
+            try add(1, .failed, .fetching), try add(2, .failed, .replacing), try add(3, .failed, .fetching),
+            try add(4, .done, .done),
+        ]
+        #expect(found == [nil, 2, 2, nil])
     }
 
     @Test func dataComesFromTheFirstLaterReleaseThatHasChangedAnything() throws {

@@ -16,13 +16,17 @@ enum StackFindings {
             let isPaused = effects.contains {
                 snapshot.get(Service.self, findings[$0].alert.object.id)?.isPaused == true
             }
-            guard time.isRecent(release.endedAt ?? .zero, within: ServiceFindings.Limits.event) || isPaused else {
-                continue
-            }
+            let isStopped = !snapshot.contains(Service.self) { $0.spec.stack == release.stack && !$0.spec.isStopped }
+            let mixed = isStopped ? snapshot.releases(of: release.stack).unfinishedDataRollback : nil
+            guard
+                time.isRecent(release.endedAt ?? .zero, within: ServiceFindings.Limits.event) || isPaused
+                    || mixed != nil
+            else { continue }
+            let repeated = (mixed ?? release).dataRollback.flatMap { $0.phase == .done ? nil : mixed ?? release }
             let alert = Alert(
                 .releaseFailed, about: object(release.stack), key: release.id,
                 reason: reason(of: release, covering: effects.map { findings[$0].alert.object.name }),
-                advice: (
+                advice: repeated.map { ("Repeat the rollback", $0.dataRollbackCommand) } ?? (
                     "Deploy a correction, or choose an earlier release", "clusterctl stack releases \(release.stack)"
                 )
             )

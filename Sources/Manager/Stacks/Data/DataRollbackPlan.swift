@@ -11,6 +11,7 @@ struct DataRollbackPlan {
     /// The first release after the target that has changed anything.
     let undone: StackRelease
     private let savedAt: Timestamp
+    private let isPartial: Bool
     private var restored: [ReleaseData.Place] = []
     private var warnings: [String] = []
     private var recoveries: [VolumeOperation] = []
@@ -21,12 +22,22 @@ struct DataRollbackPlan {
     init(to target: StackRelease, isPartial: Bool, lostSnapshots: Set<String>, _ rules: OperationRules) throws {
         let snapshot = rules.view.snapshot
         self.target = target
+        self.isPartial = isPartial
         undone = try Self.release(after: target, in: snapshot)
         savedAt = undone.data?.savedAt ?? undone.createdAt
         let present = StackPlaces(of: target.stack, BackupSelection(snapshot))
         var rows: [VolumeBackup] = []
+        // If one snapshot is gone, the backup stands in for all, so that the volumes of a task stay from one moment.
+        let backup =
+            lostSnapshots.isEmpty ? nil : undone.data?.backupID.flatMap { snapshot.get(ClusterBackup.self, $0) }
         for var place in undone.data?.places ?? [] {
             let record = Self.record(of: place, snapshot)
+            if case .snapshot = place.source, let backup,
+                let row = record.flatMap({ snapshot.backup(of: $0, among: Set(backup.volumeBackups)) }),
+                row.backupID == backup.id
+            {
+                place.source = .backup(id: row.id)
+            }
             place.title = record?.title ?? place.title
             let sharing = record.flatMap(present.otherWriter).map { "the service \($0.name ?? $0.id) writes to it too" }
             if let reason = Self.obstacle(to: place, record, lostSnapshots, snapshot) ?? sharing {
@@ -118,7 +129,9 @@ struct DataRollbackPlan {
             try transaction.put(operation)
         }
         let snapshots = restored.filter { if case .snapshot = $0.source { true } else { false } }
-        return DataRollback(operationIDs: recoveries.map(\.id), snapshots: snapshots)
+        var rollback = DataRollback(operationIDs: recoveries.map(\.id), snapshots: snapshots)
+        rollback.isPartial = isPartial
+        return rollback
     }
 }
 

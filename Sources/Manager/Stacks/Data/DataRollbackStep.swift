@@ -19,7 +19,8 @@ struct DataRollbackStep {
                 throw Refusal(.notFound, "a restore was lost with the state of the managers")
             }
             if operation.phase == .failed {
-                throw Refusal(.invalid, "\(Self.names([operation])) was not restored: \(operation.error ?? "")")
+                throw Refusal(
+                    .invalid, "the restore of \(Self.names([operation])) has failed: \(operation.error ?? "")")
             }
             return operation
         }

@@ -81,7 +81,8 @@ struct VolumeGroup {
                     || mountsFolder(task))
         }
         return others.first.map {
-            "the service \($0.serviceName) uses the same volume, and its task cannot leave the node"
+            "the service \($0.serviceName) uses the same volume or a part of \(VolumeWait.names(records)), and its task cannot be "
+                + "stopped with the others. Stop or remove that service first"
         }
     }
 

@@ -1,15 +1,25 @@
+import APIClient
 import Model
+import Stacks
 
 /// Starts the services that `stack stop` has stopped.
 enum StackStart: Command {
     static let syntax = Syntax(
         path: ["stack", "start"], summary: "Start the stopped services of a stack",
-        positionals: StackServiceEdit.positionals, options: ConvergenceWait.options,
+        positionals: StackServiceEdit.positionals,
+        options: [.flag("yes", short: "y", "Do not ask after a rollback with data that has failed")]
+            + ConvergenceWait.options,
         notes: [
             "All services start at once, with the number of replicas that they had. Finished jobs do not run again."
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        if let rollback = try await session.engine.releases(of: arguments.positionals[0]).unfinishedDataRollback {
+            session.console.warn(of: [
+                "release \(rollback.number) may have restored only a part of the data. '\(rollback.dataRollbackCommand)' repeats it"
+            ])
+            try await arguments.confirm("Start the services with the data as it is?", in: session)
+        }
         let ids = try await StackServiceEdit.run(arguments, session, verb: "started") {
             $0.isStopped = false
         }
