@@ -195,6 +195,8 @@ class Gitea(Site):
             clone = Path(scratch)
             self.git(clone, "clone", "--mirror", self.remote(), ".")
             self.git(clone, "fsck", "--full", "--strict")
-            for name in self.git(clone, "branch", "--list", "--format=%(refname:short)", "commit-*").decode().split():
-                found[name] = self.git(clone, "cat-file", "blob", f"{name}:note")
+            notes = self.git(clone, "branch", "--list", "--format=%(refname):note %(refname:short)", "commit-*")
+            # Two lines for each branch: its name, and the content of its note.
+            lines = self.git(clone, "cat-file", "--batch=%(rest)", text=notes).splitlines()
+            found.update(zip(map(bytes.decode, lines[::2]), lines[1::2]))
         return found
