@@ -121,7 +121,7 @@ import Testing
 
     @Test(arguments: [
         "volumes: ['/srv:/srv']", "network_mode: host", "privileged: true", "pid: host", "devices: [/dev/sda]",
-        "build: {context: ., network: shop_default}", "labels: {martlet.group: shop_web}",
+        "build: {context: ., network: shop_default}", "deploy: {labels: {martlet.group: shop_web}}",
         "deploy: {labels: {martlet.init: db}}", "deploy: {labels: {martlet.csi.plugin: disks}}",
     ])
     func previewRefusesASettingThatReachesOtherStacks(setting: String) {

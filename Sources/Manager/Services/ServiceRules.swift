@@ -181,6 +181,7 @@ struct ServiceRules: Sendable {
         {
             try view.check(.admin, .service, with: service.spec.labels, for: "a \(BackupLabel.timeout) above 30m")
         }
+        if !service.spec.isStopped, let stack = service.spec.stack { try view.snapshot.refuseWhileRestoring(stack) }
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
         return result
     }

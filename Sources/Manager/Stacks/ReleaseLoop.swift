@@ -126,18 +126,9 @@ struct ReleaseLoop: Sendable {
     private func restoreData(of release: StackRelease, within timeout: Duration) async throws {
         var lastLine = ""
         while let phase = api.snapshot.underWay(release)?.dataRollback?.phase, phase != .done {
-            do {
-                let line = try await api.change(release, DataRollbackStep(timeout: timeout).run)
-                if line != lastLine { logs.add(.init(line, isProgress: true), to: release.id) }
-                lastLine = line
-            } catch let refusal as Refusal {
-                let again = "Run '\(release.dataRollbackCommand)' again."
-                throw Failure(
-                    refusal.description,
-                    hint: phase == .fetching
-                        ? "Nothing was changed. \(again)"
-                        : "The stack stays stopped, because only a part of its data may be restored. \(again)")
-            }
+            let line = try await api.change(release, DataRollbackStep(timeout: timeout).run)
+            if line != lastLine { logs.add(.init(line, isProgress: true), to: release.id) }
+            lastLine = line
             try await clock.pause(for: Limits.rollbackInterval)
         }
     }

@@ -25,6 +25,15 @@ extension Snapshot {
         indexed(StackRelease.self, by: ReleaseIndex.stack, stack).sorted { $0.number < $1.number }
     }
 
+    /// Refuses to start anything in a stack while a rollback replaces its data.
+    func refuseWhileRestoring(_ stack: String) throws(Refusal) {
+        let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
+        guard let release = underWay.first(where: { $0.stack == stack && $0.dataRollback?.phase == .replacing }) else {
+            return
+        }
+        throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
+    }
+
     func spec(of release: StackRelease) throws -> ReleaseSpec {
         guard let content = get(ReleaseContent.self, release.id) else {
             throw Refusal(.notFound, "release \(release.number) of \(release.stack) is not kept any more")
@@ -52,10 +61,7 @@ extension Transaction {
         _ spec: ReleaseSpec, by author: ReleaseAuthor, origin: Int? = nil, data: ReleaseDataStep = .none
     ) throws -> StackRelease {
         let earlier = snapshot.releases(of: spec.stack.name)
-        if let last = earlier.last, last.isUnderWay, last.dataRollback?.phase == .replacing {
-            throw HTTPError(
-                .conflict, "release \(last.number) is restoring the data of \(last.stack). Wait for its end")
-        }
+        try snapshot.refuseWhileRestoring(spec.stack.name)
         var release = StackRelease(
             stack: spec.stack.name, number: (earlier.last?.number ?? 0) + 1, reason: spec.reason, at: now)
         (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
@@ -121,6 +127,13 @@ extension Transaction {
     mutating func end(_ release: StackRelease, as state: StackRelease.State, failure: String? = nil) throws {
         var release = release
         (release.state, release.failure, release.endedAt) = (state, failure, now)
+        if let failure, let phase = release.dataRollback?.phase, phase != .done {
+            let isMixed = phase == .replacing || snapshot.releases(of: release.stack).unfinishedDataRollback != nil
+            let result =
+                isMixed
+                ? "The stack stays stopped, because only a part of its data may be restored" : "Nothing was changed"
+            release.failure = "\(failure)\n\(result). Run '\(release.dataRollbackCommand)' again."
+        }
         try put(release)
         try DataRollbackStep.cancelHeld(by: release, in: &self)
     }

@@ -114,6 +114,7 @@ struct InvariantWatch {
             return true
         }
         guard task.status.state.isOnNode, let service = before.get(Service.self, task.serviceID) else { return true }
+        if service.spec.isStopped { return true }
         guard let node = task.nodeID.flatMap({ before.get(Node.self, $0) }) else { return true }
         guard node.status.state == .ready, node.isActive else { return true }
         // What ran before it has failed.

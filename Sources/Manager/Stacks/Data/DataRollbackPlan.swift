@@ -48,14 +48,15 @@ struct DataRollbackPlan {
             if case .backup(let id) = place.source, let row = snapshot.get(VolumeBackup.self, id) { rows.append(row) }
             _ = try rules.restore(place)
         }
-        guard warnings.isEmpty || isPartial else {
+        guard warnings.isEmpty || isPartial && !restored.isEmpty else {
             let more = warnings.count > Self.namedPlaces ? ["\(warnings.count - Self.namedPlaces) more"] : []
             throw Refusal(
                 .invalid,
                 (["not all data from before release \(undone.number) is saved"] + warnings.prefix(Self.namedPlaces)
                     + more)
                     .joined(separator: "; ")
-                    + ". With --partial, these stay as they are. 'clusterctl backup restore --stack \(target.stack)' uses a backup"
+                    + (restored.isEmpty ? ". " : ". With --partial, these stay as they are. ")
+                    + "'clusterctl backup restore --stack \(target.stack)' uses a backup"
             )
         }
         recoveries = try RestorePlan(rows, rules).operations
@@ -66,7 +67,8 @@ struct DataRollbackPlan {
         }
         let known = Set((undone.data?.places ?? []).map(\.name))
         warnings += present.records.filter { !known.contains($0.volume.name) }.map {
-            "\($0.title) is newer than the saved data, and stays as it is"
+            "\($0.title) is newer than the saved data, and stays as it is. A later release that mounts it finds its "
+                + "present files, unless you remove it with 'clusterctl volume rm --node \($0.hostname) \($0.volume.shortName)'"
         }
     }
 

@@ -20,7 +20,8 @@ enum StackServiceEdit {
         if let release = try await session.engine.releases(of: stack).last, release.state == .applying {
             throw Failure(
                 "release \(release.number) of \(stack) is being rolled out",
-                hint: "Wait for it, or replace it with 'clusterctl stack rollback \(stack)'.")
+                hint: release.dataRollback == nil
+                    ? "Wait for it, or replace it with 'clusterctl stack rollback \(stack)'." : "Wait for it.")
         }
         var changed: [String] = []
         for service in try await StackServiceNames.choose(arguments.positionals.dropFirst(), of: stack, session)
