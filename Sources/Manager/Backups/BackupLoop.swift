@@ -179,18 +179,31 @@ public actor BackupLoop {
         return images.isEmpty ? [] : try await storage.save(images, to: repository, tag: backup.tag)
     }
 
+    /// A stage begins when all groups of the one before it have had their turn.
     private func save(_ groups: [[ClusterVolume]], stored: Set<String>) async {
-        let queues = Dictionary(grouping: groups) { $0.first?.nodeID ?? "" }.sorted { $0.key < $1.key }
-        await withTaskGroup(of: Void.self) { tasks in
-            for (number, queue) in queues.enumerated() {
-                if number >= Limits.nodesAtOnce { await tasks.next() }
-                tasks.addTask { await self.save(queue: queue.value, on: queue.key, stored: stored) }
+        guard !groups.isEmpty else { return }
+        await withDiscardingTaskGroup { tasks in
+            for stage in BackupOrder(store.snapshot).stages(of: groups) {
+                let queues = Dictionary(grouping: stage) { $0.first?.nodeID ?? "" }.sorted { $0.key < $1.key }
+                let (passed, pass) = AsyncStream.makeStream(of: Void.self)
+                var passes = passed.makeAsyncIterator()
+                for (number, queue) in queues.enumerated() {
+                    if number >= Limits.nodesAtOnce { await passes.next(isolation: self) }
+                    tasks.addTask {
+                        await self.save(queue: queue.value, on: queue.key, stored: stored) { pass.yield() }
+                    }
+                }
+                for _ in queues.prefix(Limits.nodesAtOnce) { await passes.next(isolation: self) }
             }
         }
     }
 
     /// Saves the groups of a node in turn. Those with commands are last, and one that takes long does not hold up the next.
-    private func save(queue: [[ClusterVolume]], on nodeID: String, stored: Set<String>) async {
+    ///
+    /// - Parameter passed: called when each group has had its turn.
+    private func save(queue: [[ClusterVolume]], on nodeID: String, stored: Set<String>, passed: @Sendable () -> Void)
+        async
+    {
         let services = MountingServices(store.snapshot)
         let byCommand = Dictionary(grouping: queue) { !BackupCommands(of: $0, services).byContainer.isEmpty }
         for group in byCommand[false] ?? [] { await save(group, on: nodeID, stored: stored) }
@@ -205,6 +218,7 @@ public actor BackupLoop {
                     for await _ in ends {}
                 }
             }
+            passed()
         }
     }
 

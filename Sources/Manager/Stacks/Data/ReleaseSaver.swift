@@ -6,7 +6,7 @@ internal import Platform
 internal import Stacks
 internal import Store
 
-/// Saves the data of a stack before a release changes an image: snapshots, and then a backup if the stack asks for one.
+/// Saves the data of a stack before a release changes an image: snapshots, and a backup if the stack asks for one. See `BackupOrder`.
 ///
 /// A new leader takes the snapshots again, and waits for the same backup.
 struct ReleaseSaver {
@@ -28,11 +28,11 @@ struct ReleaseSaver {
     /// - Throws: `Failure` if the stack has `save_data`, and a backup or a snapshot fails.
     func run() async throws {
         let begin = release.data?.backupID.flatMap { api.snapshot.get(ClusterBackup.self, $0) }?.createdAt ?? api.now()
-        var snapshots: [String: ReleaseData.Source] = [:]
-        for group in places.snapshotGroups {
-            snapshots.merge(zip(group.compactMap(\.volume.lineage), try await takeSnapshots(of: group))) { $1 }
-        }
+        let order = BackupOrder(api.snapshot)
+        let groups = order.stages(of: places.snapshotGroups).joined()
+        var snapshots = try await takeSnapshots(ofEach: groups.filter { order.depth(of: $0) == 0 })
         let backup = isRequired ? try await backUp() : nil
+        snapshots.merge(try await takeSnapshots(ofEach: groups.filter { order.depth(of: $0) > 0 })) { $1 }
         let saved = places.places(savedIn: backup, snapshots: snapshots)
         try await api.change(release) { release, _ in
             release.data?.places = saved
@@ -88,6 +88,15 @@ struct ReleaseSaver {
     }
 
     // MARK: Snapshots
+
+    /// - Returns: the results by the lineages of the volumes.
+    private func takeSnapshots(ofEach groups: [[ClusterVolume]]) async throws -> [String: ReleaseData.Source] {
+        var sources: [String: ReleaseData.Source] = [:]
+        for group in groups {
+            sources.merge(zip(group.compactMap(\.volume.lineage), try await takeSnapshots(of: group))) { $1 }
+        }
+        return sources
+    }
 
     private func takeSnapshots(of group: [ClusterVolume]) async throws -> [ReleaseData.Source] {
         var snapshots: [VolumeSnapshot] = []
