@@ -24,6 +24,7 @@ public struct ClusterRecovery: Sendable {
             var transaction = Transaction(store.snapshot, at: now)
             try recovery?.noteGaps(in: &transaction)
             try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
+            try endReleasesWithData(in: &transaction)
             if let recovery { try recovery.forgetNodes(in: &transaction) } else { transaction.forgetVolumeOperations() }
             do {
                 try await store.commit(transaction, through: proposer)
@@ -50,6 +51,16 @@ public struct ClusterRecovery: Sendable {
         }
     }
 
+    /// The backup before a release has that release under way. It must not go on: the user may be recovering from its result.
+    private static func endReleasesWithData(in transaction: inout Transaction) throws {
+        for release in transaction.snapshot.all(StackRelease.self, where: \.isUnderWay) {
+            let isSaving = release.data != nil && release.data?.savedAt == nil
+            guard isSaving || release.dataRollback.map({ $0.phase != .done }) == true else { continue }
+            try transaction.end(
+                release, as: .failed, failure: "the cluster was recovered from a backup from before its end")
+        }
+    }
+
     /// Records the data that does not come back as of the backup's time. It needs the records and the settings as the backup has them.
     private func noteGaps(in transaction: inout Transaction) throws {
         let snapshot = transaction.snapshot
@@ -67,13 +78,20 @@ public struct ClusterRecovery: Sendable {
         }
         let selection = BackupSelection(snapshot)
         let saved = Set(backup.volumeBackups)
+        var earlier: [VolumeBackup] = []
         for record in selection.volumes {
             if let row = snapshot.backup(of: record, among: saved) {
-                if row.backupID != backupID { warnings.append(row.ageWarning(against: backupID)) }
+                guard row.backupID != backupID else { continue }
+                if backup.isWhole { warnings.append(row.ageWarning(against: backupID)) } else { earlier.append(row) }
             } else if selection.includes(record) {
                 warnings.append(
                     "the recovered backup \(backupID) has not saved \(record.volume.shortName) of \(record.hostname)")
             }
+        }
+        if let oldest = earlier.map(\.createdAt).min() {
+            warnings.append(
+                "the backup \(backupID) is of \(backup.stack.map { "the stack \($0)" } ?? "one volume") only. Other data comes "
+                    + "from earlier backups, the oldest from \(Timestamp(seconds: oldest.seconds))")
         }
         warnings += Self.warningsAboutPaths(in: snapshot, saved: selection.volumes)
         configuration.recoveryWarnings = warnings.isEmpty ? nil : Array(warnings.prefix(Self.warningLimit))
@@ -84,7 +102,7 @@ public struct ClusterRecovery: Sendable {
     /// come with the operating system.
     private static func warningsAboutPaths(in snapshot: Snapshot, saved: [ClusterVolume]) -> [String] {
         let folders = saved.map(\.volume.name).filter(NodeVolume.isFolder)
-        let files = Set(snapshot.all(ClusterVolume.self) { $0.volume.folderKind == .unchangedFile }.map(\.volume.name))
+        let files = unchangedFiles(in: snapshot)
         return snapshot.all(Service.self).flatMap { service in
             (service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { mount -> String? in
                 guard let path = mount.folder, mount.readOnly == true || files.contains(path),
@@ -94,6 +112,33 @@ public struct ClusterRecovery: Sendable {
                 return
                     "the service \(service.name ?? service.id) reads \(path), which backups do not have. Copy it to its node. "
                     + "A file of a project can also get :ro, and travel with 'stack deploy --files send'"
+            }
+        }
+    }
+
+    private static func unchangedFiles(in snapshot: Snapshot) -> Set<String> {
+        Set(snapshot.all(ClusterVolume.self) { $0.volume.folderKind == .unchangedFile }.map(\.volume.name))
+    }
+
+    /// Without the records of the former nodes, a stack would create a directory in the place of a file that the new node lacks.
+    private static func forbidDirectoriesForFiles(in transaction: inout Transaction) throws {
+        let files = unchangedFiles(in: transaction.snapshot)
+        let forbid = { (spec: inout TaskSpec) -> Bool in
+            guard var mounts = spec.containerSpec?.mounts else { return false }
+            let places = mounts.indices.filter { mounts[$0].writableFolder.map(files.contains) == true }
+            for place in places {
+                mounts[place].bindOptions = mounts[place].bindOptions ?? Mount.BindOptions()
+                mounts[place].bindOptions?.createMountpoint = false
+            }
+            spec.containerSpec?.mounts = mounts
+            return !places.isEmpty
+        }
+        for var service in transaction.snapshot.all(Service.self) {
+            guard forbid(&service.spec.taskTemplate) else { continue }
+            try transaction.put(service)
+            // The successor of a task gets its spec.
+            for var task in transaction.snapshot.tasks(ofService: service.id) {
+                if forbid(&task.spec) { try transaction.put(task) }
             }
         }
     }
@@ -113,6 +158,7 @@ public struct ClusterRecovery: Sendable {
             }
         }
         try transaction.put(configuration)
+        try Self.forbidDirectoriesForFiles(in: &transaction)
         for node in snapshot.all(Node.self) { try CertificatePolicy.remove(node.id, in: &transaction) }
         for copies in snapshot.all(VolumeCopies.self) { transaction.delete(VolumeCopies.self, copies.id) }
         for var volume in snapshot.all(CSIVolume.self) {

@@ -19,6 +19,21 @@ import Testing
         #expect(warnings.count == 1 && warnings[0].hasPrefix("the service web reads /srv/site.conf"))
     }
 
+    @Test func noDirectoryIsCreatedInThePlaceOfAFileThatNoBackupHas() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy("web", volumes: [], labels: [StackLabel.name: "shop"]) {
+            $0.taskTemplate.containerSpec?.mounts = [Mount(type: .bind, source: "/srv/site.conf", target: "/conf")]
+        }
+        let file = NodeVolume(folder: "/srv/site.conf", .unchangedFile)
+        let node = try #require(cluster.world.snapshot.get(Node.self, "node1"))
+        try cluster.world.commit { try $0.put(ClusterVolume(file, on: node, state: .present, at: $0.now)) }
+        try await cluster.recover(on: "other")
+        var task = try #require(cluster.world.snapshot.tasks(ofService: "web").first { $0.desiredState <= .running })
+        task.prepareData(on: "new-other", cluster.world.snapshot)
+        #expect(task.labels?[StackLabel.name] == "shop" && task.data?.createdMounts == nil)
+        #expect(cluster.listing.warnings.contains { $0.hasPrefix("the service web reads /srv/site.conf") })
+    }
+
     @Test(arguments: [nil, [PlacementLabels.lostNode: "replace"]])
     func taskOfARestoredClusterWaitsForItsVolume(labels: [String: String]?) async throws {
         var cluster = try BackedUpCluster(labels: labels)
