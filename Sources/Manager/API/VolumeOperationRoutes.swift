@@ -114,6 +114,8 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
         try await api.update { transaction in
             var operation = try rules(transaction.snapshot).view.find(
                 VolumeOperation.self, try request.capture("id"), for: .write)
+            // Cancelling one operation of a rollback fails the others.
+            if operation.phase == .failed { return }
             guard operation.isCancellable else {
                 throw Refusal(.invalid, "it is too late to cancel the operation")
             }

@@ -70,7 +70,10 @@ struct CopyMounts {
             } else {
                 // An empty volume has no subpath.
                 let key = source + (mount.volumeOptions?.subpath.map { "/\($0)" } ?? "")
-                result.mounts.append(volume(names.name(for: key, key: "empty \(key)"), like: mount))
+                // One volume for all users of a shared folder would bind them to one node.
+                let isShared = snapshot.volumes(named: source).contains { $0.volume.folderKind == .shared }
+                let name = names.name(for: key, key: "empty \(key) \(isShared ? service.id : "")")
+                result.mounts.append(volume(name, like: mount))
                 result.empty.append(source)
             }
         }

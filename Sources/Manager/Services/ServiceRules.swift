@@ -181,7 +181,10 @@ struct ServiceRules: Sendable {
         {
             try view.check(.admin, .service, with: service.spec.labels, for: "a \(BackupLabel.timeout) above 30m")
         }
-        if !service.spec.isStopped, let stack = service.spec.stack { try view.snapshot.refuseWhileRestoring(stack) }
+        if !service.spec.isStopped, let stack = service.spec.stack {
+            try view.snapshot.refuseWhileRestoring(stack)
+            if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
+        }
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
         return result
     }

@@ -25,13 +25,25 @@ extension Snapshot {
         indexed(StackRelease.self, by: ReleaseIndex.stack, stack).sorted { $0.number < $1.number }
     }
 
-    /// Refuses to start anything in a stack while a rollback replaces its data.
+    /// Refuses to start or remove anything in a stack while a rollback replaces its data.
     func refuseWhileRestoring(_ stack: String) throws(Refusal) {
         let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
         guard let release = underWay.first(where: { $0.stack == stack && $0.dataRollback?.phase == .replacing }) else {
             return
         }
         throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
+    }
+
+    /// Refuses new work in a stack that a failed rollback has left stopped. A user who starts its services has accepted the data.
+    func refuseMixedData(in stack: String) throws(Refusal) {
+        guard let rollback = releases(of: stack).unfinishedDataRollback,
+            !contains(
+                Service.self, where: { $0.spec.stack == stack && !$0.spec.isStopped && !$0.spec.isOneTimeCommand })
+        else { return }
+        throw Refusal(
+            .invalid,
+            "release \(rollback.number) may have restored only a part of the data of \(stack). Repeat it with "
+                + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(stack)'")
     }
 
     func spec(of release: StackRelease) throws -> ReleaseSpec {
@@ -75,15 +87,15 @@ extension Transaction {
         release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
-        let unfinished = earlier.unfinishedDataRollback
         switch data {
-        case .none: try refuseMixedData(after: unfinished)
+        case .none: try snapshot.refuseMixedData(in: release.stack)
         case .save:
-            try refuseMixedData(after: unfinished)
+            try snapshot.refuseMixedData(in: release.stack)
             release.data = ReleaseData()
         case .restore(let plan):
             release.dataRollback = try plan.begin(in: &self)
-            release.dataRollback?.stoppedServiceIDs = unfinished?.dataRollback?.stoppedServiceIDs ?? []
+            release.dataRollback?.stoppedServiceIDs =
+                earlier.unfinishedDataRollback?.dataRollback?.stoppedServiceIDs ?? []
         }
         try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
         try put(release)
@@ -95,18 +107,6 @@ extension Transaction {
         let working = earlier.last { $0.state == .done }
         for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { try remove(old) }
         return release
-    }
-
-    /// A user who starts the services by hand has accepted the data as it is.
-    private func refuseMixedData(after rollback: StackRelease?) throws(Refusal) {
-        guard let rollback,
-            !snapshot.contains(Service.self, where: { $0.spec.stack == rollback.stack && !$0.spec.isStopped })
-        else { return }
-        throw Refusal(
-            .invalid,
-            "release \(rollback.number) may have restored only a part of the data of \(rollback.stack). Repeat it with "
-                + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(rollback.stack)'"
-        )
     }
 
     /// The JSON of a release without the data of its secrets and configs, which exist as objects by now.
@@ -142,6 +142,7 @@ extension Transaction {
     ///
     /// - Returns: false if it had none.
     mutating func forget(stack: String) throws -> Bool {
+        try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
         delete(StackSettings.self, stack)
@@ -154,6 +155,7 @@ extension Transaction {
         guard let stack = service.spec.stack, !service.spec.isOneTimeCommand,
             let newest = snapshot.releases(of: stack).last
         else { return }
+        try snapshot.refuseWhileRestoring(stack)
         guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
             for release in snapshot.releases(of: stack) { try remove(release) }
             // The settings of a preview say when its volumes are removed.

@@ -94,6 +94,33 @@ import Testing
         #expect(found == [nil, 2, 2, nil])
     }
 
+    @Test func stackIsNotRemovedWhileItsDataIsReplacedAndGetsNoWorkAfterAFailure() async throws {
+        var world = try await cluster().world
+        try world.addRelease(3) { release in
+            release.state = .applying
+            release.dataRollback = DataRollback(operationIDs: [], snapshots: [])
+        }
+        let release = world.snapshot.releases(of: "shop")[2]
+        try world.stepRollback(release)
+        let service = try #require(world.snapshot.get(Service.self, "shop_db"))
+        #expect(refusal { try world.commit { try $0.noteRemoval(of: service) } }.contains("Wait for its end"))
+        #expect(refusal { try world.commit { _ = try $0.forget(stack: "shop") } }.contains("Wait for its end"))
+        try world.commit { try $0.end($0.snapshot.releases(of: "shop")[2], as: .failed, failure: "a disk is full") }
+        #expect(refusal { try world.snapshot.refuseMixedData(in: "shop") }.contains("only a part of the data"))
+        try world.change(Service.self, "shop_db") { $0.spec.isStopped = false }
+        #expect(refusal { try world.snapshot.refuseMixedData(in: "shop") } == "accepted")
+    }
+
+    @Test func recoveryFromTheBackupBeforeAReleaseDoesNotRunThatRelease() async throws {
+        var cluster = try await cluster()
+        try cluster.world.addRelease(3) { release in
+            release.state = .applying
+            release.data = ReleaseData()
+        }
+        try await cluster.recover(on: "other")
+        #expect(cluster.world.snapshot.releases(of: "shop").map(\.state) == [.done, .done, .failed])
+    }
+
     @Test func dataComesFromTheFirstLaterReleaseThatHasChangedAnything() throws {
         var world = try World(seed: 1, nodes: 1)
         var saved = ReleaseData()

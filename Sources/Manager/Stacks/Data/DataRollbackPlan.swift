@@ -56,7 +56,7 @@ struct DataRollbackPlan {
                     + more)
                     .joined(separator: "; ")
                     + (restored.isEmpty ? ". " : ". With --partial, these stay as they are. ")
-                    + "'clusterctl backup restore --stack \(target.stack)' uses a backup"
+                    + Self.backupAdvice(for: target)
             )
         }
         recoveries = try RestorePlan(rows, rules).operations
@@ -88,10 +88,15 @@ struct DataRollbackPlan {
                 "no data was saved before release \(number). Only a deployment that changes an image saves data. "
                     + (next.map {
                         "With '--to \($0.number - 1)', the data returns to the moment before release \($0.number)"
-                    }
-                        ?? "'clusterctl backup restore --stack \(target.stack)' uses a backup"))
+                    } ?? backupAdvice(for: target)))
         }
         throw Refusal(.invalid, "no release has changed \(target.stack) since release \(target.number)")
+    }
+
+    /// In this order, the later image never runs on the earlier data.
+    private static func backupAdvice(for target: StackRelease) -> String {
+        "To use a backup, run 'clusterctl stack rollback \(target.stack) --to \(target.number)', and then "
+            + "'clusterctl backup restore --stack \(target.stack)'"
     }
 
     /// The present record of a place, which may have moved since it was saved.

@@ -7,6 +7,9 @@ internal import Store
 /// All services of the stack are stopped before any data changes, and none starts before all of it has. Otherwise the later image
 /// would migrate the restored data again.
 struct DataRollbackStep {
+    /// After this time, the progress names a task that has not stopped.
+    private static let slowStop: Duration = .seconds(5)
+
     /// How long the tasks may take to stop, and a node to clean up after an operation.
     let timeout: Duration
 
@@ -49,7 +52,11 @@ struct DataRollbackStep {
             {
                 throw Refusal(.invalid, "the task \(task.slotName) has not stopped")
             }
+            let slow = running.filter { transaction.now - $0.updatedAt > Self.slowStop }.map { task in
+                task.slotName + (task.nodeID.map { " on \(transaction.snapshot.hostname(of: $0))" } ?? "")
+            }
             return "stopping \(release.stack)"
+                + (slow.isEmpty ? "" : ": waiting for \(slow.sorted().joined(separator: ", "))")
         }
         for var operation in operations where operation.isHeld == true {
             operation.isHeld = nil
