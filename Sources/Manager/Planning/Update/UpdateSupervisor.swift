@@ -129,9 +129,7 @@ struct UpdateSupervisor {
         guard !blocked.isEmpty else { return }
         let mayHold = Succession.isSupported(in: draft.snapshot)
         for wait in blocked {
-            // A task that may start already would run beside the old one as soon as it has its node.
-            let canWait = wait.new.desiredState == .ready && wait.new.status.state == .pending
-            if mayHold, wait.new.replaces == nil, canWait, let old = wait.old.last {
+            if mayHold, wait.new.replaces == nil, wait.new.status.state == .pending, let old = wait.old.last {
                 draft.hold(wait.new, behind: old)
             } else {
                 // It cannot be prepared before the old tasks are gone.
