@@ -6,7 +6,7 @@ services:
   app:
     deploy:
       labels:
-        martlet.backup.check: find wp-content/uploads -name 'upload-*' | grep -q .
+        martlet.backup.check: find wp-content/uploads -name 'upload-*' | grep upload-
   db:
     deploy:
       labels:
