@@ -165,6 +165,9 @@ import Testing
                 $0.status.state == .running
             }
             try #require(replaced.isEmpty || alive.isEmpty, "seed \(seed)")
+            let fetches = world.snapshot.operations.filter { $0.isHeld == true }.compactMap { $0.steps[$0.targetID] }
+            try #require(
+                fetches.allSatisfy { $0.error == nil } || release.dataRollback?.phase == .fetching, "seed \(seed)")
         }
         try world.settle()
         let after = Self.services.flatMap { world.running($0).map(\.id) }

@@ -27,7 +27,9 @@ struct DataRollbackStep {
             }
             return operation
         }
-        if case let fetching = operations.filter({ !$0.hasCopied }), rollback.phase == .fetching, !fetching.isEmpty {
+        // A fetch that has ended with an error counts as unfinished until the planner fails its operation.
+        let fetching = operations.filter { !$0.hasCopied || $0.steps[$0.targetID]?.error != nil }
+        if rollback.phase == .fetching, !fetching.isEmpty {
             return "fetching the backup of \(Self.names(fetching))"
         }
         rollback.phase = .replacing
