@@ -136,7 +136,7 @@ struct BackupSelection {
         let specs =
             snapshot.all(Service.self).flatMap { [$0.spec, $0.previousSpec].compactMap(\.self) }
             + snapshot.all(ServiceVersion.self).map(\.spec)
-        // A recovered cluster goes on with the releases that are under way.
+        // After a recovery, a release that was under way goes on or is deployed again.
         let coming = snapshot.all(StackRelease.self, where: \.isUnderWay).flatMap(\.images)
         let names =
             specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages)

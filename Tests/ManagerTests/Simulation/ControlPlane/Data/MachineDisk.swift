@@ -22,7 +22,7 @@ final class MachineDisk {
     static let imageVolume = "/anonymous"
 
     let nodeID: String
-    /// By name or path.
+    /// The volumes and folders on the disk, by name or path.
     var entries: [String: Entry] = [:]
     /// The data that operations have fetched and not installed, by their IDs and the names of the volumes.
     var incoming: [String: [String: Content]] = [:]
