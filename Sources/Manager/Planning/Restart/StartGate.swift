@@ -19,6 +19,7 @@ enum StartGate {
         let main = draft.groups.main(of: service.id).flatMap { draft.snapshot.get(Service.self, $0) } ?? service
         let awaitsVolumeReport =
             main.spec.stack != nil && main.spec.isBoundByAnonymousVolumes && !main.spec.leavesDataBehind
+        let occupied = slotsWithRunningTasks(beside: waiting, in: service, &draft)
         for task in waiting where Succession.predecessor(of: task, in: draft.snapshot) == nil {
             if let notBefore = task.notBefore, isAhead(notBefore, of: task, in: service, draft.now) {
                 draft.wake(service.id, at: notBefore)
@@ -28,6 +29,8 @@ enum StartGate {
             // It may still be placed where the one before it runs, and both would write to the same files. Its node is a change, after which
             // it is looked at again.
             if task.nodeID == nil, let key, lost.contains(key), hasFiles(task, draft) { continue }
+            // There may be no room for both, and only a task that may not start yet can be held behind the old one.
+            if task.status.state < .assigned, let key, occupied.contains(key) { continue }
             if waitsForData(task, in: service, &draft) || task.status.state < .ready && awaitsVolumeReport { continue }
             if let key, orphaned.contains(key), let instant = endOfOrphan(before: task, draft) {
                 draft.wake(service.id, at: instant)
@@ -61,6 +64,15 @@ enum StartGate {
             slots[key] = max(slots[key] ?? end, end)
         }
         return slots
+    }
+
+    /// During an update, the slots whose old task runs. Empty unless one of the waiting tasks has yet to be placed.
+    private static func slotsWithRunningTasks(beside waiting: [ClusterTask], in service: Service, _ draft: inout Draft)
+        -> Set<SlotKey>
+    {
+        guard service.updateStatus != nil, waiting.contains(where: { $0.status.state < .assigned }) else { return [] }
+        let running = draft.tasks(of: service.id) { $0.desiredState == .running && !$0.status.state.isTerminal }
+        return Set(running.compactMap(Slot.key))
     }
 
     /// The slots whose task may still run on a node that is down, and may come back.
