@@ -47,8 +47,10 @@ extension VolumeOperation {
     /// Whether no task may start with its volumes.
     public var holdsTasks: Bool { course.phasesWithoutTasks.contains(phase) }
 
-    /// Whether the target has reported the end of the phase `copying`, which is still the present one.
-    public var hasCopied: Bool { phase == .copying && steps[targetID]?.phase == .copying }
+    /// Whether the target has completed the phase `copying`, which is still the present one.
+    public var hasCopied: Bool {
+        phase == .copying && steps[targetID]?.phase == .copying && steps[targetID]?.error == nil
+    }
 
     /// Whether a user may cancel it. Once the target has finished, the planner may have written a part of the outcome.
     public var isCancellable: Bool {

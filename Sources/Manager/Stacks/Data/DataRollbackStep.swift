@@ -27,8 +27,7 @@ struct DataRollbackStep {
             }
             return operation
         }
-        // A fetch that has ended with an error counts as unfinished until the planner fails its operation.
-        let fetching = operations.filter { !$0.hasCopied || $0.steps[$0.targetID]?.error != nil }
+        let fetching = operations.filter { !$0.hasCopied }
         if rollback.phase == .fetching, !fetching.isEmpty {
             return "fetching the backup of \(Self.names(fetching))"
         }
