@@ -20,7 +20,7 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-idle bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -30,7 +30,7 @@ help:
 	@echo 'make image      as root: a disk image that boots into a node, and its update files, in .build/image; KEY= names the gpg key that signs them'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
 	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
-	@echo 'make test-long  what takes minutes: the package on a clean Debian system, updates under load, an upgrade, a real application, the guide, both runtimes, fuzzing'
+	@echo 'make test-long  hours, with release programs: the package on a clean Debian system, updates under load, an upgrade, a real application, the guide, both runtimes, fuzzing'
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
@@ -45,6 +45,7 @@ help:
 	@echo 'make bench-dashboard   the page in Chromium: first picture, delay of changes, idle pages'
 	@echo 'make bench-provision   three empty hosts to a cluster, through ssh'
 	@echo 'make bench-isolation   the cost of network policies and of user namespaces'
+	@echo 'make bench-idle    the processor time of idle managers'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
@@ -60,6 +61,7 @@ build: deps
 	$(PROGRAMS)
 
 release: deps
+	@echo 'make release: about RELEASE_MINUTES minutes on two cores the first time'
 	$(PROGRAMS) $(RELEASE)
 
 # These take the programs from $(BUILT) and build nothing: BUILT=.build/debug packages a debug build.
@@ -87,10 +89,15 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
+	@echo 'make test: about TEST_MINUTES minutes on two cores'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
-test-long: build
-	Tests/run-long
+test-long:
+	@echo 'make test-long: about three hours on two cores. Tests/run-long NAME runs one test'
+	$(MAKE) release
+	$(COMPILE) $(RELEASE) --product simulate-agents
+	$(COMPILE) $(RELEASE) --product serve-names
+	BUILT=$(BUILT) Tests/run-long
 
 SEEDS ?= 1000
 FROM ?= 1
@@ -126,6 +133,10 @@ bench: release
 
 bench-hosts: release
 	deploy/bench/hosts
+
+bench-idle: release
+	@$(DEPS) demo test
+	deploy/bench/idle
 
 bench-sizes: release
 	@$(DEPS) bench

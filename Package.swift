@@ -13,14 +13,18 @@ let strict: [SwiftSetting] = [
 
 // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
 let waiting: Set = [
-    "clusterctl", "Stacks", "APIClient", "Compose", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine",
-    "Images", "Overlay",
-    "Transfers", "Routes", "Proxy", "Volumes", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration",
-    "Templates",
+    "APIClient", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay", "Transfers", "Routes",
+    "Proxy",
+    "Volumes", "Templates", "Compose",
 ]
+// These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
+let rare: Set = ["clusterctl", "Stacks", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration"]
 
 func settings(of name: String) -> [SwiftSetting] {
-    strict + (waiting.contains(name) ? [.unsafeFlags(["-Osize"], .when(configuration: .release))] : [])
+    // Without the last two flags, `assert` would run in a release.
+    let flags =
+        rare.contains(name) ? ["-Onone", "-assert-config", "Release"] : waiting.contains(name) ? ["-Osize"] : []
+    return strict + (flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))])
 }
 
 func floor(
@@ -184,7 +188,7 @@ let package = Package(
         tests("OverlayTests", of: ["Overlay", "Policies", "Model", "Platform", "CLinux"]),
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
         tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
-        tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "Model", "Platform"]),
+        tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "HTTP", "Model", "Platform"]),
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
         tests("SSHTests", of: ["SSH", "Platform"]),

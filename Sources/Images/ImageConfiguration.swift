@@ -118,7 +118,7 @@ extension ImageConfiguration {
     /// Reads a configuration and checks that this machine can run it.
     init(_ bytes: [UInt8], of id: ContentDigest) throws(ImageError) {
         do {
-            self = try QuickJSON.decodeLeniently(ImageConfiguration.self, from: bytes)
+            self = try JSON.decodeLeniently(ImageConfiguration.self, from: bytes)
         } catch {
             throw ImageError(.invalid, "\(id) is not a valid image configuration", cause: error)
         }

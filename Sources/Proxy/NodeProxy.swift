@@ -27,7 +27,8 @@ public actor NodeProxy {
     }
 
     private enum Limits {
-        /// Between two checks: without a proxy, with one, and while a task waits for its last requests to end.
+        /// Between two checks: without a proxy; after a problem, or while an update watches the counters; and while a task waits for its
+        /// last requests to end. At other times the proxy is checked with each sample.
         static let idleCheck: Duration = .seconds(5)
         static let check: Duration = .seconds(1)
         static let drainCheck: Duration = .milliseconds(100)
@@ -53,6 +54,8 @@ public actor NodeProxy {
     private var table: ProxyTable?
     private var isFromLeader = false
     private var isSaved = true
+    /// Whether the last round found a problem.
+    private var hasFailed = false
     private var meter: TrafficMeter
     private var wasInstalled = isInstalled
     private var listener: Signal?
@@ -110,14 +113,9 @@ public actor NodeProxy {
 
     /// Runs until it is cancelled. HAProxy goes on.
     public func run() async {
-        wakes.wake()
-        var timer: Task<Void, Never>?
-        defer {
-            timer?.cancel()
-            dashboard.close()
-        }
+        defer { dashboard.close() }
         var nextUpkeep = time.monotonic
-        for await _ in wakes.wakes {
+        await ControlLoop(to: "update the proxy", on: time, wokenBy: wakes).run {
             let former = report?.revision
             await reconcile()
             // Changes come in bursts, which the upkeep of a large table would hold up.
@@ -125,11 +123,10 @@ public actor NodeProxy {
                 await doUpkeep()
                 nextUpkeep = time.monotonic + Limits.check / 2
             }
-            let isDraining = report?.busyTasks.isEmpty == false
-            let pause = isDraining ? Limits.drainCheck : isInUse ? Limits.check : Limits.idleCheck
-            timer?.cancel()
-            // Replaced in each round; the end of the loop cancels the last one.
-            timer = Task { [time, wakes] in if (try? await time.pause(for: pause)) != nil { wakes.wake() } }
+            if report?.busyTasks.isEmpty == false { return Limits.drainCheck }
+            guard isInUse else { return hasFailed ? Limits.check : Limits.idleCheck }
+            let untilSample = meter.lastReport + Limits.sample - time.monotonic
+            return hasFailed || isWatched || !isSaved ? Limits.check : max(untilSample, Limits.check)
         }
     }
 
@@ -159,6 +156,7 @@ public actor NodeProxy {
             next.problem = "\(error)"
         }
         next.isRunning = driver.isRunning
+        hasFailed = next.problem != nil
         if let problem = next.problem, problem != report?.problem {
             log.warning("the proxy has a problem", ["reason": problem])
         }
@@ -181,13 +179,15 @@ public actor NodeProxy {
 
     // MARK: Upkeep
 
+    private var isWatched: Bool { table?.routes.values.contains(where: \.isWatched) == true }
+
     private func doUpkeep() async {
         if Self.isInstalled != wasInstalled {
             wasInstalled.toggle()
             installationListener?.wake()
         }
         guard let table, let driver, let layout = driver.layout else { return }
-        if table.routes.values.contains(where: \.isWatched) || time.monotonic - meter.lastReport >= Limits.sample {
+        if isWatched || time.monotonic - meter.lastReport >= Limits.sample {
             await sample(layout, of: driver.worker, driver.api)
             driver.process?.clearMessages()
             if let report = meter.report(at: time.monotonic) {

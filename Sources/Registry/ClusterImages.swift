@@ -140,7 +140,7 @@ package final class ClusterImages: Sendable {
         var begin = time.monotonic
         var repairs = 0
         var renewals = 0
-        var pause = Limits.pause
+        var pauses = Backoff(from: Limits.pause, to: Limits.longestPause)
         // It remembers which node has sent damaged content, and asks others.
         var source = NodeImageSource(wanted, through: nodes, time: time)
         while true {
@@ -151,7 +151,7 @@ package final class ClusterImages: Sendable {
             } catch is ImageIsComing {
                 progress("waiting for another node that pulls the image")
                 if await has(wanted.description) { return }
-                pause = min(pause * 2, Limits.longestPause)
+                _ = pauses.next()
             } catch let error as ImageError {
                 // A long attempt has made progress, because a stalled one ends early. It restarts the wait.
                 if time.monotonic - attempt > Limits.leader, renewals < Limits.repairs {
@@ -178,7 +178,7 @@ package final class ClusterImages: Sendable {
                 default: throw error
                 }
             }
-            try await time.pause(for: pause)
+            try await time.pause(for: pauses.present)
         }
     }
 

@@ -26,17 +26,18 @@ public struct Schema: Sendable {
     /// The cluster's own objects.
     public static let cluster = Schema(tables: clusterTables)
 
+    /// Networks and the table of the proxies are compared from plan to plan, so their rows wake no agents.
     public static let clusterTables: [TableSchema] = [
-        TableSchema(of: Cluster.self),
-        TableSchema(of: ClusterSecrets.self),
+        TableSchema(of: Cluster.self, wakes: [.allPlanners, .allAgents]),
+        TableSchema(of: ClusterSecrets.self, wakes: .allAgents),
         TableSchema(
-            of: Node.self, uniqueNames: false,
+            of: Node.self, wakes: [.plannersOfRow, .agentsOfRow], uniqueNames: false,
             indexes: [NodeIndex.manager: { $0.spec.role == .manager || $0.role != nil ? [NodeIndex.manager] : [] }]),
         TableSchema(
-            of: Service.self,
+            of: Service.self, wakes: [.plannersOfRow, .agentsOfRow],
             indexes: [ServiceTrait.index: ServiceTrait.keys, ServiceTrait.imageIndex: ServiceTrait.imageKeys]),
         TableSchema(
-            of: ClusterTask.self,
+            of: ClusterTask.self, wakes: [.plannersOfRow, .agentsOfRow],
             indexes: [
                 TaskIndex.service: { [$0.serviceID] },
                 TaskIndex.node: { $0.nodeID.map { [$0] } ?? [] },
@@ -55,54 +56,64 @@ public struct Schema: Sendable {
                     return isLeaving ? [networkID, TaskIndex.leaving] : [networkID]
                 },
             ], decode: TaskRows.decode, advance: TaskRows.advance),
-        TableSchema(of: Network.self),
-        TableSchema(of: RemovedNode.self, uniqueNames: false),
-        TableSchema(of: Secret.self, level: 2),
-        TableSchema(of: Config.self, level: 2),
-        TableSchema(of: AccessToken.self, level: 4),
-        TableSchema(of: ClientCertificate.self, uniqueNames: false, level: CommandLevel.clientCertificates),
+        TableSchema(of: Network.self, wakes: .plannersOfRow),
+        TableSchema(of: RemovedNode.self, wakes: .allAgents, uniqueNames: false),
+        TableSchema(of: Secret.self, wakes: .allAgents, level: 2),
+        TableSchema(of: Config.self, wakes: .allAgents, level: 2),
+        TableSchema(of: AccessToken.self, wakes: [], level: 4),
+        TableSchema(of: ClientCertificate.self, wakes: [], uniqueNames: false, level: CommandLevel.clientCertificates),
         TableSchema(
-            of: RepositoryManifest.self, uniqueNames: false, level: CommandLevel.workloads,
+            of: RepositoryManifest.self, wakes: [], uniqueNames: false, level: CommandLevel.workloads,
             indexes: RepositoryIndexes.keys),
-        TableSchema(of: ServiceLogin.self, uniqueNames: false, level: CommandLevel.workloads),
+        TableSchema(of: ServiceLogin.self, wakes: .allAgents, uniqueNames: false, level: CommandLevel.workloads),
         TableSchema(
-            of: ServiceVersion.self, uniqueNames: false, level: CommandLevel.workloads,
+            of: ServiceVersion.self, wakes: [], uniqueNames: false, level: CommandLevel.workloads,
             indexes: [VersionIndex.service: { [$0.serviceID] }]),
-        TableSchema(of: Rebalance.self, level: CommandLevel.workloads),
-        TableSchema(of: SharedPolicy.self, level: CommandLevel.workloads),
-        TableSchema(of: AccessRole.self, level: CommandLevel.workloads),
-        TableSchema(of: TokenGrant.self, uniqueNames: false, level: CommandLevel.workloads),
-        TableSchema(of: PreparedQuery.self, level: CommandLevel.preparedQueries),
-        TableSchema(of: ClusterVolume.self, uniqueNames: false, level: CommandLevel.volumes, indexes: VolumeIndex.keys),
+        TableSchema(of: Rebalance.self, wakes: .plannersOfRow, level: CommandLevel.workloads),
+        TableSchema(of: SharedPolicy.self, wakes: [], level: CommandLevel.workloads),
+        TableSchema(of: AccessRole.self, wakes: [], level: CommandLevel.workloads),
+        TableSchema(of: TokenGrant.self, wakes: [], uniqueNames: false, level: CommandLevel.workloads),
+        TableSchema(of: PreparedQuery.self, wakes: [], level: CommandLevel.preparedQueries),
         TableSchema(
-            of: VolumeCopies.self, uniqueNames: false, level: CommandLevel.volumes,
+            of: ClusterVolume.self, wakes: [.plannersOfRow, .allAgents], uniqueNames: false,
+            level: CommandLevel.volumes, indexes: VolumeIndex.keys),
+        TableSchema(
+            of: VolumeCopies.self, wakes: [.volumePlanners, .allAgents], uniqueNames: false,
+            level: CommandLevel.volumes,
             indexes: [VolumeIndex.node: { $0.standbys.map(\.nodeID) + [$0.primaryID].compactMap(\.self) }]),
         TableSchema(
-            of: FolderProbe.self, uniqueNames: false, level: CommandLevel.folders,
+            of: FolderProbe.self, wakes: [.volumePlanners, .agentsOfRow], uniqueNames: false,
+            level: CommandLevel.folders,
             indexes: [VolumeIndex.node: { [$0.nodeID] }, VolumeIndex.name: { [$0.path] }]),
-        TableSchema(of: VolumeOperation.self, uniqueNames: false, level: CommandLevel.volumes),
         TableSchema(
-            of: CSIVolume.self, level: CommandLevel.volumes, indexes: [VolumeIndex.node: { $0.claims.map(\.nodeID) }]),
-        TableSchema(of: CSINode.self, uniqueNames: false, level: CommandLevel.volumes),
-        TableSchema(of: BackupConfiguration.self, uniqueNames: false, level: CommandLevel.volumes),
-        TableSchema(of: ClusterBackup.self, uniqueNames: false, level: CommandLevel.volumes),
+            of: VolumeOperation.self, wakes: [.volumePlanners, .allAgents], uniqueNames: false,
+            level: CommandLevel.volumes),
         TableSchema(
-            of: VolumeBackup.self, uniqueNames: false, level: CommandLevel.volumes,
+            of: CSIVolume.self, wakes: [.plannersOfRow, .allAgents], level: CommandLevel.volumes,
+            indexes: [VolumeIndex.node: { $0.claims.map(\.nodeID) }]),
+        TableSchema(
+            of: CSINode.self, wakes: [.volumePlanners, .allAgents], uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(of: BackupConfiguration.self, wakes: .allAgents, uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(of: ClusterBackup.self, wakes: [], uniqueNames: false, level: CommandLevel.volumes),
+        TableSchema(
+            of: VolumeBackup.self, wakes: [], uniqueNames: false, level: CommandLevel.volumes,
             indexes: [VolumeIndex.name: { [$0.volume.name] }]),
-        TableSchema(of: Drill.self, uniqueNames: false, level: CommandLevel.folders),
-        TableSchema(of: ProxyConfiguration.self, uniqueNames: false, level: CommandLevel.routes),
-        TableSchema(of: SiteCertificate.self, uniqueNames: false, level: CommandLevel.routes),
+        TableSchema(of: Drill.self, wakes: [], uniqueNames: false, level: CommandLevel.folders),
         TableSchema(
-            of: StackRelease.self, uniqueNames: false, level: CommandLevel.releases,
+            of: ProxyConfiguration.self, wakes: [.allPlanners, .allAgents], uniqueNames: false,
+            level: CommandLevel.routes),
+        TableSchema(of: SiteCertificate.self, wakes: [], uniqueNames: false, level: CommandLevel.routes),
+        TableSchema(
+            of: StackRelease.self, wakes: [], uniqueNames: false, level: CommandLevel.releases,
             indexes: [
                 ReleaseIndex.stack: { [$0.stack] },
                 ReleaseIndex.underWay: { $0.isUnderWay ? [ReleaseIndex.underWay] : [] },
             ]),
-        TableSchema(of: ReleaseContent.self, uniqueNames: false, level: CommandLevel.releases),
-        TableSchema(of: StackSettings.self, uniqueNames: false, level: CommandLevel.releases),
-        TableSchema(of: GitSettings.self, uniqueNames: false, level: CommandLevel.releases),
-        TableSchema(of: AlertSettings.self, uniqueNames: false, level: CommandLevel.alerts),
-        TableSchema(of: AlertJournal.self, uniqueNames: false, level: CommandLevel.alerts),
+        TableSchema(of: ReleaseContent.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: StackSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: GitSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(of: AlertSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.alerts),
+        TableSchema(of: AlertJournal.self, wakes: [], uniqueNames: false, level: CommandLevel.alerts),
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {

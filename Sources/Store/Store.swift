@@ -18,6 +18,7 @@ public final class Store: Sendable {
         var durable = LogPosition()
         var watchers: [ChangeFeed] = []
         var observers: [any StateObserver] = []
+        var loops = TableWatchers()
         var unwritten = UnwrittenChanges()
         /// From a change to the database's next write, because the last one took long.
         var flushPause: Duration = .zero
@@ -237,8 +238,13 @@ public final class Store: Sendable {
     }
 
     private func tell(_ watchers: [ChangeFeed], _ observers: [any StateObserver], of transactions: [Transaction]) {
+        // A batch has thousands of rows of a few tables, so a list is quicker than a set.
+        var changed: [String] = []
+        defer { guarded.withLock { $0.loops }.wake(for: changed) }
         for transaction in transactions {
             let (revision, changes) = (transaction.revision, transaction.changes)
+            for change in changes where !changed.contains(change.table) { changed.append(change.table) }
+            for write in transaction.rowWrites where !changed.contains(write.part) { changed.append(write.part) }
             // Who watches objects need not wake up for every key that is written.
             if transaction.rowWrites.isEmpty || !changes.isEmpty {
                 for watcher in watchers { watcher.publish(.changes(revision: revision, changes)) }
@@ -276,6 +282,7 @@ public final class Store: Sendable {
         }
         for watcher in watchers { watcher.publish(.lagged) }
         for observer in observers { observer.replaced() }
+        guarded.withLock { $0.loops }.wake(for: nil)
         writer.async { former.snapshot = nil }
         scheduleFlush(after: FlushLimits.installDelay)
     }

@@ -67,7 +67,7 @@ extension TemplateFunction {
                 throw TemplateProblem("'%\(verb)' has no value")
             }
             if let length = precision.flatMap({ UInt16($0) }), verb != "d" { text = String(text.prefix(Int(length))) }
-            if verb == "q" { text = JSONText.quoted(text) }
+            if verb == "q" { text = JSON.quoted(text) }
             let padding = String(repeating: flags.first == "0" ? "0" : " ", count: max(0, abs(width) - text.count))
             result += width < 0 ? text + padding : padding + text
         }

@@ -11,17 +11,8 @@ public struct NodeVolumeRoutes: Sendable {
 
     public init(_ work: NodeVolumeWork) { self.work = work }
 
-    /// Whether a path is one of these routes.
-    public static func serves(_ path: String) -> Bool {
-        let paths = [
-            VolumeBackupRequest.path, BackupRepository.unlockPath, ControllerCall.path, DataPlace.writtenPath,
-            DrillCheckRequest.path, ReleaseSnapshotRequest.path,
-        ]
-        return path.hasPrefix("/volumes/") || paths.contains(path)
-    }
-
-    public var router: Router {
-        var router = Router()
+    /// Adds the routes.
+    public func register(in router: inout Router) {
         router.get("/volumes/{name}/snapshots") { request in
             let lineage = try find(request).lineage
             return try .json(try await parts.pool.indexes()[lineage]?.snapshots.filter { $0.kind != .copy } ?? [])
@@ -68,7 +59,6 @@ public struct NodeVolumeRoutes: Sendable {
             try await parts.restic(try await $0.decode(BackupRepository.self)).removeStaleLocks()
             return HTTPResponse(.noContent)
         }
-        return router
     }
 
     private func find(_ request: HTTPRequest) throws -> (volume: Volume, lineage: String) {

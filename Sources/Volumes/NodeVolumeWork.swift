@@ -11,34 +11,47 @@ public actor NodeVolumeWork {
     /// The node's ways to the rest of its cluster.
     public struct Links: Sendable {
         let dial: Dial
+        let dialGateway: GatewayPort.Dial
         let fetchImage: @Sendable (String) async throws -> Void
 
-        public init(dial: @escaping Dial, fetchImage: @escaping @Sendable (String) async throws -> Void) {
-            (self.dial, self.fetchImage) = (dial, fetchImage)
+        /// - Parameter dialGateway: opens a connection to the leader with the purpose `backups`.
+        public init(
+            dial: @escaping Dial, dialGateway: @escaping @Sendable () async throws -> any ByteStream,
+            fetchImage: @escaping @Sendable (String) async throws -> Void
+        ) {
+            self.dial = dial
+            self.dialGateway = dialGateway
+            self.fetchImage = fetchImage
         }
     }
 
     private enum Limits {
+        /// Between two rounds of the upkeep while the node has a pool or work.
         static let upkeep: Duration = .seconds(1)
+        /// The same at other times, when it only looks for programs that were installed.
+        static let idleUpkeep: Duration = .seconds(5)
         /// The pauses between the attempts of a job.
-        static let firstRetry: Duration = .milliseconds(50)
-        static let longestRetry: Duration = .seconds(5)
+        static let retry = Backoff(from: .milliseconds(50), to: .seconds(5))
         /// The pauses of a step add up to this before it gives up. A restart of the other node's daemon fits into it.
         static let patience: Duration = .seconds(45)
     }
 
     /// The programs for volumes that this host has.
     public static var installedPrograms: [HostAbility] {
-        let tools: [(HostAbility, Tool)] = [(.btrfs, .btrfs), (.rsync, .rsync), (.restic, .restic)]
+        let tools: [(HostAbility, Program)] = [(.btrfs, .btrfs), (.rsync, .rsync), (.restic, .restic)]
         return tools.filter { $0.1.path != nil }.map(\.0)
     }
 
+    /// Serves workers while this node is a manager.
+    package nonisolated let gateway: BackupGateway
     nonisolated let parts: VolumeParts
     nonisolated let csi: CSIDriver
     private var time: any TimeSource { parts.loop.time }
     private var links: Links?
     private var orders: VolumeOrders?
-    private var running: [String: (job: VolumeJob, task: Task<Void, Never>)] = [:]
+    /// The jobs of the present orders, including those that are done.
+    private var jobs: [String: VolumeJob] = [:]
+    private let running = KeyedJobs<String>()
     private var steps: [String: VolumeOperation.Step] = [:]
     private var memories: [String: OperationStep.Memory] = [:]
     private let history = HiddenChanges.History()
@@ -48,11 +61,13 @@ public actor NodeVolumeWork {
     private let backupTurn = Gate(width: 1)
     private var programs = installedPrograms
     private var installationListener: Signal?
+    private var activityListener: Signal?
     private var upkeepProblem: String?
     private let log = Logger("volumes")
 
     public init(_ drivers: VolumeDrivers, engine: NodeEngine) {
         csi = drivers.csi
+        gateway = BackupGateway(host: drivers.host, loop: drivers.loop)
         parts = VolumeParts(
             volumes: engine.containers.containerVolumes, pool: drivers.martlet.pool, leases: drivers.martlet.leases,
             rsync: Rsync(runDirectory: drivers.host.runDirectory, loop: drivers.loop),
@@ -62,17 +77,24 @@ public actor NodeVolumeWork {
     // MARK: The cluster
 
     /// Called when the node takes up its part in a cluster.
-    public func connect(_ links: Links) { self.links = links }
+    public func connect(_ links: Links) {
+        self.links = links
+        parts.gatewayPort.connect(links.dialGateway)
+    }
 
     /// Called when it leaves. No other node takes its volumes over from then on.
     public func leave() async {
         await take(VolumeOrders(nodeID: ""))
         (links, orders) = (nil, nil)
+        parts.gatewayPort.connect(nil)
         for lineage in parts.leases.lineages { parts.leases.lift(lineage) }
     }
 
     /// Wakes the listener from now on when `installedPrograms` changes.
     public func reportInstallation(to listener: Signal) { installationListener = listener }
+
+    /// Wakes the listener from now on, at least once a second while `activity` or `needsLeases` may change.
+    public func reportActivity(to listener: Signal) { activityListener = listener }
 
     /// Takes the leader's orders. The work goes on beside the caller.
     public func take(_ orders: VolumeOrders) async {
@@ -83,6 +105,7 @@ public actor NodeVolumeWork {
         received.withLock { $0 = $0.filter { ids.contains($0.key) } }
         history.keep(operations: ids)
         startJobs()
+        parts.pool.uses.wake()
         // Before the tasks that come with these orders start.
         await csi.take(orders.csi)
         for (name, holder) in parts.volumes.holds where !isHoldWanted(by: holder) {
@@ -93,7 +116,7 @@ public actor NodeVolumeWork {
     }
 
     private func isHoldWanted(by holder: String) -> Bool {
-        if case .yield = running[holder]?.job { return true }
+        if case .yield = jobs[holder] { return true }
         return orders?.wantsHold(by: holder) ?? false
     }
 
@@ -134,6 +157,7 @@ public actor NodeVolumeWork {
         // Each pass of restic counts from 0.
         let saver = VolumeSaver(request: request, parts: parts) { bytes in
             self.backedUp.withLock { $0 = max($0 ?? 0, bytes) }
+            self.parts.pool.uses.wake()
         }
         try await saver.runCommands()
         await backupTurn.enter()
@@ -200,23 +224,17 @@ public actor NodeVolumeWork {
 
     private func startJobs() {
         let wanted = orders.map { VolumeJob.all(for: $0, having: parts.volumes.store.all) } ?? [:]
-        let ending = running.filter { wanted[$0.key] != $0.value.job }
-        for (key, entry) in ending {
-            entry.task.cancel()
-            (running[key], problems[key]) = (nil, nil)
+        let ending = running.cancel { wanted[$0] != jobs[$0] }
+        problems = problems.filter { wanted[$0.key] == jobs[$0.key] }
+        for (key, job) in wanted where jobs[key] != job {
+            running.start(key, after: ending) { await self.perform(job, as: key) }
         }
-        for (key, job) in wanted where running[key] == nil {
-            // Ends with its work, or when other orders come.
-            let task = Task {
-                for entry in ending.values { await entry.task.value }
-                await perform(job, as: key)
-            }
-            running[key] = (job, task)
-        }
+        jobs = wanted
     }
 
     private func perform(_ job: VolumeJob, as key: String) async {
-        var (pause, waited) = (Limits.firstRetry, Duration.zero)
+        var retry = Limits.retry
+        var waited = Duration.zero
         while !Task.isCancelled {
             let begin = time.monotonic
             do {
@@ -224,7 +242,7 @@ public actor NodeVolumeWork {
                 guard !Task.isCancelled else { return }
                 problems[key] = nil
                 guard case .follow(let volume, _) = job else { return finish(job, error: nil) }
-                pause = Limits.firstRetry
+                retry.reset()
                 try await time.pause(for: VolumeSettings(stored: volume.options).interval - (time.monotonic - begin))
             } catch {
                 guard !Task.isCancelled else { return }
@@ -233,11 +251,11 @@ public actor NodeVolumeWork {
                 {
                     return finish(job, error: "\(error)")
                 }
-                if pause == Limits.longestRetry, problems.updateValue("\(error)", forKey: key) != "\(error)" {
+                if retry.isAtLongest, problems.updateValue("\(error)", forKey: key) != "\(error)" {
                     log.warning("work on a volume fails, trying again", ["of": key, "error": "\(error)"])
                 }
-                try? await time.pause(for: pause)
-                (waited, pause) = (waited + pause, min(pause * 2, Limits.longestRetry))
+                waited += retry.present
+                try? await time.pause(for: retry.next())
             }
         }
     }
@@ -285,14 +303,16 @@ public actor NodeVolumeWork {
 
     /// Runs until it is cancelled. It needs no cluster.
     public func run() async {
-        defer { for entry in running.values { entry.task.cancel() } }
+        defer { running.cancelAll() }
+        let poolIsFull = Signal()
         async let _: Void = parts.leases.watch()
-        async let _: Void = FullPool(parts: parts).watch()
+        async let _: Void = FullPool(parts: parts).watch(wokenBy: poolIsFull)
         async let _: Void = csi.run(parts.containers, parts.volumes)
         await backupTurn.enter()
         await parts.pause.resume()
         backupTurn.leave()
-        while (try? await time.pause(for: Limits.upkeep)) != nil {
+        let loop = ControlLoop(to: "keep up volumes", on: time, wokenBy: parts.pool.uses, rest: .fixed(Limits.upkeep))
+        await loop.run {
             if case let installed = Self.installedPrograms, installed != programs {
                 programs = installed
                 installationListener?.wake()
@@ -302,6 +322,10 @@ public actor NodeVolumeWork {
             let problem = await VolumeUpkeep(parts: parts, orders: orders).run()
             if let problem, problem != upkeepProblem { log.warning("the upkeep of volumes fails", ["error": problem]) }
             upkeepProblem = problem
+            let isInUse = parts.pool.exists || !jobs.isEmpty || backedUp.withLock { $0 != nil } || problem != nil
+            if await parts.pool.isFull { poolIsFull.wake() }
+            if isInUse { activityListener?.wake() }
+            return isInUse ? .zero : Limits.idleUpkeep
         }
     }
 }

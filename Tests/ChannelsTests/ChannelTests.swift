@@ -40,7 +40,7 @@ import Testing
         ) { channel in
             do {
                 switch channel.purpose {
-                case .api, .containers, .images, .discovery, .volumes, .dashboard:
+                case .api, .containers, .images, .discovery, .volumes, .dashboard, .backups:
                     while true {
                         let bytes = try await channel.stream.read(upTo: 100)
                         if bytes.isEmpty { return }
@@ -109,8 +109,9 @@ import Testing
         let allowed: [PeerIdentity.Role: Set<ChannelPurpose>] = [
             .manager: [
                 .raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard,
+                .backups,
             ],
-            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard],
+            .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard, .backups],
             .stranger: [.join],
         ]
         let roles: [(PeerIdentity.Role, any ChannelAuthentication)] = [

@@ -10,7 +10,7 @@ import Testing
         #expect(Greeting.client(.dispatch) == [UInt8]("MARTLET\0".utf8) + [0, 2, 0, 0, 2])
         #expect(Greeting.server(refusing: nil) == [UInt8]("MARTLET\0".utf8) + [0, 2, 0, 0, 0, 0])
         #expect(Greeting.server(refusing: "no") == [UInt8]("MARTLET\0".utf8) + [0, 2, 0, 0, 1, 2] + [UInt8]("no".utf8))
-        #expect(ChannelPurpose.allCases.map(\.rawValue) == [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])
+        #expect(ChannelPurpose.allCases.map(\.rawValue) == [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])
     }
 
     @Test func malformedGreetingIsRefusedWithReason() {
@@ -19,7 +19,7 @@ import Testing
         #expect(throws: ChannelError.version(major: 3)) {
             try Greeting.readClient(Array(good[..<8]) + [0, 3, 0, 0, 1])
         }
-        for bytes in [Array(good[..<12]), good + [0], Array(good[..<12]) + [12], Array(good[..<9]), []] {
+        for bytes in [Array(good[..<12]), good + [0], Array(good[..<12]) + [13], Array(good[..<9]), []] {
             #expect(throws: ChannelError.self) { try Greeting.readClient(bytes) }
         }
         #expect(throws: ChannelError.self) { try Greeting.readServer(good) }

@@ -12,7 +12,7 @@ import Testing
 package let canRunContainers: Bool = {
     guard getuid() == 0 else { return false }
     for program in ["runc", "conmon", "busybox", "tar"] {
-        guard (try? findProgram(program, neededFor: "tests")) != nil else { return false }
+        guard Program(program).path != nil else { return false }
     }
     suitCrun()
     return true

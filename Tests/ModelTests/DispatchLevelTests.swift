@@ -28,10 +28,10 @@ struct DispatchLevelTests {
     }
 
     @Test func announcedAbilitiesAreCompleteAndUnknownOnesAreKept() throws {
-        let written = try QuickJSON.encode(
+        let written = try JSON.encode(
             node(.current, level: 7, abilities: [.restic, HostAbility(rawValue: "zfs")]))
         #expect(String(decoding: written, as: UTF8.self).contains(#""Abilities":["restic","zfs"]"#))
-        let later = try QuickJSON.decode(Node.self, from: written)
+        let later = try JSON.decode(Node.self, from: written)
         #expect(later.reaches(dispatchLevel: DispatchLevel.current))
         #expect(later.has(.restic) && !later.has(.rsync))
     }

@@ -79,7 +79,7 @@ import Testing
         ]
         for key in HostOptions.CodingKeys.allCases where key != .userNamespace {
             let given = values.compactMap {
-                try? QuickJSON.decode(HostOptions.self, from: Array("{\"\(key.rawValue)\":\($0)}".utf8))
+                try? JSON.decode(HostOptions.self, from: Array("{\"\(key.rawValue)\":\($0)}".utf8))
             }
             let member = try #require(given.flatMap { SettingTable.memberNames(of: $0, onlySet: true) }.first, "\(key)")
             #expect(

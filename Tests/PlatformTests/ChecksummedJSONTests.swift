@@ -10,7 +10,7 @@ import Testing
 
     @Test func anyChangedByteIsNoticedOrChangesNothing() throws {
         let value = Value(name: "größe", numbers: [1, 2, 3])
-        let plain = try CanonicalJSON.encode(value)
+        let plain = try JSON.encode(value)
         let text = ChecksummedJSON.adding(to: plain)
         #expect(ChecksummedJSON.isWhole(text) && ChecksummedJSON.isWhole(plain))
         #expect(try JSONDecoder().decode(Value.self, from: Data(text)) == value)

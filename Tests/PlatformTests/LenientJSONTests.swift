@@ -13,7 +13,7 @@ struct LenientJSONTests {
     }
 
     private func read(_ text: String) throws -> Document {
-        try QuickJSON.decodeLeniently(Document.self, from: Array(text.utf8))
+        try JSON.decodeLeniently(Document.self, from: Array(text.utf8))
     }
 
     @Test(arguments: [
@@ -32,9 +32,9 @@ struct LenientJSONTests {
     }
 
     @Test func theStrictDecoderStaysStrict() throws {
-        #expect(try QuickJSON.decode(Document.self, from: Array(#"{"User":"a"}"#.utf8)).user == nil)
+        #expect(try JSON.decode(Document.self, from: Array(#"{"User":"a"}"#.utf8)).user == nil)
         #expect(throws: DecodingError.self) {
-            try QuickJSON.decode(Document.self, from: Array(#"{"lists":[null]}"#.utf8))
+            try JSON.decode(Document.self, from: Array(#"{"lists":[null]}"#.utf8))
         }
     }
 
@@ -53,7 +53,7 @@ struct LenientJSONTests {
         for _ in 0..<3_000 {
             var bytes = whole
             bytes[Int.random(in: bytes.indices, using: &random)] = whole.randomElement(using: &random) ?? 0
-            do { _ = try QuickJSON.decodeLeniently(Document.self, from: bytes) } catch {
+            do { _ = try JSON.decodeLeniently(Document.self, from: bytes) } catch {
                 #expect((error as? DecodingError)?.reason.isEmpty == false)
             }
         }

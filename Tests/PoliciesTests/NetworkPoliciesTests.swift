@@ -84,8 +84,8 @@ import Testing
         ]
         .map { NetworkState(policies: $0) }
         for (old, new) in zip(steps, steps.dropFirst()) {
-            let bytes = try CanonicalJSON.encode(try #require(new.changes(since: old)))
-            #expect(old.applying(try CanonicalJSON.decode(NetworkStateChanges.self, from: bytes)) == new)
+            let bytes = try JSON.encode(try #require(new.changes(since: old)))
+            #expect(old.applying(try JSON.decode(NetworkStateChanges.self, from: bytes)) == new)
             #expect(old.policies == nil || bytes.count < 400)
         }
     }

@@ -22,6 +22,8 @@ import Testing
         Ban(code: "DispatchQueue.global", instead: "EventLoop or runOnThread(named:)"),
         Ban(code: "Thread.sleep", instead: "EventLoop.schedule or Task.sleep"),
         Ban(code: "URLSession", instead: "HTTPClient, or libcurl for other people's servers"),
+        Ban(code: "JSONEncoder(", instead: "JSON.encode"),
+        Ban(code: "JSONDecoder(", instead: "JSON.decode"),
         Ban(code: "Process()", instead: "ChildProcess: Foundation's hangs on grandchildren"),
         // String literals are blanked here: two spaces stand for one as the argument.
         Ban(

@@ -15,7 +15,7 @@ import Testing
         try spec.validate(as: "shop")
         let (before, after) = (
             try HTTPJSON.decode(JSONValue.self, from: stored),
-            try HTTPJSON.decode(JSONValue.self, from: try HTTPJSON.encode(spec))
+            try HTTPJSON.decode(JSONValue.self, from: try JSON.encode(spec))
         )
         #expect(leaves(of: before).subtracting(leaves(of: after)).isEmpty)
     }

@@ -36,7 +36,7 @@ import Testing
         #expect(history.changes(in: source, of: "move", since: nil, at: first) == nil)
         _ = try await shell(script, in: source)
         let sent = TransferRequest(name: "data", since: first)
-        let since = try QuickJSON.decode(TransferRequest.self, from: QuickJSON.encode(sent)).since
+        let since = try JSON.decode(TransferRequest.self, from: JSON.encode(sent)).since
         let changes = try #require(history.changes(in: source, of: "move", since: since, at: first + .seconds(1)))
         try changes.mark(in: copy)
         return try await shell("find . -type f -newermt 2000-01-01 | LC_ALL=C tr '\\351' e | sort", in: copy).words.map

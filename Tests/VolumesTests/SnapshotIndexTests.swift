@@ -57,8 +57,8 @@ import Testing
             {"bases":{"n":["0a"]},"current":{"askedAt":"2027-01-15T08:00:00Z","snapshotID":"0a"},"programs":{"db":"ff"},"snapshots":[\
             {"CreatedAt":"2027-01-15T08:00:00Z","ID":"0a","Kind":"manual","Name":"first"}],"version":1,"volume":{"Lineage":"01","Name":"data"}}
             """
-        let index = try QuickJSON.decode(SnapshotIndex.self, from: Array(text.utf8))
-        #expect(try index.snapshot(called: "first").id == "0a" && QuickJSON.encode(index) == Array(text.utf8))
+        let index = try JSON.decode(SnapshotIndex.self, from: Array(text.utf8))
+        #expect(try index.snapshot(called: "first").id == "0a" && JSON.encode(index) == Array(text.utf8))
     }
 
     @Test func onlySnapshotsOfCopiesAreOverdueAndOnlyAfterTwoIntervals() {

@@ -75,7 +75,7 @@ import Testing
         try await sender.shutdownWrite()
         let (rsync, path) = (Rsync(runDirectory: folder.path, loop: loop), folder.path)
         let link = ProgramLink(to: receiver, loop: loop)
-        await #expect(throws: EngineError.self) {
+        await #expect(throws: Program.Failure.self) {
             try await rsync.receive(into: path, inPlace: true, hasHoles: true, isFinal: true, over: link)
         }
     }
@@ -109,7 +109,7 @@ import Testing
         let offer = TransferReply.Offer(
             labels: ["a": "b"], snapshots: [.init(id: "0a", kind: .copy, createdAt: .zero)], sent: "0a")
         let corpus = try [TransferReply.offer(offer), .refusal("no", isFinal: true)].map { reply in
-            let bytes = try QuickJSON.encode(reply)
+            let bytes = try JSON.encode(reply)
             return [0, 0, 0, UInt8(bytes.count)] + bytes
         }
         var mutator = Mutator(corpus, spice: [[255, 255], Array("\"".utf8), Array("null".utf8)], seed: 31)

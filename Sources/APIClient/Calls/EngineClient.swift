@@ -54,7 +54,7 @@ package struct EngineClient: Sendable {
         _ path: [String], query: [(String, String?)], json: (any Encodable & Sendable)?,
         by upgrader: (HTTPRequest) async throws -> HTTPUpgrade
     ) async throws -> any ByteStream {
-        let body = try json.map { HTTPBody(try HTTPJSON.encode($0)) } ?? .empty
+        let body = try json.map { HTTPBody(try JSON.encode($0)) } ?? .empty
         let request = request(
             .post, path, query, ["Content-Type": "application/json"], body, defaultAPI)
         let upgrade: HTTPUpgrade
@@ -95,7 +95,7 @@ package struct EngineClient: Sendable {
         var body = HTTPBody.empty
         if let json {
             headers["Content-Type"] = "application/json"
-            body = HTTPBody(try HTTPJSON.encode(json))
+            body = HTTPBody(try JSON.encode(json))
         }
         let response = try await open(method, path, query: query, headers: headers, body: body)
         do {
@@ -123,8 +123,8 @@ package struct EngineClient: Sendable {
     /// A `filters` parameter: `{"service":{"web":true}}`. Filters without values are left out.
     package static func filters(_ filters: KeyValuePairs<String, [String]>) -> (String, String?) {
         let object = filters.filter { !$0.value.isEmpty }.map { name, values in
-            let members = values.map { JSONText.quoted($0) + ":true" }.joined(separator: ",")
-            return "\(JSONText.quoted(name)):{\(members)}"
+            let members = values.map { JSON.quoted($0) + ":true" }.joined(separator: ",")
+            return "\(JSON.quoted(name)):{\(members)}"
         }
         return ("filters", "{\(object.joined(separator: ","))}")
     }

@@ -31,8 +31,7 @@ package struct ConvergenceWatch: Sendable {
     /// How long a wait takes at most, unless its user says otherwise.
     package static let defaultTimeout: Duration = .seconds(300)
     /// Between two readings: quick at first, since a small service runs within a tenth of a second.
-    private static let firstInterval: Duration = .milliseconds(20)
-    private static let longestInterval: Duration = .milliseconds(250)
+    private static let intervals = Backoff(from: .milliseconds(20), to: .milliseconds(250))
     /// The same where a reading takes long. A single one may have waited for an election.
     private static let longestRest: Duration = .seconds(5)
     /// How long the tasks are watched once all run: many a command fails after some seconds. As Docker's client does it
@@ -67,7 +66,7 @@ package struct ConvergenceWatch: Sendable {
         -> [Failure]
     {
         let start = clock.monotonic
-        var (waiting, failures, interval) = (ids.map { Subject(id: $0) }, [Failure](), Self.firstInterval)
+        var (waiting, failures, intervals) = (ids.map { Subject(id: $0) }, [Failure](), Self.intervals)
         while !waiting.isEmpty {
             let asked = clock.monotonic
             let readings: [String: ServiceReading]
@@ -75,7 +74,7 @@ package struct ConvergenceWatch: Sendable {
                 readings = try await ServiceReading.load(waiting.map(\.id), of: stack, engine)
             } catch let error as EngineError where error.isWithoutLeader && !isOver(since: start) {
                 // The change is made, and the next leader goes on with it.
-                try await clock.pause(for: Self.longestInterval)
+                try await clock.pause(for: Self.intervals.pauses.upperBound)
                 continue
             }
             let readingTime = clock.monotonic - asked
@@ -107,8 +106,7 @@ package struct ConvergenceWatch: Sendable {
                 }
             }
             waiting = rest
-            if !waiting.isEmpty { try await clock.pause(for: Self.pause(after: readingTime, interval)) }
-            interval = min(interval * 2, Self.longestInterval)
+            if !waiting.isEmpty { try await clock.pause(for: Self.pause(after: readingTime, intervals.next())) }
         }
         return failures
     }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// Any JSON, for what is shown as it came.
@@ -45,21 +44,12 @@ package enum JSONValue: Sendable {
         }
     }
 
-    package var compact: String { encoded([.sortedKeys, .withoutEscapingSlashes]) }
+    // Only a number that is not finite cannot be encoded, and JSON has none.
+    package var compact: String { String(decoding: (try? JSON.encode(self)) ?? Array("null".utf8), as: UTF8.self) }
 
     /// Indented, keys sorted.
-    /// What is empty is not broken into lines, as the encoder does it; no text has line breaks of its own in it.
     package var pretty: String {
-        encoded([.sortedKeys, .withoutEscapingSlashes, .prettyPrinted])
-            .replacing(#/([\[{])\n\n *([\]}])/#) { "\($0.output.1)\($0.output.2)" }
-    }
-
-    private func encoded(_ formatting: JSONEncoder.OutputFormatting) -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = formatting
-        // Only a number that is not finite fails, and JSON brought none in.
-        guard let data = try? encoder.encode(self) else { return "null" }
-        return String(decoding: data, as: UTF8.self)
+        String(decoding: (try? JSON.encodeIndented(self)) ?? Array("null".utf8), as: UTF8.self)
     }
 }
 
@@ -95,7 +85,7 @@ extension JSONValue: Hashable {
 extension JSONValue {
     /// The JSON that a value is written as.
     package init(encoding value: some Encodable) throws {
-        self = try JSONDecoder().decode(JSONValue.self, from: JSONEncoder().encode(value))
+        self = try JSON.decode(JSONValue.self, from: JSON.encode(value))
     }
 }
 

@@ -323,11 +323,11 @@ public actor DispatcherSession {
     /// the next.
     private func listen() async throws {
         while true {
-            try await time.pause(for: heartbeatPeriod / 4)
-            let silence = time.monotonic - lastHeard
-            guard isHandling || silence < heartbeatPeriod * DispatchLimits.managerSilence + heartbeatPeriod / 4 else {
-                throw End.silent
-            }
+            let (silence, step) = (time.monotonic - lastHeard, heartbeatPeriod / 4)
+            let limit = heartbeatPeriod * DispatchLimits.managerSilence + step
+            guard isHandling || silence < limit else { throw End.silent }
+            // The manager may shorten the period with its next answer.
+            try await time.pause(for: silence < limit ? min(limit - silence, heartbeatPeriod) : step)
         }
     }
 

@@ -67,13 +67,12 @@ final class TaskStore {
     }
 
     func all() throws -> [(task: ClusterTask, status: TaskStatus)] {
-        let decoder = JSONDecoder()
         return try database.prepare("SELECT task, status, id FROM tasks ORDER BY id")
             .rows { row -> (task: ClusterTask, status: TaskStatus)? in
                 do {
                     return (
-                        try decoder.decode(ClusterTask.self, from: Data(row.blob(0))),
-                        try decoder.decode(TaskStatus.self, from: Data(row.blob(1)))
+                        try JSON.decode(ClusterTask.self, from: row.blob(0)),
+                        try JSON.decode(TaskStatus.self, from: row.blob(1))
                     )
                 } catch {
                     log.error(
@@ -86,11 +85,11 @@ final class TaskStore {
     }
 
     func save(_ machine: TaskStateMachine) throws {
-        let (encoder, task) = (JSONEncoder(), machine.task)
-        let status = Array(try encoder.encode(machine.status))
+        let task = machine.task
+        let status = try JSON.encode(machine.status)
         if tasks[task.id] == task { return try putStatus.run([.blob(status), .text(task.id)]) }
         tasks[task.id] = nil
-        try put.run([.text(task.id), .blob(Array(try encoder.encode(task))), .blob(status)])
+        try put.run([.text(task.id), .blob(try JSON.encode(task)), .blob(status)])
         tasks[task.id] = task
     }
 
@@ -101,10 +100,9 @@ final class TaskStore {
 
     /// The state that was saved last, put together from the last whole one and the changes since.
     func networkState() throws -> NetworkState? {
-        let decoder = JSONDecoder()
         let bytes = try database.prepare("SELECT state FROM networks").firstRow { $0.blob(0) }
         let whole: NetworkState?
-        do { whole = try bytes.map { try decoder.decode(NetworkState.self, from: Data($0)) } } catch {
+        do { whole = try bytes.map { try JSON.decode(NetworkState.self, from: $0) } } catch {
             log.error("the record of the networks is damaged", ["file": database.path, "error": "\(error)"])
             return nil
         }
@@ -118,7 +116,7 @@ final class TaskStore {
         for bytes in journal {
             // An earlier version writes whole states only, and leaves changes of older ones behind. What is missing comes from the
             // managers.
-            guard let changes = try? decoder.decode(NetworkStateChanges.self, from: Data(bytes)),
+            guard let changes = try? JSON.decode(NetworkStateChanges.self, from: bytes),
                 let next = state.applying(changes)
             else { break }
             state = next
@@ -128,19 +126,18 @@ final class TaskStore {
 
     /// Saves the state as a whole, or only the changes that led to it from the one that was saved before.
     func save(_ state: NetworkState, after changes: NetworkStateChanges? = nil) throws {
-        let encoder = JSONEncoder()
         let room = journalRoom
         // Whatever fails, the next state is written as a whole.
         journalRoom = nil
         if let changes, let room {
-            let bytes = Array(try encoder.encode(changes))
+            let bytes = try JSON.encode(changes)
             if bytes.count <= room {
                 try database.prepare("INSERT INTO network_changes (changes) VALUES (?)").run([.blob(bytes)])
                 journalRoom = room - bytes.count
                 return
             }
         }
-        let bytes = Array(try encoder.encode(state))
+        let bytes = try JSON.encode(state)
         try database.transaction {
             try database.prepare("INSERT OR REPLACE INTO networks (id, state) VALUES (0, ?)").run([.blob(bytes)])
             // Beside the tables of e1f7ec4, which reads this schema.

@@ -5,8 +5,7 @@ import Platform
 /// A task with routes and without a health check counts as healthy once the ports of its routes accept connections.
 extension Worker {
     private enum PortLimits {
-        static let firstPoll: Duration = .milliseconds(10)
-        static let longestPoll: Duration = .milliseconds(250)
+        static let polls = Backoff(from: .milliseconds(10), to: .milliseconds(250))
         /// After this time, the task's status names the port. Earlier it would flash up during every start.
         static let patience: Duration = .seconds(2)
     }
@@ -15,7 +14,7 @@ extension Worker {
     func awaitPorts(of taskID: String) async {
         let time = loop.time
         let start = time.monotonic
-        var pause = PortLimits.firstPoll
+        var polls = PortLimits.polls
         while let machine = machines[taskID], machine.status.state < .running {
             guard let closed = await closedPorts(of: machine).first else {
                 return handle(.health(.healthy), of: taskID)
@@ -24,8 +23,7 @@ extension Worker {
                 let reason = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
                 handle(.health(.starting, failedCheck: reason), of: taskID)
             }
-            guard (try? await time.pause(for: pause)) != nil else { return }
-            pause = min(pause * 2, PortLimits.longestPoll)
+            guard (try? await time.pause(for: polls.next())) != nil else { return }
         }
     }
 

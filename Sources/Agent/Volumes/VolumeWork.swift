@@ -1,4 +1,5 @@
 public import Model
+public import Platform
 public import Volumes
 
 /// The part of a node that carries out the leader's orders for its volumes, as the agent's session uses it.
@@ -13,6 +14,8 @@ public protocol VolumeWork: Sendable {
     func take(leases lineages: [String], from start: Duration) async
     /// The progress of transfers, and the ages of the standby copies.
     func activity() async -> VolumeActivity
+    /// Wakes the listener from now on, at least once a second while `activity` or `needsLeases` may change.
+    func reportActivity(to listener: Signal) async
 }
 
 extension NodeVolumeWork: VolumeWork {

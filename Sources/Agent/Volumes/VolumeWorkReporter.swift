@@ -16,7 +16,10 @@ struct VolumeWorkReporter: Sendable {
 
     func run(_ connection: any DispatcherConnection) async throws {
         var (told, toldAt, nextRenewal) = (VolumeActivity(), time.monotonic, time.monotonic)
-        while true {
+        let changes = Signal()
+        await work.reportActivity(to: changes)
+        changes.wake()
+        for await _ in changes.wakes {
             if time.monotonic >= nextRenewal {
                 nextRenewal = time.monotonic + Limits.renewal
                 if work.needsLeases { try await connection.send(.leaseRequest(nanoseconds: time.nanoseconds)) }
@@ -32,7 +35,10 @@ struct VolumeWorkReporter: Sendable {
                 (told, toldAt) = (activity, time.monotonic)
                 try await connection.send(.volumeActivity(activity))
             }
+            // A node with anything to report does not depend on the upkeep, which a slow disk may hold up.
+            if activity != VolumeActivity() || work.needsLeases { changes.wake() }
             try await time.pause(for: Limits.interval)
         }
+        throw CancellationError()
     }
 }

@@ -42,14 +42,14 @@ extension BuildRequest {
             do {
                 // Clients without logins send `null`.
                 let data = Data(base64Encoded: Data(plain)) ?? Data()
-                logins = try QuickJSON.decodeLeniently([String: RegistryCredentials].self, from: Array(data))
+                logins = try JSON.decodeLeniently([String: RegistryCredentials].self, from: Array(data))
             } catch {
                 throw HTTPError(.badRequest, "the header X-Registry-Config is not JSON in base64")
             }
         }
         if let text = request.headers[Self.secretsHeader] {
             guard let data = Data(base64Encoded: text),
-                let found = try? JSONDecoder().decode([String: Data].self, from: data)
+                let found = try? JSON.decode([String: Data].self, from: Array(data))
             else { throw HTTPError(.badRequest, "invalid header \(Self.secretsHeader)") }
             secrets = found.mapValues { [UInt8]($0) }
         }

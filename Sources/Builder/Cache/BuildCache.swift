@@ -60,7 +60,7 @@ final class BuildCache: Sendable {
     /// The result of a step by its key; its layer is in the store then. Call it within `ImageStore.receiving`.
     func find(_ key: BuildKey, in content: ContentStore) -> Entry? {
         guard let bytes = try? Files.read(path(key), limit: Self.entryLimit),
-            let entry = try? JSONDecoder().decode(Entry.self, from: Data(bytes))
+            let entry = try? JSON.decode(Entry.self, from: bytes)
         else { return nil }
         if let layer = entry.layer, !bringBack(layer.blob, to: content) { return nil }
         utimensat(AT_FDCWD, path(key), nil, 0)
@@ -81,7 +81,7 @@ final class BuildCache: Sendable {
             if let layer = entry.layer, link(content.path(layer.blob), blob(layer.blob)) != 0, errno != EEXIST {
                 throw SystemError.last("link", blob(layer.blob))
             }
-            let bytes = [UInt8](try JSONEncoder().encode(entry))
+            let bytes = try JSON.encode(entry)
             for key in keys {
                 let draft = "\(path(key)).\(Identifier.randomHex(bytes: 4))"
                 try Files.write(draft, bytes, mode: 0o600)
@@ -128,7 +128,7 @@ final class BuildCache: Sendable {
         for name in (try? Files.list(directory + "/steps")) ?? [] {
             var status = stat()
             guard let bytes = try? Files.read("\(directory)/steps/\(name)", limit: Self.entryLimit),
-                let entry = try? JSONDecoder().decode(Entry.self, from: Data(bytes)),
+                let entry = try? JSON.decode(Entry.self, from: bytes),
                 stat("\(directory)/steps/\(name)", &status) == 0
             else { continue }
             var file = stat()
@@ -180,7 +180,7 @@ final class BuildCache: Sendable {
         var (used, bytes) = (Set<String>(), Int64(0))
         for name in (try? Files.list(directory + "/steps")) ?? [] {
             guard let data = try? Files.read("\(directory)/steps/\(name)", limit: Self.entryLimit),
-                let entry = try? JSONDecoder().decode(Entry.self, from: Data(data)), let layer = entry.layer
+                let entry = try? JSON.decode(Entry.self, from: data), let layer = entry.layer
             else { continue }
             used.insert(layer.blob.hex)
         }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// The text behind an instruction's name: flags, then words, a text or JSON.
@@ -108,9 +107,9 @@ struct InstructionArguments {
     /// The words of a JSON array; nil if the text is none, which is then taken as it is.
     func json() throws(Problem) -> [String]? {
         guard text.first == UInt8(ascii: "[") else { return nil }
-        let data = Data(text)
-        if let words = try? JSONDecoder().decode([String].self, from: data) { return words }
-        guard (try? JSONDecoder().decode([Anything].self, from: data)) == nil else {
+        let data = Array(text)
+        if let words = try? JSON.decode([String].self, from: data) { return words }
+        guard (try? JSON.decode([Anything].self, from: data)) == nil else {
             throw Problem("when using JSON array syntax, arrays must be comprised of strings only")
         }
         return nil

@@ -7,9 +7,6 @@ import Platform
 struct GitRepository: Sendable {
     private enum Limits {
         static let command: Duration = .seconds(1800)
-        static let outputBytes = 4 << 20
-        /// Of git's complaint, from its end.
-        static let complaintBytes = 500
     }
 
     let url: String
@@ -105,24 +102,17 @@ struct GitRepository: Sendable {
     /// - Throws: `EngineError` `runtime` with what git says.
     @discardableResult
     private func git(_ arguments: [String]) async throws -> String {
-        var command = ChildProcess.Command("git", arguments, environment: settings.environment, workingDirectory: "/")
-        // With the programs that it starts.
-        command.isSessionLeader = true
-        let output: ChildProcess.Output
-        do {
-            output = try await ChildProcess.run(
-                command, timeout: Limits.command, outputLimit: Limits.outputBytes, loop: settings.loop)
-        } catch let error as SystemError where error.errno == ENOENT {
+        var git = Program("git")
+        git.environment = settings.environment
+        git.workingDirectory = "/"
+        git.timeout = Limits.command
+        do { return try await git.output(arguments, loop: settings.loop).stdoutText } catch let failure
+            as Program.Failure
+        {
             throw EngineError(
-                .unsupported,
-                "ADD of a git repository needs the program git on this node. Run 'apt-get install git' there")
+                failure.kind == .missing ? .unsupported : .runtime,
+                "\(publicURL) cannot be fetched: \(failure.complaint)")
         }
-        guard output.status == .exited(0) else {
-            let complaint = String(
-                PrivateURL.hidingCredentials(in: output.stderrText).trimmed.suffix(Limits.complaintBytes))
-            throw EngineError(.runtime, "\(publicURL) cannot be fetched: \(complaint)")
-        }
-        return output.stdoutText
     }
 }
 

@@ -1,6 +1,5 @@
 import DockerAPI
 import Engine
-import FoundationEssentials
 import Images
 import Platform
 
@@ -101,8 +100,6 @@ struct ImageBuild: Sendable {
             history[first + place].emptyLayer = steps[step].hasLayer ? nil : true
         }
         image.history = history
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys]
         func dated(_ created: String?) -> ImageConfiguration {
             var result = image
             result.created = created
@@ -112,9 +109,10 @@ struct ImageBuild: Sendable {
             return result
         }
         for earlier in plan.cacheImages.map(\.configuration) {
-            if try encoder.encode(dated(earlier.created)) == encoder.encode(earlier) { return earlier }
+            if try JSON.encode(dated(earlier.created)) == JSON.encode(earlier) { return earlier }
         }
-        let text = String(decoding: try encoder.encode(image), as: UTF8.self)
+        // The keys of existing caches were made with escaped slashes.
+        let text = String(decoding: try JSON.encode(image).flatMap { $0 == 0x2f ? [0x5c, $0] : [$0] }, as: UTF8.self)
         let (key, cache, content, usesCache) = (
             BuildKey(["image", text]), builder.cache, node.images.content, request.usesCache
         )

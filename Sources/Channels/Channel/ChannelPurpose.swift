@@ -30,11 +30,14 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     /// A visitor of the dashboard, whom a node's proxy passes on; HTTP on the raw stream. Only for the route of the dashboard, which
     /// needs command level 13.
     case dashboard = 11
+    /// restic's REST protocol from a worker that may only add backups; HTTP on the raw stream. Only after the leader has sent a
+    /// repository with `isThroughLeader`.
+    case backups = 12
 
     /// False: the stream is used as it is.
     public var isFramed: Bool {
         switch self {
-        case .api, .containers, .images, .discovery, .volumes, .dashboard: false
+        case .api, .containers, .images, .discovery, .volumes, .dashboard, .backups: false
         case .raft, .dispatch, .join, .renew, .notice: true
         }
     }
@@ -43,7 +46,7 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     public func admits(_ role: PeerIdentity.Role) -> Bool {
         switch self {
         case .raft, .api: role == .manager
-        case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard:
+        case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard, .backups:
             role == .manager || role == .worker
         case .join: role == .stranger
         }
@@ -59,7 +62,8 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
     var payloadLimit: Int {
         switch self {
         case .join, .renew, .notice: 256 << 10
-        case .raft, .dispatch, .api, .containers, .images, .discovery, .volumes, .dashboard: Frame.payloadLimit
+        case .raft, .dispatch, .api, .containers, .images, .discovery, .volumes, .dashboard, .backups:
+            Frame.payloadLimit
         }
     }
 }

@@ -42,7 +42,7 @@ enum YAMLWriter {
     private static func scalar(_ scalar: YAMLScalar, _ escapesDollars: Bool) -> String {
         guard case .string = scalar.value else { return scalar.value == .null ? "null" : scalar.text }
         if isPlain(scalar.text) { return scalar.text }
-        let quoted = JSONText.quoted(scalar.text)
+        let quoted = JSON.quoted(scalar.text)
         return escapesDollars
             ? quoted.split(byte: "$", omittingEmptySubsequences: false).joined(separator: "$$") : quoted
     }

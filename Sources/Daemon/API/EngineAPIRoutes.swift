@@ -79,42 +79,6 @@ enum EngineAPIRoutes {
         APIRoutes { ContainerRoutes(node: engine).register(in: &$0) }.container.all
     }
 
-    /// Answers the leader's requests about containers of this node, and for builds, its images, its volumes, its logs, its usage and its diagnosis.
-    static func containerHandler(
-        for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?, _ doctor: NodeDoctor,
-        _ configuration: DaemonConfiguration, time: any TimeSource
-    )
-        -> HTTPHandler
-    {
-        let engine = agent.engine
-        let (sharesImages, log) = (configuration.sharesImages, configuration.proxyPlaces.accessLog)
-        let builds = APIRoutes { BuildRoutes(builder: builder).register(in: &$0) }.node.all.filter {
-            $0.pattern == "/build"
-        }
-        let table = Self.table(of: containerRoutes(of: engine) + builds)
-        let images = DistributionRoutes(images: engine.images)
-        let volumes = volumes.map { NodeVolumeRoutes($0).router }
-        return { request in
-            if let volumes, NodeVolumeRoutes.serves(request.path) { return try await volumes.respond(to: request) }
-            if sharesImages, DistributionRoutes.serves(request.path) { return try await images.respond(to: request) }
-            if request.path.hasPrefix(bytes: NodeDoctor.prefix) { return try await doctor.respond(to: request) }
-            if request.path == UnlistedConnection.nodePath { return try .json(await doctor.unlistedConnections()) }
-            if request.path == AccessLog.Query.path { return try await log.respond(to: request, time: time) }
-            if request.path == UsageHistory.Query.path {
-                return try .json(await agent.usage.series(for: request.decode(UsageHistory.Query.self)))
-            }
-            if request.path == AuditListing.nodePath {
-                let reader = configuration.auditLogPath.map { AuditLogReader(path: $0) }
-                return try .json(await runOnThread(named: "audit") { try reader?.newestEntries() ?? [] })
-            }
-            guard let match = try? table.match(request) else {
-                throw HTTPError(
-                    .forbidden, "managers may only ask about single containers, and for builds and images here")
-            }
-            return try await match.respond(to: request, with: match.value.handler)
-        }
-    }
-
     /// The whole API of a node.
     static func gate(of node: LocalNode, audit: AuditLog?) -> AccessGate {
         let (table, discovery) = (Self.table(of: routes(of: node)), node.discovery)

@@ -1,6 +1,7 @@
 import Compose
 import HTTP
 import Model
+import Platform
 import Registry
 import Stacks
 
@@ -26,7 +27,7 @@ struct ReleaseImages: Sendable {
         let warnings = try await resolve(&release)
         var request = given
         request.headers["Content-Length"] = nil
-        request.body = HTTPBody(try HTTPJSON.encode(release))
+        request.body = HTTPBody(try JSON.encode(release))
         let response = try await cluster.respond(to: request)
         guard !warnings.isEmpty, response.status.isSuccess else { return response }
         var progress = try await response.decode(ReleaseProgress.self)
@@ -66,7 +67,7 @@ struct ReleaseImages: Sendable {
         var spec = service.spec
         spec.taskTemplate.containerSpec?.image = image.name
         return try await names.resolve(
-            try HTTPJSON.encode(spec), headers: release.login(for: spec),
+            try JSON.encode(spec), headers: release.login(for: spec),
             updating: image.former == nil ? nil : service.name,
             isJustBuilt: image.isBuilt)
     }

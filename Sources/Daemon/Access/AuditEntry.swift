@@ -1,5 +1,4 @@
 import Discovery
-import FoundationEssentials
 import HTTP
 import Model
 import Platform
@@ -70,7 +69,7 @@ struct AuditEntry: Sendable {
 
     /// One line of JSON.
     var line: [UInt8] {
-        let member = { (name: String, value: String) in "\"\(name)\":\(JSONText.quoted(value))" }
+        let member = { (name: String, value: String) in "\"\(name)\":\(JSON.quoted(value))" }
         var members = [
             member("time", time.description), member("who", caller.description), member("by", caller.proof),
             member("from", from), member("method", method), member("path", Self.cut(path, Limits.pathBytes)),

@@ -66,7 +66,7 @@ struct AuditLogReader: Sendable {
             bytes = try Files.read(file.rawValue, upTo: wanted, path) + bytes
         }
         return bytes.split(separator: UInt8(ascii: "\n")).suffix(AuditListing.entryLimit).compactMap {
-            try? QuickJSON.decode(AuditListing.Entry.self, from: Array($0))
+            try? JSON.decode(AuditListing.Entry.self, from: Array($0))
         }
     }
 

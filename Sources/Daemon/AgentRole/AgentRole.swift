@@ -125,6 +125,10 @@ actor AgentRole {
         await environment.volumes?.connect(
             .init(
                 dial: { try await links.stream(.volumes, to: $0) },
+                dialGateway: { [weak role] in
+                    guard let leader = await role?.leader() else { throw ClusterForwarding.noLeader }
+                    return try await links.stream(.backups, to: leader.endpoint)
+                },
                 fetchImage: {
                     if configuration.sharesImages { try await environment.images.provide($0, login: nil) { _ in } }
                 }))

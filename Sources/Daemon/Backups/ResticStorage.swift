@@ -38,6 +38,8 @@ struct ResticStorage: BackupStorage {
         return repository.key
     }
 
+    func checkGateway(to repository: BackupRepository) async throws { try await volumes.gateway.check(repository) }
+
     func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot] {
         try await volumes.restic(repository).snapshots()
     }

@@ -69,9 +69,9 @@ final class IdentityFile: Sendable {
         // that of its own text.
         let isOwn = bytes.dropLast().contains(UInt8(ascii: "\n"))
         guard !isOwn || ChecksummedJSON.isWhole(bytes) else { throw damaged }
-        if let format = try? JSONDecoder().decode(Format.self, from: Data(bytes)).format {
+        if let format = try? JSON.decode(Format.self, from: bytes).format {
             if format == LockedIdentity.format {
-                guard let locked = try? JSONDecoder().decode(LockedIdentity.self, from: Data(bytes)) else {
+                guard let locked = try? JSON.decode(LockedIdentity.self, from: bytes) else {
                     throw damaged
                 }
                 throw Locked(identity: locked)
@@ -87,7 +87,7 @@ final class IdentityFile: Sendable {
                         + "join a cluster again")
             }
         }
-        guard let identity = try? JSONDecoder().decode(NodeIdentity.self, from: Data(bytes)) else { throw damaged }
+        guard let identity = try? JSON.decode(NodeIdentity.self, from: bytes) else { throw damaged }
         return identity
     }
 
@@ -101,7 +101,7 @@ final class IdentityFile: Sendable {
 
     /// A node of the version before: it gets its data keys now, before anything is sealed with them.
     private func loadFormer(_ bytes: [UInt8]) throws -> NodeIdentity {
-        guard let former = try? JSONDecoder().decode(FormerIdentity.self, from: Data(bytes)) else { throw damaged }
+        guard let former = try? JSON.decode(FormerIdentity.self, from: bytes) else { throw damaged }
         var identity = NodeIdentity(
             nodeID: former.nodeID, clusterID: former.clusterID, role: former.role, credentials: former.credentials,
             advertiseAddress: former.advertiseAddress, dataPathAddress: former.dataPathAddress,
@@ -129,13 +129,11 @@ final class IdentityFile: Sendable {
 
     private func write(_ state: State) throws {
         guard let identity = state.identity else { return }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
         let bytes =
             if let key = state.key {
-                try encoder.encode(LockedIdentity(identity, with: key, version: state.version))
+                try JSON.encodeIndented(LockedIdentity(identity, with: key, version: state.version))
             } else {
-                try encoder.encode(identity)
+                try JSON.encodeIndented(identity)
             }
         try Files.replace(path, with: ChecksummedJSON.adding(to: bytes), mode: 0o600)
     }

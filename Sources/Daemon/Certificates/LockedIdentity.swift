@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Model
 import Platform
 
@@ -32,7 +31,7 @@ struct LockedIdentity: Codable, Sendable {
         plain.dataKeys = []
         let salt = randomBytes(32)
         let box = try SealedBox.seal(
-            Array(JSONEncoder().encode(keys)), key: Self.key(key, salt), context: Self.context(identity.nodeID))
+            JSON.encode(keys), key: Self.key(key, salt), context: Self.context(identity.nodeID))
         self.identity = plain
         self.version = version
         self.salt = Digest.hex(salt)
@@ -50,7 +49,7 @@ struct LockedIdentity: Codable, Sendable {
         do {
             let plain = try SealedBox.open(
                 box, key: Self.key(key, salt), context: Self.context(identity.nodeID))
-            keys = try JSONDecoder().decode(Keys.self, from: Data(plain))
+            keys = try JSON.decode(Keys.self, from: plain)
         } catch is SealedBox.Failure { return nil }
         var opened = identity
         opened.credentials = keys.privateKey + identity.credentials

@@ -6,8 +6,7 @@ struct RenewalSchedule: Sendable {
     enum Limits {
         /// The wall clock is looked at again after so long: it may have been set.
         static let look: Duration = .seconds(600)
-        static let firstRetry: Duration = .seconds(1)
-        static let longestRetry: Duration = .seconds(300)
+        static let retry = Backoff(from: .seconds(1), to: .seconds(300))
     }
 
     /// When it is due: at a time that differs from node to node, between half and four fifths of the certificate's life.
@@ -27,9 +26,8 @@ struct RenewalSchedule: Sendable {
     func wait(at now: Timestamp, failures: Int) -> Duration {
         if failures == 0 { return min(max(.zero, due - now), Limits.look) }
         // Nobody listens to one that has ended, unless a clock is wrong.
-        guard now < end else { return Limits.longestRetry }
+        guard now < end else { return Limits.retry.pauses.upperBound }
         // The less time is left, the more often.
-        let pause = min(Limits.firstRetry * (1 << min(failures - 1, 20)), Limits.longestRetry)
-        return max(Limits.firstRetry, min(pause, (end - now) / 4))
+        return max(Limits.retry.present, min(Limits.retry.pause(after: failures - 1), (end - now) / 4))
     }
 }

@@ -18,7 +18,7 @@ private enum FrameType {
 /// Messages over a framed channel: JSON, and plain bytes.
 extension Channel {
     package func send(json message: some Encodable) async throws {
-        try await send(Frame(type: FrameType.json, payload: QuickJSON.encode(message)))
+        try await send(Frame(type: FrameType.json, payload: JSON.encode(message)))
     }
 
     /// See `trySend`.
@@ -33,7 +33,7 @@ extension Channel {
     }
 
     private static func decode<Message: Decodable>(_ type: Message.Type, from payload: [UInt8]) throws -> Message {
-        do { return try QuickJSON.decode(type, from: payload) } catch { throw ChannelError.malformed("\(error)") }
+        do { return try JSON.decode(type, from: payload) } catch { throw ChannelError.malformed("\(error)") }
     }
 
     /// A message that came as JSON, or as the bytes that `decode` takes. Nil when the other end has closed.
@@ -51,7 +51,7 @@ extension Channel {
     /// Sends a message whole, also where the task is cancelled meanwhile: half a message ends the channel, and with it what others say
     /// over it.
     func sendWhole(json message: some Encodable & Sendable) async throws {
-        try await sendWhole(Frame(type: FrameType.json, payload: QuickJSON.encode(message)))
+        try await sendWhole(Frame(type: FrameType.json, payload: JSON.encode(message)))
     }
 
     /// See `sendWhole(json:)`.

@@ -88,6 +88,8 @@ final class RaftLink: Sendable {
         done(bytes)
     }
 
+    var isOpen: Bool { state.withLock { $0.channel != nil } }
+
     /// Opens the channel if the link is idle and has none.
     func prepare() {
         if state.withLock({ $0.messages == 0 && $0.channel == nil }) { enqueue([]) }

@@ -8,6 +8,8 @@ import Synchronization
 final class RaftLinks: Transport, Sendable {
     /// Between two attempts to connect to a voter that nothing is sent to.
     private static let openInterval: Duration = .seconds(2)
+    /// Between two checks while all voters are connected.
+    private static let checkInterval: Duration = .seconds(10)
 
     private let links: ClusterLinks
     /// Where members are whom this one's configuration does not name yet: a new member's is empty when it first answers.
@@ -37,10 +39,11 @@ final class RaftLinks: Transport, Sendable {
     /// Keeps channels to all other voters, until the task is cancelled. Followers send each other nothing before an election, and
     /// then a new channel would wait among the handshakes of all agents.
     func keepOpen(between raft: RaftNode) async {
-        while (try? await links.loop.time.sleep(for: Self.openInterval)) != nil {
-            for voter in raft.status.configuration.voters where voter.id != raft.id {
-                prepare(voter.id, address: voter.address)
-            }
+        await ControlLoop(to: "connect to the other managers", on: links.loop.time).run {
+            let others = raft.status.configuration.voters.filter { $0.id != raft.id }
+            let closed = others.filter { link(to: $0.id, address: $0.address)?.isOpen != true }
+            for voter in closed { prepare(voter.id, address: voter.address) }
+            return closed.isEmpty && raft.knowsLeader ? Self.checkInterval : Self.openInterval
         }
     }
 

@@ -58,7 +58,7 @@ struct TokenSessions: SessionKeeper {
     {
         var request = HTTPRequest(
             .post, path, headers: ["Authorization": "Bearer \(proof)", "Content-Type": "application/json"],
-            body: HTTPBody(try HTTPJSON.encode(TokenSession.Proof(secret: proof))))
+            body: HTTPBody(try JSON.encode(TokenSession.Proof(secret: proof))))
         request.peer = HTTPPeer(address: peer.address, entrance: entrance)
         let response = try await gate.respond(to: request)
         guard response.status.isSuccess else {

@@ -13,9 +13,7 @@ final class CatalogCopy: LeaderContact {
     enum Limits {
         /// How long a manager waits for a change before it says that there is none.
         static let waitSeconds = 20
-        /// Between two attempts, from the first to the longest.
-        static let firstPause: Duration = .milliseconds(100)
-        static let longestPause: Duration = .seconds(5)
+        static let retry = Backoff(from: .milliseconds(100), to: .seconds(5))
     }
 
     /// The last message of a manager, beside the catalog.
@@ -68,17 +66,16 @@ final class CatalogCopy: LeaderContact {
 
     /// Follows the managers' catalog until the task is cancelled.
     func run() async {
-        var pause = Limits.firstPause
+        var retry = Limits.retry
         while !Task.isCancelled {
             do {
                 try await update()
-                pause = Limits.firstPause
+                retry.reset()
             } catch {
                 if Task.isCancelled { return }
                 lose(error)
                 // Thousands of nodes lose the same manager.
-                try? await loop.time.sleep(for: pause * Double.random(in: 0.5...1.5))
-                pause = min(pause * 2, Limits.longestPause)
+                try? await loop.time.sleep(for: retry.next() * Double.random(in: 0.5...1.5))
             }
         }
     }

@@ -30,7 +30,7 @@ enum CatalogNews {
         /// which ones they have, once these are others.
         var hasQueries: Bool?
 
-        var frame: [UInt8] { get throws { CatalogNews.frame(try HTTPJSON.encode(self)) } }
+        var frame: [UInt8] { get throws { CatalogNews.frame(try JSON.encode(self)) } }
     }
 
     struct Batch: Sendable {

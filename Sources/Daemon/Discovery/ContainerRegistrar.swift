@@ -7,7 +7,7 @@ import Platform
 struct ContainerRegistrar: Sendable {
     private enum Limits {
         static let answerBytes = 64 << 20
-        /// Between two looks without an event, and after a failure.
+        /// Between two rounds without an event.
         static let interval: Duration = .seconds(60)
     }
 
@@ -27,30 +27,26 @@ struct ContainerRegistrar: Sendable {
 
     /// Until the task is cancelled.
     func run() async {
-        let signal = Signal()
-        signal.wake()
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask {
-                // A reader that was too slow begins anew.
-                while !Task.isCancelled {
-                    for await event in containers.events.listen().following where event.type == "container" {
-                        if !event.action.hasPrefix("exec_") { signal.wake() }
-                    }
-                    signal.wake()
-                }
+        let rounds = ControlLoop(
+            to: "register the services of containers", on: loop.time,
+            retry: Backoff(from: .seconds(1), to: Limits.interval))
+        async let _: Void = follow(waking: rounds.signal)
+        var registered: [String: ContainerServices.Registration]?
+        await rounds.run {
+            registered = try await compare(with: registered.take())
+            return Limits.interval
+        }
+    }
+
+    private func follow(waking signal: Signal) async {
+        // A reader that was too slow starts again.
+        while !Task.isCancelled {
+            for await event in containers.events.listen().following
+            where event.type == "container" && !event.action.hasPrefix("exec_") {
+                signal.wake()
+                services.localChanges.wake()
             }
-            group.addTask {
-                while (try? await loop.sleep(for: Limits.interval)) != nil { signal.wake() }
-            }
-            var registered: [String: ContainerServices.Registration]?
-            for await _ in signal.wakes {
-                do { registered = try await compare(with: registered) } catch {
-                    if Task.isCancelled { break }
-                    registered = nil
-                    log.warning("services of containers are not registered", ["error": "\(error)"])
-                }
-            }
-            group.cancelAll()
+            signal.wake()
         }
     }
 
@@ -83,7 +79,7 @@ struct ContainerRegistrar: Sendable {
             for (id, registration) in wanted where known?[id] != registration {
                 let request = HTTPRequest(
                     .put, "/v1/agent/service/register?replace-existing-checks",
-                    body: HTTPBody(try HTTPJSON.encode(registration)))
+                    body: HTTPBody(try JSON.encode(registration)))
                 group.addTask { try await send(request, for: id) }
             }
             try await group.waitForAll()

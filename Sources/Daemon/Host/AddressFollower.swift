@@ -40,6 +40,9 @@ struct AddressFollower: Sendable {
         self.dataPath = dataPath
     }
 
+    /// Whether an address is missing, so that the place may change with time alone.
+    private(set) var isWaiting = false
+
     /// The flags as a text that tells whether they have changed.
     var flags: String { "\(advertise.map { "\($0)" } ?? "-") \(dataPath.map { "\($0)" } ?? "-")" }
 
@@ -51,6 +54,7 @@ struct AddressFollower: Sendable {
         at host: HostAddresses, from place: NodePlace, managers: [SocketAddress], at now: Duration
     ) -> NodePlace {
         defer { isFirstLook = false }
+        isWaiting = false
         guard case .ipv4(let former, let port) = place.advertise else { return place }
         var next = place
         next.flags = flags
@@ -95,6 +99,7 @@ struct AddressFollower: Sendable {
         }
         let since = missing[address] ?? now
         missing[address] = since
+        isWaiting = true
         if let interface = place.interfaces["\(address)"],
             let other = host.interfaces.first(where: { $0.name == interface })?.address
         {

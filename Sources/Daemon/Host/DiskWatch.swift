@@ -26,12 +26,13 @@ actor DiskWatch {
 
     /// Runs until it is cancelled.
     func run() async {
-        repeat {
-            let present = await Self.problem(of: directory)
-            guard present != problem else { continue }
-            problem = present
-            listener?.wake()
-        } while (try? await time.pause(for: Limits.interval)) != nil
+        await ControlLoop(to: "check the disk", on: time).run {
+            if case let present = await Self.problem(of: directory), present != problem {
+                problem = present
+                listener?.wake()
+            }
+            return Limits.interval
+        }
     }
 
     /// The warning about the directory's disk; nil if it has enough space, or its size is unknown.

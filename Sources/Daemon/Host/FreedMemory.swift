@@ -23,10 +23,9 @@ struct FreedMemory {
     /// Until the task is cancelled.
     static func run(_ time: any TimeSource) async {
         var memory = FreedMemory()
-        while !Task.isCancelled {
-            try? await time.pause(for: Limits.interval)
-            // Without a thread to do it, the next look does.
-            if memory.isDue(after: processorTime) { try? await runOnThread(named: "memory") { trim() } }
+        await ControlLoop(to: "return free memory", on: time).run {
+            if memory.isDue(after: processorTime) { try await runOnThread(named: "memory") { trim() } }
+            return Limits.interval
         }
     }
 

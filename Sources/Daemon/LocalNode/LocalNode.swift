@@ -34,7 +34,9 @@ actor LocalNode {
     private let identityFile: IdentityFile
     private let log = Logger("node")
     private nonisolated let failures = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingOldest(1))
-    private(set) var membership: Membership?
+    private(set) var membership: Membership? {
+        didSet { git.stackChanges.wake() }
+    }
     /// The node's identity while its keys are sealed and nobody has unlocked them.
     private(set) var locked: LockedIdentity?
     private var transition: String?
@@ -86,7 +88,7 @@ actor LocalNode {
         doctor = NodeDoctor(loop: loops.api)
         containers = HTTPServer(
             loop: loops.cluster,
-            handler: EngineAPIRoutes.containerHandler(
+            handler: LeaderRequestRoutes.handler(
                 for: agent, builder, volumes, doctor, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
@@ -377,6 +379,6 @@ actor LocalNode {
             configuration: configuration, agent: agent, loops: loops, identityFile: identityFile, api: api,
             dashboard: dashboard, containers: containers, images: images,
             planWithImage: configuration.sharesImages ? plan : nil, volumes: volumes, discovery: discovery,
-            onFailure: { [failures] in failures.continuation.yield($0) })
+            onFailure: { [failures] in failures.continuation.yield($0) }, stackChanges: git.stackChanges)
     }
 }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 import Raft
 
@@ -33,7 +32,7 @@ struct FormerManagers: Codable, Sendable {
         guard Files.exists(path) else { return FormerManagers() }
         let bytes = try Files.read(path, limit: limitBytes)
         guard ChecksummedJSON.isWhole(bytes),
-            let found = try? JSONDecoder().decode(FormerManagers.self, from: Data(bytes))
+            let found = try? JSON.decode(FormerManagers.self, from: bytes)
         else {
             throw ConfigurationError(
                 "\(path) is damaged. It lists the managers that --force-new-cluster has dropped. Make sure that none of them "
@@ -48,9 +47,7 @@ struct FormerManagers: Codable, Sendable {
 
     /// Durable when it returns.
     func save(in directory: String) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
         try Files.replace(
-            "\(directory)/\(Self.name)", with: ChecksummedJSON.adding(to: encoder.encode(self)), mode: 0o600)
+            "\(directory)/\(Self.name)", with: ChecksummedJSON.adding(to: JSON.encodeIndented(self)), mode: 0o600)
     }
 }

@@ -9,28 +9,22 @@ extension ManagerRole {
     private enum KeyLimits {
         /// Keys that a manager has at a time, while something is sealed with the former.
         static let dataKeys = 8
-        /// Between two looks whether a former key is needed.
-        static let look: Duration = .seconds(1)
+        /// Between two checks whether a former key is still needed.
+        static let check: Duration = .seconds(1)
     }
 
     /// Keeps the node's keys on its disk as the state says, now and later.
     nonisolated func keepKeysSealed() async {
-        let (snapshot, feed) = store.watch()
-        sealKeys(as: snapshot)
-        for await event in feed where event.mayConcern(ClusterSecrets.table) { sealKeys(as: store.snapshot) }
-    }
-
-    private nonisolated func sealKeys(as snapshot: Snapshot) {
-        guard let secrets = snapshot.all(ClusterSecrets.self).first else { return }
-        do {
+        let loop = ControlLoop(to: "change the encryption of this node's keys", on: time)
+        await loop.run(watching: [ClusterSecrets.self], in: store) {
+            guard let secrets = store.snapshot.all(ClusterSecrets.self).first else { return nil }
             let key = secrets.unlockKey.flatMap { UnlockKey($0) }
             if let added = try environment.identityFile.lock(with: key, version: secrets.version.index) {
                 keys.add(added)
+                keyChanges.wake()
                 log.info("the keys of this node are encrypted, the next start needs the unlock key")
             }
-        } catch {
-            // With the next change, or the next start, it is tried again.
-            log.error("cannot change the encryption of this node's keys", ["error": "\(error)"])
+            return nil
         }
     }
 
@@ -55,25 +49,16 @@ extension ManagerRole {
         }
         let added = try environment.identityFile.addDataKey()
         keys.add(added)
+        keyChanges.wake()
         log.info("encrypting with a new data key", ["key": added.number])
         return dataKeys
     }
 
     /// Has everything sealed with the newest key, and forgets the others; until it is cancelled.
-    nonisolated func keepDataKeysFew() async {
-        var isLate = false
-        while !Task.isCancelled {
-            do {
-                if keys.all.count > 1 {
-                    try await forgetFormerKeys()
-                    isLate = false
-                }
-            } catch {
-                // A full disk, or the end: they are kept, and the next look tries again.
-                if !isLate { log.warning("cannot delete old data keys yet", ["error": "\(error)"]) }
-                isLate = true
-            }
-            try? await time.sleep(for: KeyLimits.look)
+    nonisolated func retireOldDataKeys() async {
+        await ControlLoop(to: "delete old data keys", on: time, wokenBy: keyChanges).run {
+            if keys.all.count > 1 { try await forgetFormerKeys() }
+            return keys.all.count > 1 ? KeyLimits.check : nil
         }
     }
 

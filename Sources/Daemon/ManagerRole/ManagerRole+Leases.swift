@@ -1,4 +1,5 @@
 import Model
+import Platform
 import Raft
 import Store
 
@@ -11,11 +12,10 @@ extension ManagerRole {
 
     /// Looks at the managers' levels now, and whenever a node changes.
     nonisolated func followLevels() async {
-        let (_, feed) = store.watch()
-        allowLeases()
-        for await event in feed where event.mayConcern(Node.table) {
+        await ControlLoop(to: "follow the levels of the managers", on: time).run(watching: [Node.self], in: store) {
             proposer.reconsider()
             allowLeases()
+            return nil
         }
     }
 }

@@ -39,7 +39,7 @@ extension ManagerRole {
         _ = try await callLeader(
             HTTPRequest(
                 .post, path + "/update", query: [("version", "\(node.version.index)")],
-                body: HTTPBody(try HTTPJSON.encode(spec))))
+                body: HTTPBody(try JSON.encode(spec))))
     }
 
     private func callLeader(_ request: HTTPRequest) async throws -> [UInt8] {

@@ -1,5 +1,4 @@
 import Channels
-import FoundationEssentials
 import HTTP
 import Manager
 import Model
@@ -25,7 +24,7 @@ extension ManagerRole {
             guard let node = snapshot.get(Node.self, peer.nodeID) else { return removed }
             return node.isManager(incarnation: peer.incarnation) ? nil : demoted
         // What it was is good for learning what it is.
-        case .renew, .discovery, .images, .volumes, .dashboard:
+        case .renew, .discovery, .images, .volumes, .dashboard, .backups:
             return snapshot.get(Node.self, peer.nodeID) == nil ? removed : nil
         case .dispatch, .join, .notice, .containers: return nil
         }
@@ -70,7 +69,7 @@ extension ManagerRole {
                 "the addresses of the node must be IPv4 addresses, not \(request.advertiseAddress) and \(request.dataPathAddress)"
             )
         }
-        guard try HTTPJSON.encode(request.description).count <= Limits.descriptionBytes else {
+        guard try JSON.encode(request.description).count <= Limits.descriptionBytes else {
             throw HTTPError(.badRequest, "the description of the node is larger than \(Limits.descriptionBytes) bytes")
         }
         guard role != .manager || request.description.commandLevel ?? CommandLevel.first >= members.level().level else {
@@ -82,7 +81,7 @@ extension ManagerRole {
         let node = PeerIdentity(
             nodeID: Identifier.random(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = time.wall
-        let authority = try authorities.authority(in: snapshot, now: now)
+        let authority = try CertificatePolicy.authority(in: snapshot, now: now)
         // More than one while the root is being changed; the token names the one that issues.
         let roots = try CertificatePolicy.roots(in: snapshot)
         let certificate = try CertificatePolicy.issue(
@@ -92,7 +91,7 @@ extension ManagerRole {
                 nodeID: node.nodeID, role: role, description: request.description,
                 availability: request.availability, address: request.advertiseAddress,
                 dataPathAddress: request.dataPathAddress,
-                certificate: try NodeCertificate(certificate, trusting: try authorities.roots(in: snapshot))))
+                certificate: try NodeCertificate(certificate, trusting: try Certificate.all(pem: [UInt8](roots.utf8)))))
         let answer = JoinAnswer(
             certificate: String(decoding: certificate.pem, as: UTF8.self),
             rootCertificate: String(decoding: authority.root.pem, as: UTF8.self), roots: roots,
@@ -111,7 +110,7 @@ extension ManagerRole {
         let roots = try CertificatePolicy.roots(in: snapshot)
         let authority: CertificateAuthority
         do {
-            authority = try authorities.authority(in: snapshot, now: now)
+            authority = try CertificatePolicy.authority(in: snapshot, now: now)
         } catch {
             guard CertificatePolicy.isSpreadingTrust(snapshot) else { throw error }
             return (nil, roots)

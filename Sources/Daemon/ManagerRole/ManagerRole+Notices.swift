@@ -46,11 +46,17 @@ extension ManagerRole {
 
     /// Until the task is cancelled: nodes that the leader has lost may only know addresses where no manager is any more.
     func callLostNodes() async {
-        while !Task.isCancelled {
-            try? await time.sleep(for: NoticeLimits.interval)
+        let isLost = { (node: Node) in node.status.state != .ready && !node.status.hasLeft }
+        let loop = ControlLoop(to: "call lost nodes", on: time, rest: .fixed(.seconds(1)))
+        await loop.run(watching: [Node.self], in: store) {
+            guard store.snapshot.contains(Node.self, where: isLost) else { return nil }
+            // After an election all nodes count as lost, and most come back by themselves.
+            try await time.sleep(for: NoticeLimits.interval)
             // A restore may still be removing the nodes of the cluster that has made the backup.
-            guard isLeading, store.snapshot.has(Node.self, identity.nodeID) else { continue }
-            await call(store.snapshot.all(Node.self) { $0.status.state != .ready && !$0.status.hasLeft })
+            if isLeading, store.snapshot.has(Node.self, identity.nodeID) {
+                await call(store.snapshot.all(Node.self, where: isLost))
+            }
+            return .zero
         }
     }
 

@@ -18,6 +18,8 @@ actor ManagerRole {
     let identity: NodeIdentity
     /// Encryption keys for log, snapshots and state.
     let keys: DataKeys
+    /// Woken when a key is added.
+    let keyChanges = Signal()
     let store: Store
     let raft: RaftNode
     private let raftLinks: RaftLinks
@@ -37,7 +39,6 @@ actor ManagerRole {
     private var leadingTerm: Term?
     private(set) var channels = ServedChannels()
     private(set) var isStopped = false
-    var authorities = AuthorityCache()
     private var leaderClient: (manager: ManagerEndpoint, client: HTTPClient)?
     /// Managers that a new cluster was made without: what they say is not heeded.
     private let former: FormerManagers
@@ -148,6 +149,13 @@ actor ManagerRole {
                     }
                 }
             },
+            // Tells the upkeep of git repositories when stacks change.
+            Task { [store, time, changes = environment.stackChanges] in
+                await ControlLoop(to: "follow stacks", on: time).run(watching: [StackSettings.self], in: store) {
+                    changes.wake()
+                    return nil
+                }
+            },
             // Allows what all managers know.
             Task { [weak self] in await self?.followLevels() },
             // Tells nodes that look for managers in vain where they are.
@@ -167,7 +175,7 @@ actor ManagerRole {
             // Connects the voters before an election needs it.
             Task { [raft, raftLinks] in await raftLinks.keepOpen(between: raft) },
             // Forgets data keys that nothing needs.
-            Task { [weak self] in await self?.keepDataKeysFew() },
+            Task { [weak self] in await self?.retireOldDataKeys() },
         ]
         let access = KnownAccess(store, time: time) {
             [api = environment.api, discovery = environment.discovery, nodeDiscovery = servers.discovery] known in
@@ -253,6 +261,7 @@ actor ManagerRole {
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
         manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
+        environment.stackChanges.wake()
         await forgetFormerManagers(former)
     }
 
@@ -325,6 +334,9 @@ actor ManagerRole {
             await servers.images.serve(
                 channel.stream, peer: HTTPPeer(nodeID: channel.peer.nodeID, role: channel.peer.role.word))
         case .volumes: await environment.volumes?.serve(channel.stream, to: channel.peer.nodeID)
+        case .backups:
+            await servers.backups.serve(
+                channel.stream, peer: HTTPPeer(nodeID: channel.peer.nodeID, role: channel.peer.role.word))
         case .dashboard:
             guard store.snapshot.all(ProxyConfiguration.self).first?.settings.dashboardHost != nil else { return }
             await environment.dashboard?.serve(channel.stream)

@@ -6,6 +6,7 @@ import Manager
 import Platform
 import Registry
 import Store
+import Volumes
 
 /// HTTP handlers of a manager for other nodes, and of the leader for the cluster's state.
 struct ManagerServers: Sendable {
@@ -20,6 +21,8 @@ struct ManagerServers: Sendable {
     let images: HTTPServer
     /// Answers nodes about the catalog, and in the place of their discovery ports.
     let discovery: HTTPServer
+    /// Answers restic on workers that may only add backups.
+    let backups: HTTPServer
 
     init(_ manager: Manager, store: Store, ownID: String, _ environment: MembershipEnvironment) {
         let loop = environment.loops.cluster
@@ -34,6 +37,12 @@ struct ManagerServers: Sendable {
         images = HTTPServer(loop: loop) { request in
             if let response = try await registry.respond(toManager: request) { return response }
             return try await relay.respond(to: request)
+        }
+        backups = HTTPServer(loop: loop) { [gateway = environment.volumes?.gateway] request in
+            guard let gateway, let access = store.snapshot.backupAccess(of: request.peer.nodeID ?? "") else {
+                throw HTTPError(.forbidden, "this node has no backup to make or to restore")
+            }
+            return try await gateway.respond(to: request, in: access.repository, onlyLocks: !access.isOrdered)
         }
         var limits = HTTPLimits()
         limits.connections = Self.discoveryConnections

@@ -31,13 +31,8 @@ extension Membership {
     }
 
     /// The same while others know this node already: they are told.
-    func followAddressWhileRunning() async {
-        guard !isOver else { return }
-        do {
-            guard try followAddress() else { return }
-        } catch {
-            return log.warning("cannot note the address of this node", ["error": "\(error)"])
-        }
+    func followAddressWhileRunning() async throws {
+        guard !isOver, try followAddress() else { return }
         await agent?.announce()
         // Nodes that only know the former address would look for this manager in vain.
         await manager?.callAllNodes()

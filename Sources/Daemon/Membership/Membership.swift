@@ -3,6 +3,7 @@ import Channels
 import HTTP
 import Manager
 import Model
+import Overlay
 import Platform
 import Registry
 import Store
@@ -13,7 +14,10 @@ import Synchronization
 actor Membership {
     private(set) var identity: NodeIdentity
     private(set) var manager: ManagerRole? {
-        didSet { seat.take(manager) }
+        didSet {
+            seat.take(manager)
+            environment.stackChanges.wake()
+        }
     }
     let environment: MembershipEnvironment
     let credentials: CurrentCredentials
@@ -81,13 +85,22 @@ actor Membership {
         // Lives as long as the membership, which no scope encloses.
         renewal = Task { await certificates.run() }
         // The same.
-        roles = Task { [weak self, roleSignal] in
-            for await _ in roleSignal.wakes { await self?.assumeRole() }
+        roles = Task { [weak self, time, roleSignal] in
+            await ControlLoop(
+                to: "change the role of this node", on: time, wokenBy: roleSignal, retry: Limits.roleRetry
+            ).run {
+                try await self?.assumeRole()
+                return nil
+            }
         }
         // The same.
-        addresses = Task { [weak self, time] in
-            while (try? await time.sleep(for: Limits.addressLook)) != nil {
-                await self?.followAddressWhileRunning()
+        addresses = Task { [weak self, events = environment.loops.cluster] in
+            let loop = ControlLoop(
+                to: "note the address of this node", on: events.time, rest: .fixed(Limits.addressCheck))
+            let watch = try? AddressWatch(on: events, waking: loop.signal)
+            await loop.run {
+                try await self?.followAddressWhileRunning()
+                return await self?.follower.isWaiting == true || watch == nil ? Limits.addressCheck : nil
             }
         }
     }
@@ -116,40 +129,32 @@ actor Membership {
 
     // MARK: Changing the role
 
-    /// Becomes what the identity says, in place: the agent, its containers and networks are not touched. Tries again until it is
-    /// done; a restart does the same.
-    private func assumeRole() async {
-        var attempt = 0
+    /// Becomes what the identity says, in place: the agent, its containers and networks are not touched. A restart does the
+    /// same.
+    private func assumeRole() async throws {
         while !isOver, !Task.isCancelled {
-            do {
-                if let manager, identity.role != .manager || manager.identity.incarnation != identity.incarnation {
-                    self.manager = nil
-                    await manager.stop()
-                    log.info("this node is no longer a manager", ["node": identity.nodeID])
-                }
-                try ManagerFolder.removeFormer(of: identity, in: environment.configuration.dataDirectory)
-                if identity.role != .manager {
-                    try environment.identityFile.open()
-                    openWorkerPort()
-                    environment.discovery.follow()
-                }
-                if identity.role == .manager, manager == nil {
-                    closeWorkerPort()
-                    await environment.discovery.stopFollowing()
-                    let role = try await ManagerRole.open(identity, credentials, environment, isFounder: false)
-                    if isOver { return await role.stop() }
-                    manager = role
-                    log.info("this node is now a manager", ["node": identity.nodeID])
-                    // The identity may be another one by now.
-                    continue
-                }
-                return
-            } catch {
-                attempt += 1
-                log.error(
-                    "cannot change the role of this node yet", ["role": identity.role.rawValue, "error": "\(error)"])
-                try? await time.sleep(for: min(Limits.roleRetry * attempt, Limits.longestRoleRetry))
+            if let manager, identity.role != .manager || manager.identity.incarnation != identity.incarnation {
+                self.manager = nil
+                await manager.stop()
+                log.info("this node is no longer a manager", ["node": identity.nodeID])
             }
+            try ManagerFolder.removeFormer(of: identity, in: environment.configuration.dataDirectory)
+            if identity.role != .manager {
+                try environment.identityFile.open()
+                openWorkerPort()
+                environment.discovery.follow()
+            }
+            if identity.role == .manager, manager == nil {
+                closeWorkerPort()
+                await environment.discovery.stopFollowing()
+                let role = try await ManagerRole.open(identity, credentials, environment, isFounder: false)
+                if isOver { return await role.stop() }
+                manager = role
+                log.info("this node is now a manager", ["node": identity.nodeID])
+                // The identity may be another one by now.
+                continue
+            }
+            return
         }
     }
 
@@ -171,13 +176,12 @@ actor Membership {
     }
 
     enum Limits {
-        static let roleRetry: Duration = .seconds(1)
-        static let longestRoleRetry: Duration = .seconds(30)
+        static let roleRetry = Backoff(from: .seconds(1), to: .seconds(30))
         /// For the group to let this manager go.
         static let stepDown: Duration = .seconds(10)
         static let stepDownLook: Duration = .milliseconds(20)
-        /// Between two looks at the host's addresses. A leader that moves has to be found before nodes count as down.
-        static let addressLook: Duration = .seconds(1)
+        /// Between two checks of the host's addresses while they change. A leader that moves has to be found before nodes count as down.
+        static let addressCheck: Duration = .seconds(1)
         /// For the managers to note that this node leaves.
         static let goodbye: Duration = .seconds(3)
         static let goodbyeRetry: Duration = .milliseconds(50)

@@ -26,6 +26,8 @@ struct MembershipEnvironment: Sendable {
     let discovery: DiscoveryNode
     /// Told why the node cannot go on: its Raft member ended by itself.
     let onFailure: @Sendable (String) -> Void
+    /// Woken when the settings of stacks change, and when this node becomes a manager or the leader.
+    var stackChanges = Signal()
     /// Where this node is, and where managers were found.
     var whereabouts = Whereabouts()
     /// See `NodeIdentity.listenAddress`.

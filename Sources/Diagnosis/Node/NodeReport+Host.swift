@@ -22,7 +22,7 @@ extension NodeReport {
         let all = HelperProgram.all
         let versions = await all.mapSideBySide { await $0.installedVersion(loop: loop) }
         for (program, version) in zip(all, versions) { program.record(try? version.get(), in: &self) }
-        firewall = [("ufw", "ufw"), ("firewall-cmd", "firewalld")].first { (try? ChildProcess.find($0.0)) != nil }?.1
+        firewall = [("ufw", "ufw"), ("firewall-cmd", "firewalld")].first { Program($0.0).path != nil }?.1
     }
 
     /// Checks that the disk of the data directory has room, and takes a durable write in time.

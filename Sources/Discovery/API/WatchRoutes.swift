@@ -69,6 +69,6 @@ struct WatchRoutes {
     }
 
     private static func end(_ message: String, _ compacted: UInt64) -> [UInt8] {
-        Array("{\"Error\":\(JSONText.quoted(message)),\"Compacted\":\(compacted)}\n".utf8)
+        Array("{\"Error\":\(JSON.quoted(message)),\"Compacted\":\(compacted)}\n".utf8)
     }
 }

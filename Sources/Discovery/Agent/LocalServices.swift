@@ -14,8 +14,10 @@ public actor LocalServices {
         static let showing = Duration.seconds(3)
         /// Writes to the catalog that may fail in a row before it is worth a line in the log.
         static let quietFailures = 4
-        /// Between two looks at what checks are an alias of on other nodes.
+        /// Between two comparisons with the catalog while services are registered here, or the catalog lacks a failure.
         static let aliasPause = Duration.seconds(1)
+        /// The same at other times.
+        static let quietPause = Duration.seconds(15)
         /// Over which the first runs of checks spread after a restart.
         static let restartSpread = Duration.seconds(10)
     }
@@ -36,11 +38,12 @@ public actor LocalServices {
     private var reconciliation = Reconciliation()
     /// There may be something to write to the catalog.
     private let news = Signal()
-    private var wakeup: EventLoop.Timer?
+    /// To be woken when a container of this node starts, ends or changes its health.
+    public nonisolated let localChanges = Signal()
     private var isRunning = false
     /// When something is due for a check.
     private var alarms: [CatalogName: EventLoop.Timer] = [:]
-    private var runs: [CatalogName: Task<Void, Never>] = [:]
+    private let runs = KeyedJobs<CatalogName>()
     /// Services whose registration is not on disk yet; those that are being written are in `saved`.
     private var unsaved: Set<CatalogName> = []
     private var saved: Set<CatalogName> = []
@@ -85,14 +88,12 @@ public actor LocalServices {
     public func run() async {
         isRunning = true
         for id in registry.checks.keys { arm(id) }
-        news.wake()
         async let aliases: Void = followAliases()
-        for await _ in news.wakes { await publish() }
+        await ControlLoop(to: "update the catalog", on: loop.time, wokenBy: news).run { await publish() }
         isRunning = false
-        wakeup?.cancel()
         for timer in alarms.values { timer.cancel() }
-        for run in runs.values { run.cancel() }
-        (alarms, runs) = ([:], [:])
+        alarms = [:]
+        runs.cancelAll()
         await aliases
         noting?.cancel()
         await noting?.value
@@ -121,7 +122,10 @@ public actor LocalServices {
             if changed.entries.isEmpty { break }
             updateAliases()
         }
-        if reconciliation.hasMarks { news.wake() }
+        if reconciliation.hasMarks {
+            news.wake()
+            localChanges.wake()
+        }
         if !unsaved.isEmpty, saving == nil { beginSaving() }
         if !unnoted.isEmpty, noting == nil { note() }
     }
@@ -131,7 +135,7 @@ public actor LocalServices {
     private func arm(_ id: CatalogName) {
         alarms.removeValue(forKey: id)?.cancel()
         guard let check = registry.checks[id] else {
-            runs.removeValue(forKey: id)?.cancel()
+            runs.cancel(id)
             return
         }
         guard isRunning, let next = check.state.next(check.definition) else { return }
@@ -152,17 +156,14 @@ public actor LocalServices {
 
     private func start(_ id: CatalogName) {
         guard let definition = registry.checks[id]?.definition else { return }
-        let former = runs[id]
-        former?.cancel()
-        // Ends with the check, or with `run`. Two runs of one check are never side by side.
-        runs[id] = Task {
-            await former?.value
-            let result = await runner.run(definition)
-            if Task.isCancelled { return }
-            runs[id] = nil
-            registry.take(result, of: id, at: now)
-            settle()
-        }
+        runs.start(id, after: runs.cancel(id)) { await self.run(definition, of: id) }
+    }
+
+    private func run(_ definition: CheckDefinition, of id: CatalogName) async {
+        let result = await runner.run(definition)
+        if Task.isCancelled { return }
+        registry.take(result, of: id, at: now)
+        settle()
     }
 
     private func updateAliases() {
@@ -179,7 +180,9 @@ public actor LocalServices {
     private func followAliases() async {
         var revision: UInt64?
         var unreported: Set<String> = []
-        repeat {
+        let rounds = ControlLoop(
+            to: "follow aliases", on: loop.time, wokenBy: localChanges, rest: .fixed(Limits.aliasPause))
+        await rounds.run {
             await lookAtNode()
             await correctCatalog(unreported: &unreported)
             let current = catalog.current.revision
@@ -188,12 +191,16 @@ public actor LocalServices {
                 updateAliases()
                 settle()
             }
-        } while (try? await loop.sleep(for: Limits.aliasPause)) != nil
+            let isQuiet =
+                registry.checks.isEmpty && registry.services.isEmpty && unreported.isEmpty && !catalog.isCorrected
+            return isQuiet ? Limits.quietPause : Limits.aliasPause
+        }
     }
 
     // MARK: The catalog
 
-    private func publish() async {
+    /// - Returns: the time until it is next due.
+    private func publish() async -> Duration {
         await lookAtNode()
         let steps = reconciliation.plan(
             registry, node: node, catalog.current, at: now, chance: .random(in: 0...1))
@@ -208,7 +215,7 @@ public actor LocalServices {
                         ["service": service.text, "error": "\(error)"])
                 }
             } catch {
-                if Task.isCancelled { return }
+                if Task.isCancelled { return .zero }
                 reconciliation.fail(steps, at: now, chance: .random(in: 0...1))
                 // Elections and starts take a moment.
                 if reconciliation.failures >= Limits.quietFailures {
@@ -218,8 +225,7 @@ public actor LocalServices {
                 }
             }
         }
-        wakeup?.cancel()
-        wakeup = loop.schedule(after: reconciliation.next(at: now) - now) { [news] in news.wake() }
+        return reconciliation.next(at: now) - now
     }
 
     /// Returns once the catalog shows the entries, or after a moment: who registers something may ask for it at once.

@@ -56,7 +56,7 @@ public struct PreparedQueries: Sendable, Equatable {
 
     init(of snapshot: Snapshot) throws {
         let all = snapshot.all(PreparedQuery.self).map { KnownQuery($0, in: snapshot) }
-        content = all.isEmpty ? Self.none : Content(all, encoded: try HTTPJSON.encode(all))
+        content = all.isEmpty ? Self.none : Content(all, encoded: try JSON.encode(all))
     }
 
     public static func == (left: PreparedQueries, right: PreparedQueries) -> Bool { left.digest == right.digest }

@@ -39,10 +39,11 @@ public final class SessionKeeper: Sendable {
     public func lead() {
         count()
         // Ended by `rest`: a term has no scope of its own.
-        let task = Task { [weak self] in
-            while !Task.isCancelled {
-                await self?.tick()
-                try? await Task.sleep(for: Limits.interval)
+        let task = Task { [weak self, store] in
+            let rounds = ControlLoop(to: "end sessions", on: SystemTime(), rest: .fixed(Limits.interval))
+            await rounds.run(watching: [PreparedQuery.self], parts: [SessionState.self], in: store) {
+                try await self?.endDue()
+                return store.snapshot.part(SessionState.self).isEmpty ? nil : .zero
             }
         }
         loop.withLock { loop in
@@ -51,7 +52,7 @@ public final class SessionKeeper: Sendable {
         }
     }
 
-    /// Counts all time from now on; for tests, who tick themselves.
+    /// Counts all time from now on; for tests, which call `endDue` themselves.
     func count() { deadlines.withLock { $0 = SessionDeadlines() } }
 
     /// This member leads no longer.
@@ -75,8 +76,8 @@ public final class SessionKeeper: Sendable {
         return isRenewed ? session : nil
     }
 
-    /// Ends what is due.
-    func tick() async {
+    /// Ends the sessions, delays and prepared queries that are due.
+    func endDue() async throws {
         let snapshot = store.snapshot
         let sessions = snapshot.part(SessionState.self)
         let now = time.monotonic
@@ -86,19 +87,15 @@ public final class SessionKeeper: Sendable {
             return (due ?? .init(), deadlines?.dependent ?? [])
         }
         let lost = due.sessions + sessionsOfLostNodes(snapshot, sessions) + sessionsOfFailedChecks(dependent)
-        do {
-            if !lost.isEmpty {
-                log.info("sessions end", ["ids": lost.joined(separator: ",")])
-                _ = try await proposer.propose(SessionCommand.destroy(lost).encoded)
-            }
-            if !due.delays.isEmpty {
-                let ended = due.delays.map { (key: $0.key, revision: $0.revision) }
-                _ = try await proposer.propose(SessionCommand.endDelays(ended).encoded)
-            }
-            try await endQueries()
-        } catch {
-            log.debug("cannot end expired sessions yet", ["reason": "\(error)"])
+        if !lost.isEmpty {
+            log.info("sessions end", ["ids": lost.joined(separator: ",")])
+            _ = try await proposer.propose(SessionCommand.destroy(lost).encoded)
         }
+        if !due.delays.isEmpty {
+            let ended = due.delays.map { (key: $0.key, revision: $0.revision) }
+            _ = try await proposer.propose(SessionCommand.endDelays(ended).encoded)
+        }
+        try await endQueries()
     }
 
     /// Removes prepared queries whose session has ended.

@@ -22,6 +22,8 @@ public struct SessionState: StatePart {
     public init() {}
 
     var count: Int { sessions.count }
+    /// Whether there is no session and no delay of a lock.
+    var isEmpty: Bool { sessions.count == 0 && delays.count == 0 }
 
     func session(_ id: String) -> KeySession? { sessions.find(id) }
 

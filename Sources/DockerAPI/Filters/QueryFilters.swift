@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Platform
 
 /// The `filters` parameter of a list request, in both shapes that clients send: a map of maps
 /// (`{"label":{"a=b":true}}`, the CLI) and a map of lists (`{"label":["a=b"]}`, docker-py).
@@ -19,10 +19,10 @@ public struct QueryFilters: Sendable, Equatable {
             return
         }
         guard text.utf8.count <= Self.lengthLimit else { return nil }
-        let bytes = Data(text.utf8)
-        if let lists = try? JSONDecoder().decode([String: [String]].self, from: bytes) {
+        let bytes = Array(text.utf8)
+        if let lists = try? JSON.decode([String: [String]].self, from: bytes) {
             values = lists.mapValues { $0.sorted() }
-        } else if let maps = try? JSONDecoder().decode([String: [String: Bool]].self, from: bytes) {
+        } else if let maps = try? JSON.decode([String: [String: Bool]].self, from: bytes) {
             values = maps.mapValues { map in map.filter(\.value).keys.sorted() }
         } else {
             return nil

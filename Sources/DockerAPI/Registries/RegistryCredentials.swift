@@ -38,16 +38,14 @@ public struct RegistryCredentials: Codable, Hashable, Sendable {
         }
         while !bytes.count.isMultiple(of: 4) { bytes.append(UInt8(ascii: "=")) }
         guard let json = Data(base64Encoded: Data(bytes)),
-            let read = try? QuickJSON.decodeLeniently(RegistryCredentials.self, from: Array(json))
+            let read = try? JSON.decodeLeniently(RegistryCredentials.self, from: Array(json))
         else { return nil }
         self = read
     }
 
     /// The value of `X-Registry-Auth`.
     public var headerValue: String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        let json = (try? encoder.encode(self)) ?? Data()
+        let json = Data((try? JSON.encode(self)) ?? [])
         let text = json.base64EncodedString().utf8.map { byte in
             byte == UInt8(ascii: "+") ? UInt8(ascii: "-") : byte == UInt8(ascii: "/") ? UInt8(ascii: "_") : byte
         }

@@ -38,7 +38,7 @@ extension ContainerRoutes {
         let record = try await enter(request)
         do {
             let status = try await engine.withFiles(of: record.id) { try $0.status(of: path) }
-            let text = Data(try HTTPJSON.encode(EnginePathStatus(status))).base64EncodedString()
+            let text = Data(try JSON.encode(EnginePathStatus(status))).base64EncodedString()
             return (record.id, ["Content-Type": "application/x-tar", "X-Docker-Container-Path-Stat": text])
         } catch let error as SystemError {
             throw Self.failure(error, path, request)

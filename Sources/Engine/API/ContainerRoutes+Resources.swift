@@ -1,5 +1,4 @@
 import Access
-import FoundationEssentials
 import HTTP
 import Model
 import Platform
@@ -42,7 +41,7 @@ extension ContainerRoutes {
                 while var sample = try? await engine.statistics(id) {
                     if let former { sample.follow(former) }
                     former = sample
-                    try await writer.write(Array(try JSONEncoder().encode(sample)) + [UInt8(ascii: "\n")])
+                    try await writer.write(try JSON.encode(sample) + [UInt8(ascii: "\n")])
                     try await engine.time.sleep(for: interval)
                 }
             })

@@ -103,7 +103,7 @@ extension ContainerSpecification {
     /// The container's settings as the configuration of an image, on top of those of its own image.
     package func execution(over image: ImageConfiguration.Execution?) throws -> ImageConfiguration.Execution {
         // Both types are Docker's `ContainerConfig` in JSON.
-        let json = try HTTPJSON.encode(EngineContainerConfiguration(self, image))
+        let json = try JSON.encode(EngineContainerConfiguration(self, image))
         var result = try HTTPJSON.decode(ImageConfiguration.Execution.self, from: json)
         result.shell = image?.shell
         return result

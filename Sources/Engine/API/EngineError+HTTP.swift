@@ -1,5 +1,6 @@
 public import HTTP
 public import Images
+public import Platform
 
 extension EngineError: HTTPErrorConvertible {
     /// The status that Docker answers with.
@@ -13,6 +14,14 @@ extension EngineError: HTTPErrorConvertible {
             case .unsupported: .notImplemented
             }
         return HTTPError(status, description, reason: reason)
+    }
+}
+
+extension Program.Failure: HTTPErrorConvertible {
+    /// A missing program is 501, as other things that the node cannot do.
+    public var httpError: HTTPError {
+        HTTPError(
+            kind == .missing ? .notImplemented : kind == .diskFull ? .badRequest : .internalServerError, description)
     }
 }
 

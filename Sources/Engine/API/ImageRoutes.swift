@@ -199,14 +199,14 @@ extension HTTPResponse {
             var errorDetail: [String: String]
             var error: String
         }
-        let line = try HTTPJSON.encode(Failure(errorDetail: ["message": message], error: message))
+        let line = try JSON.encode(Failure(errorDetail: ["message": message], error: message))
         return HTTPResponse(headers: ["Content-Type": "application/json"], body: HTTPBody(line + Array("\r\n".utf8)))
     }
 
     /// Docker's progress stream: one JSON object a line.
     fileprivate static func progress(_ lines: [[String: String]]) throws -> HTTPResponse {
         var bytes: [UInt8] = []
-        for line in lines { bytes += try HTTPJSON.encode(line) + Array("\r\n".utf8) }
+        for line in lines { bytes += try JSON.encode(line) + Array("\r\n".utf8) }
         return HTTPResponse(headers: ["Content-Type": "application/json"], body: HTTPBody(bytes))
     }
 }

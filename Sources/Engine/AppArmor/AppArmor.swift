@@ -26,14 +26,9 @@ public struct AppArmor: Sendable, Equatable {
         let state = try? Files.readText("/sys/module/apparmor/parameters/enabled", limit: 64)
         guard state?.trimmed == "Y", Files.isDirectory(kernelFiles) else { return nil }
         do {
-            let parser = try findProgram("apparmor_parser", neededFor: "confining containers by AppArmor")
-            let output = try await ChildProcess.run(
-                .init(parser, ["--replace", "--skip-cache"]), input: Array(profile.utf8), timeout: .seconds(30),
-                loop: loop)
-            guard output.status == .exited(0) else {
-                let reason = String(decoding: output.stderr.suffix(500), as: UTF8.self).trimmed
-                throw EngineError(.runtime, "AppArmor refuses the profile: \(reason)")
-            }
+            var parser = Program("apparmor_parser", package: "apparmor")
+            parser.timeout = .seconds(30)
+            try await parser.output(["--replace", "--skip-cache"], input: Array(profile.utf8), loop: loop)
             return AppArmor(hasUsualProfile: true)
         } catch {
             Logger("containers").warning("containers run without an AppArmor profile", ["error": "\(error)"])

@@ -20,7 +20,7 @@ extension Conmon {
         let hasTerminal = process.terminal == true
         let wanted = hasTerminal ? [] : streams
         let (console, child) = try await runOnThread(named: "exec") {
-            try Files.write(files.process, CanonicalJSON.encode(process), mode: 0o600)
+            try Files.write(files.process, JSON.encode(process), mode: 0o600)
             let console = hasTerminal ? try ConsoleSocket(path: files.console) : nil
             return (console, try spawnExec(record, runtime, paths, wanted, mergesErrors, files, cgroup))
         }

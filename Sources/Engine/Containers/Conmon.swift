@@ -1,6 +1,5 @@
 import CLinux
 import DockerAPI
-import FoundationEssentials
 import Glibc
 import Platform
 
@@ -32,7 +31,7 @@ struct Conmon: Sendable {
     init(
         _ name: String, directories: ContainerDirectories, cgroups: Cgroups, loop: EventLoop
     ) async throws {
-        path = try findProgram(name, neededFor: "watching containers")
+        path = try Program(name).require()
         self.directories = directories
         self.cgroups = cgroups
         self.loop = loop
@@ -138,7 +137,7 @@ struct Conmon: Sendable {
             if part.isEmpty { break }
             bytes += part
         }
-        guard !bytes.isEmpty, let report = try? JSONDecoder().decode(Report.self, from: Data(bytes)) else {
+        guard !bytes.isEmpty, let report = try? JSON.decode(Report.self, from: bytes) else {
             throw EngineError(.runtime, "conmon exited without an error message")
         }
         guard let pid = report.pid, pid > 0 else {

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Glibc
 import Images
 import Platform
@@ -80,9 +79,7 @@ struct ContainerBundle: Sendable {
         }
         // The runtime and `exec` trust this file, so the container's root must not own it.
         if specification.users != nil { try UserRange(root: 0).ownNewFiles() }
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        try Files.write(paths.bundle + "/config.json", Array(try encoder.encode(builder.build())), mode: 0o600)
+        try Files.write(paths.bundle + "/config.json", try JSON.encode(builder.build()), mode: 0o600)
     }
 
     /// The network's lines and those that users give (`IP name [alias...]`).

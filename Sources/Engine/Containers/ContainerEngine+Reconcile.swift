@@ -31,7 +31,7 @@ extension ContainerEngine {
             send(.engineOpened, to: record.id)
             forwardLog(of: record)
         }
-        rotateLogs()
+        if !isRotatingLogs { rotateLogs() }
     }
 
     private func adopt(_ record: ContainerRecord, _ status: OCIRuntime.Status?) async {

@@ -62,6 +62,7 @@ public actor ContainerEngine {
     nonisolated let exits: ExitWatcher
     nonisolated let execSessions: ExecSessions
     nonisolated let logForwarders: LogForwarders
+    var isRotatingLogs = false
     let table: ContainerTable
     var healthChecks: HealthChecks
     var awaitedStreams = AwaitedStreams()

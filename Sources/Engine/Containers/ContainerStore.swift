@@ -49,7 +49,7 @@ final class ContainerStore {
     /// Schema 1 had the specification as the cluster's `ContainerSpec`.
     private func rewriteFirstSchema() throws {
         let records = try database.prepare("SELECT record FROM containers ORDER BY id").rows { row in
-            try JSONDecoder().decode(FirstContainerRecord.self, from: Data(row.blob(0)))
+            try JSON.decode(FirstContainerRecord.self, from: row.blob(0))
         }
         for record in records { try write(record.current, of: record.current.id) }
     }
@@ -58,7 +58,7 @@ final class ContainerStore {
     func all() throws -> [ContainerRecord] {
         try database.prepare("SELECT id, record FROM containers ORDER BY id").rows { row -> ContainerRecord? in
             do {
-                return try JSONDecoder().decode(StoredContainer.self, from: Data(row.blob(1))).record
+                return try JSON.decode(StoredContainer.self, from: row.blob(1)).record
             } catch {
                 log.error(
                     "the record of a container is damaged, removing the container",
@@ -91,7 +91,7 @@ final class ContainerStore {
 
     private func write(_ record: ContainerRecord?, of id: String) throws {
         if let record {
-            try put.run([.text(id), .blob(Array(try JSONEncoder().encode(StoredContainer(record))))])
+            try put.run([.text(id), .blob(try JSON.encode(StoredContainer(record)))])
         } else {
             try drop.run([.text(id)])
         }

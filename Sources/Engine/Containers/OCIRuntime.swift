@@ -31,10 +31,10 @@ struct OCIRuntime: Sendable {
 
     /// Finds the program (a name on PATH, or a path) and asks for its version.
     static func probe(_ name: String, root: String, loop: EventLoop) async throws -> OCIRuntime {
-        let path = try findProgram(name, neededFor: "running containers")
+        let path = try Program(name).require()
         let output = try await ChildProcess.run(.init(path, ["--version"]), timeout: .seconds(10), loop: loop)
         guard output.status == .exited(0) else {
-            throw EngineError(.runtime, "\(path) --version failed: \(output.errorText)")
+            throw EngineError(.runtime, "\(path) --version failed: \(Program(path).failure(output).complaint)")
         }
         let version =
             String(decoding: output.stdout, as: UTF8.self).split(byte: "\n").first.map(String.init) ?? "unknown"
@@ -105,20 +105,20 @@ struct OCIRuntime: Sendable {
     func status(_ id: String) async throws -> Status? {
         let output = try await ChildProcess.run(command(["state", id]), timeout: .seconds(30), loop: loop)
         guard output.status == .exited(0) else { return nil }
-        return try JSONDecoder().decode(Status.self, from: Data(output.stdout))
+        return try JSON.decode(Status.self, from: output.stdout)
     }
 
     /// The processes of a container, by their numbers on this machine.
     func processes(_ id: String) async throws -> [Int32] {
         let output = try await run(["ps", "--format", "json", id])
-        return try JSONDecoder().decode([Int32]?.self, from: Data(output)) ?? []
+        return try JSON.decode([Int32]?.self, from: output) ?? []
     }
 
     /// All containers under its root.
     func list() async throws -> [Status] {
         let output = try await run(["list", "--format", "json"])
         // runc says `null` for none.
-        return try JSONDecoder().decode([Status]?.self, from: Data(output)) ?? []
+        return try JSON.decode([Status]?.self, from: output) ?? []
     }
 
     func command(_ arguments: [String]) -> ChildProcess.Command {
@@ -127,35 +127,14 @@ struct OCIRuntime: Sendable {
 
     @discardableResult
     func run(_ arguments: [String]) async throws -> [UInt8] {
-        let output = try await ChildProcess.run(command(arguments), timeout: .seconds(60), loop: loop)
-        guard output.status == .exited(0) else {
+        var program = Program(path)
+        program.environment = nil
+        program.timeout = .seconds(60)
+        do { return try await program.output(flags + arguments, loop: loop).stdout } catch let failure
+            as Program.Failure
+        {
             let name = path.split(byte: "/").last ?? "runtime"
-            throw EngineError(.runtime, "\(name) \(arguments.joined(separator: " ")) failed: \(output.errorText)")
+            throw EngineError(.runtime, "\(name) \(arguments.joined(separator: " ")) failed: \(failure.complaint)")
         }
-        return output.stdout
     }
-}
-
-extension ChildProcess.Output {
-    /// The text on stderr, or else how the process ended; short enough for a message.
-    fileprivate var errorText: String {
-        let text = String(decoding: stderr.suffix(1_000), as: UTF8.self).trimmed
-        return text.isEmpty ? "\(status)" : text
-    }
-}
-
-/// The path of a program: itself if it has a slash, else the first on PATH (and in the system folders).
-func findProgram(_ name: String, neededFor purpose: String) throws(EngineError) -> String {
-    if name.contains(byte: "/") {
-        guard access(name, X_OK) == 0 else {
-            throw EngineError(.unsupported, "\(name) cannot be run. It is needed for \(purpose)")
-        }
-        return name
-    }
-    let search = (getenv("PATH").map { String(cString: $0) } ?? "") + ":/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
-    for folder in search.split(byte: ":") where access("\(folder)/\(name)", X_OK) == 0 {
-        return "\(folder)/\(name)"
-    }
-    throw EngineError(
-        .unsupported, "\(name) is not installed. It is needed for \(purpose). Run 'apt-get install \(name)'")
 }

@@ -6,7 +6,6 @@ package struct FolderContent: Sendable {
     package static let workPrefix = ".martlet-"
     /// Made by `mkfs` at the top of a file system.
     package static let lostAndFound = "lost+found"
-    private static let longestRun: Duration = .seconds(30 * 86_400)
 
     private let directory: String
     private let loop: EventLoop
@@ -54,11 +53,6 @@ package struct FolderContent: Sendable {
     }
 
     private func run(_ program: String, _ arguments: String...) async throws {
-        let command = ChildProcess.Command(
-            try ChildProcess.find(program), arguments, environment: ["PATH": "/usr/bin:/bin", "LC_ALL": "C"])
-        let output = try await ChildProcess.run(command, timeout: Self.longestRun, loop: loop)
-        guard !output.status.isSuccess else { return }
-        throw EngineError(
-            .runtime, output.stderrText.lines.first.map { "\($0.prefix(300))" } ?? "\(program) has failed")
+        try await Program(program, package: "coreutils").run(arguments, loop: loop)
     }
 }

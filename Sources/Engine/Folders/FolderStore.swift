@@ -34,7 +34,7 @@ package final class FolderStore: Sendable {
     init(file: String) throws(EngineError) {
         var record = Record(folders: [:])
         do {
-            if Files.exists(file) { record = try QuickJSON.decode(Record.self, from: try Files.read(file)) }
+            if Files.exists(file) { record = try JSON.decode(Record.self, from: try Files.read(file)) }
         } catch { Self.log.error("the list of folders is damaged", ["file": file, "error": "\(error)"]) }
         guard record.version == 1 else {
             throw EngineError(.unsupported, "\(file) has the unknown version \(record.version)")
@@ -58,7 +58,7 @@ package final class FolderStore: Sendable {
         guard changed != former else { return }
         entries.withLock { [changed] in $0 = changed }
         do {
-            let bytes = try QuickJSON.encode(Record(folders: changed))
+            let bytes = try JSON.encode(Record(folders: changed))
             try await runOnThread(named: "folders") { [file] in try Files.replace(file, with: bytes, mode: 0o600) }
         } catch { Self.log.error("cannot write the list of folders", ["file": file, "error": "\(error)"]) }
     }

@@ -13,20 +13,20 @@ struct HealthChecks {
     }
 
     private let time: any TimeSource
-    private var loops: [String: Task<Void, any Error>] = [:]
+    private let loops = KeyedJobs<String>()
 
     init(time: any TimeSource) { self.time = time }
 
     /// Begins to check a container, or goes on where a former daemon or a pause left off.
-    mutating func begin(_ record: ContainerRecord, _ subject: Subject) {
+    func begin(_ record: ContainerRecord, _ subject: Subject) {
         end(record.id)
         guard let settings = record.healthCheck, settings.isActive else { return }
         // Cancelled by `end`, at the latest when the container ends.
-        loops[record.id] = Task { [time] in try await Self.check(record, settings, subject, time) }
+        loops.start(record.id) { [time] in try? await Self.check(record, settings, subject, time) }
     }
 
     /// Ends the checks of a container, and kills a check that is under way.
-    mutating func end(_ id: String) { loops.removeValue(forKey: id)?.cancel() }
+    func end(_ id: String) { loops.cancel(id) }
 
     private static func check(
         _ record: ContainerRecord, _ settings: HealthCheck, _ subject: Subject, _ time: any TimeSource

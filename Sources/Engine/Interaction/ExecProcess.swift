@@ -65,7 +65,7 @@ final class ConmonReports: Sendable {
         while line.count < Self.lineLimit {
             let byte = try await pipe.read(upTo: 1)
             if byte.isEmpty { return nil }
-            if byte == [UInt8(ascii: "\n")] { return try CanonicalJSON.decode(Report.self, from: line) }
+            if byte == [UInt8(ascii: "\n")] { return try JSON.decode(Report.self, from: line) }
             line += byte
         }
         throw EngineError(.runtime, "conmon wrote a line without end")

@@ -34,7 +34,7 @@ public struct ExecSpecification: Sendable, Equatable {
         configuration: [UInt8], size: TerminalSize?, user: RuntimeConfiguration.Process.User?
     ) throws -> RuntimeConfiguration.Process {
         struct Configuration: Decodable { var process: RuntimeConfiguration.Process }
-        var process = try JSONDecoder().decode(Configuration.self, from: Data(configuration)).process
+        var process = try JSON.decode(Configuration.self, from: configuration).process
         process.args = arguments
         process.terminal = hasTerminal
         process.consoleSize = size.map { .init(height: $0.rows, width: $0.columns) }

@@ -44,7 +44,7 @@ extension ContainerEngine {
         let runtime = runtimes.maker(of: id)
         guard runtime.sharesKernel else { return try await runtime.sandboxProcesses(id) }
         let pids = Set(try await runtime.processes(id))
-        let program = try findProgram("ps", neededFor: "listing processes")
+        let program = try Program("ps", package: "procps").require()
         let output = try await ChildProcess.run(
             .init(program, arguments), timeout: .seconds(30), outputLimit: Self.longestTable, loop: loop)
         guard output.status == .exited(0) else {

@@ -7,9 +7,10 @@ extension ContainerEngine {
 
     func forwardLog(of record: ContainerRecord) {
         logForwarders.begin(record, log: logReader(record.id)) { await self.isSilent(record.id) }
+        if !isRotatingLogs { rotateLogs() }
     }
 
-    /// Keeps the logs of running containers within their limits, for as long as the engine lives.
+    /// Keeps the logs of running containers within their limits, until all containers have ended.
     ///
     /// - Parameter rotations: by container ID, as the last round left them.
     func rotateLogs(_ rotations: [String: LogRotation] = [:]) {
@@ -32,6 +33,8 @@ extension ContainerEngine {
             }
             running[id] = rotation
         }
+        isRotatingLogs = table.all.contains { $0.state != .created && $0.state != .exited }
+        guard isRotatingLogs else { return }
         loop.schedule(after: pause) { [weak self, running] in self?.assumeIsolated { $0.rotateLogs(running) } }
     }
 

@@ -51,7 +51,7 @@ public struct LocalNetworkRoutes: Sendable {
 
     /// The running containers of this node that are on a network of the cluster, as `Containers` of that network.
     public func containers(onNetwork id: String) async throws -> [UInt8] {
-        try HTTPJSON.encode(Self.members(of: id, await node.containers.list()))
+        try JSON.encode(Self.members(of: id, await node.containers.list()))
     }
 
     private static func members(of id: String, _ containers: [ContainerRecord]) -> [String: EngineNetwork.Member] {

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// The node's networks on disk: `networks.json` in the data directory.
@@ -17,9 +16,9 @@ struct LocalNetworkStore: Sendable {
     /// Nil if there is no file. A damaged one is kept beside it, and counts as none.
     func load() throws -> [LocalNetwork]? {
         guard Files.exists(path) else { return nil }
-        let bytes = Data(try Files.read(path, limit: Self.sizeLimit))
+        let bytes = try Files.read(path, limit: Self.sizeLimit)
         do {
-            let content = try JSONDecoder().decode(Content.self, from: bytes)
+            let content = try JSON.decode(Content.self, from: bytes)
             guard content.version <= Self.version else {
                 throw EngineError(
                     .unsupported, "\(path) was written by a newer version of clusterd. Upgrade this one")
@@ -35,8 +34,6 @@ struct LocalNetworkStore: Sendable {
     }
 
     func save(_ networks: [LocalNetwork]) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        try Files.replace(path, with: Array(try encoder.encode(Content(networks: networks))), mode: 0o600)
+        try Files.replace(path, with: try JSON.encode(Content(networks: networks)), mode: 0o600)
     }
 }

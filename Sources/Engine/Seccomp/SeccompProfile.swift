@@ -1,5 +1,4 @@
 import DockerAPI
-import FoundationEssentials
 import Platform
 
 /// A seccomp profile in Docker's format, which users give with `--security-opt seccomp=FILE`: a filter with rules that depend on
@@ -49,7 +48,7 @@ struct SeccompProfile: Decodable {
     init(_ text: String) throws(OptionRefusal) {
         guard text.utf8.count <= Self.limit else { throw .invalid("the seccomp profile is larger than 1 MiB") }
         do {
-            self = try JSONDecoder().decode(SeccompProfile.self, from: Data(text.utf8))
+            self = try JSON.decode(SeccompProfile.self, from: Array(text.utf8))
         } catch {
             let reason = (error as? DecodingError)?.reason ?? String(describing: error)
             throw .invalid("Decoding seccomp profile failed: \(reason.prefix(300))")

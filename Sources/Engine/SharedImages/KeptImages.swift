@@ -1,4 +1,3 @@
-import FoundationEssentials
 public import Images
 internal import Platform
 internal import Synchronization
@@ -18,7 +17,7 @@ public final class KeptImages: Sendable {
     public init(path: String? = nil) {
         self.path = path
         let bytes = path.flatMap { try? Files.read($0, limit: Self.bytesLimit) }
-        let known = bytes.flatMap { try? JSONDecoder().decode([ContentDigest].self, from: Data($0)) }
+        let known = bytes.flatMap { try? JSON.decode([ContentDigest].self, from: $0) }
         digests = Mutex(Set(known ?? []))
         saved = Mutex(Set(known ?? []))
     }
@@ -32,7 +31,7 @@ public final class KeptImages: Sendable {
         try saved.withLock { saved in
             let kept = digests.withLock { $0 }
             guard kept != saved else { return }
-            try Files.replace(path, with: Array(try JSONEncoder().encode(kept.sorted())), mode: 0o600)
+            try Files.replace(path, with: try JSON.encode(kept.sorted()), mode: 0o600)
             saved = kept
         }
     }

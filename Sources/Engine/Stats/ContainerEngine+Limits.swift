@@ -1,6 +1,5 @@
 import Access
 import DockerAPI
-import FoundationEssentials
 import Platform
 
 extension ContainerEngine {
@@ -22,7 +21,7 @@ extension ContainerEngine {
             var resources = try RuntimeResources(specification.limits, specification.hostOptions, on: cgroups)
             if let processes = change.configuration.pidsLimit, processes <= 0 { resources.pids = .init(limit: -1) }
             let path = paths(id).bundle + "/resources.json"
-            let text = Array(try JSONEncoder().encode(resources))
+            let text = try JSON.encode(resources)
             try await runOnThread(named: "limits") { try Files.write(path, text) }
             try await runtimes.maker(of: id).update(id, resources: path)
         }

@@ -40,7 +40,7 @@ struct LocalVolumes: Sendable {
             if folder == incoming { return nil }
             do {
                 let bytes = try Files.read(folder + "/volume.json", limit: 4 << 20)
-                let record = try JSONDecoder().decode(Record.self, from: Data(bytes))
+                let record = try JSON.decode(Record.self, from: bytes)
                 guard record.version == 1 else {
                     throw EngineError(.unsupported, "volume.json has the unknown version \(record.version)")
                 }
@@ -108,7 +108,7 @@ struct LocalVolumes: Sendable {
     /// Writes `volume.json`.
     func describe(_ volume: Volume, in folder: String) throws {
         try Files.replace(
-            folder + "/volume.json", with: Array(try JSONEncoder().encode(Record(volume: volume))), mode: 0o600)
+            folder + "/volume.json", with: try JSON.encode(Record(volume: volume)), mode: 0o600)
     }
 
     /// Deletes a volume with its data. Stops if something is mounted in it.

@@ -12,7 +12,7 @@ enum RecursiveReadOnly {
         guard cl_has_mount_setattr() != 0 else { return false }
         let output = try? await ChildProcess.run(.init(runtime, ["features"]), timeout: .seconds(10), loop: loop)
         if let output, output.status == .exited(0),
-            let features = try? JSONDecoder().decode(Features.self, from: Data(output.stdout))
+            let features = try? JSON.decode(Features.self, from: output.stdout)
         {
             return features.mountOptions?.contains("rro") == true
         }

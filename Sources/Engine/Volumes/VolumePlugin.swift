@@ -112,12 +112,12 @@ struct VolumePlugin: Sendable {
                 HTTPRequest(
                     .post, "/" + method,
                     headers: ["Accept": Self.contentType, "Content-Type": Self.contentType],
-                    body: HTTPBody(try HTTPJSON.encode(body))))
+                    body: HTTPBody(try JSON.encode(body))))
         } catch {
             throw EngineError(.unsupported, "plugin \"\(name)\" does not answer", cause: error)
         }
         let bytes = try await response.body.collect(upTo: Self.answerBytes)
-        let answer = try? JSONDecoder().decode(Answer.self, from: Data(bytes))
+        let answer = try? JSON.decode(Answer.self, from: bytes)
         if let error = answer?.error, !error.isEmpty {
             throw EngineError(.runtime, "\(method): \(error.prefix(1_000))")
         }

@@ -74,7 +74,7 @@ final class VolumePlugins: Sendable {
                     return try Self.address(text.trimmed, of: name)
                 }
                 guard let bytes = try? Files.read(path + ".json", limit: 65_536) else { continue }
-                guard let specification = try? JSONDecoder().decode(Specification.self, from: Data(bytes)) else {
+                guard let specification = try? JSON.decode(Specification.self, from: bytes) else {
                     throw EngineError(.invalid, "\(path).json is not the description of a plugin")
                 }
                 guard specification.tls == nil else {

@@ -1,26 +1,15 @@
-import FoundationEssentials
 import Platform
 
-/// JSON bodies. One encoder and one decoder serve all: neither is changed after it was made.
+/// JSON bodies, and their errors as HTTP answers.
 public enum HTTPJSON {
-    private static let encoder: JSONEncoder = {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.withoutEscapingSlashes, .sortedKeys]
-        return encoder
-    }()
-    private static let decoder = JSONDecoder()
-
     /// Bytes of a request's JSON unless a handler says otherwise.
     public static let defaultLimit = 4 << 20
-
-    /// Keys sorted, slashes plain.
-    public static func encode(_ value: some Encodable) throws -> [UInt8] { [UInt8](try encoder.encode(value)) }
 
     /// - Throws: `HTTPError` 400 that names the member and what is wrong with it.
     public static func decode<T: Decodable>(_ type: T.Type, from bytes: [UInt8]) throws(HTTPError) -> T {
         guard !bytes.isEmpty else { throw HTTPError(.badRequest, "the body must be JSON, but it is empty") }
         do {
-            return try decoder.decode(type, from: Data(bytes))
+            return try JSON.decode(type, from: bytes)
         } catch {
             throw refusal(of: error)
         }
@@ -38,15 +27,15 @@ public enum HTTPJSON {
 
     /// `{"message":"...","reason":"..."}` and a line feed.
     static func message(_ text: String, reason: String? = nil) -> [UInt8] {
-        let reason = reason.map { ",\"reason\":\(JSONText.quoted($0))" } ?? ""
-        return Array("{\"message\":\(JSONText.quoted(text))\(reason)}\n".utf8)
+        let reason = reason.map { ",\"reason\":\(JSON.quoted($0))" } ?? ""
+        return Array("{\"message\":\(JSON.quoted(text))\(reason)}\n".utf8)
     }
 }
 
 extension HTTPResponse {
     /// An answer in JSON.
     public static func json(_ value: some Encodable, status: HTTPStatus = .ok) throws -> HTTPResponse {
-        HTTPResponse(status, headers: ["Content-Type": "application/json"], body: HTTPBody(try HTTPJSON.encode(value)))
+        HTTPResponse(status, headers: ["Content-Type": "application/json"], body: HTTPBody(try JSON.encode(value)))
     }
 
     /// The whole body as JSON; for a client.

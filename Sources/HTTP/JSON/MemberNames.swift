@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// The names in a client's JSON, before they become keys of dictionaries.
@@ -38,6 +37,6 @@ enum MemberNames {
         }
         let text = bytes[start...end]
         guard text.contains(where: { $0 >= 0x80 || $0 == UInt8(ascii: "\\") }) else { return nil }
-        return try? JSONDecoder().decode(String.self, from: Data(text))
+        return try? JSON.decode(String.self, from: Array(text))
     }
 }

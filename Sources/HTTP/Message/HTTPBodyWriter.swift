@@ -21,6 +21,6 @@ public struct HTTPBodyWriter: Sendable {
 
     /// One line of JSON, as progress and event streams send them.
     public nonisolated(nonsending) func write(json value: some Encodable) async throws {
-        try await write(HTTPJSON.encode(value) + [ByteClass.carriageReturn, ByteClass.lineFeed])
+        try await write(JSON.encode(value) + [ByteClass.carriageReturn, ByteClass.lineFeed])
     }
 }

@@ -42,6 +42,9 @@ public struct Router: Sendable {
         }
     }
 
+    /// Whether a route matches the request's method and path.
+    public func serves(_ request: HTTPRequest) -> Bool { (try? table.match(request)) != nil }
+
     /// Calls the handler of the matching route.
     ///
     /// - Throws: what `RouteTable.match` and the handler throw.

@@ -11,13 +11,10 @@ public final class HTTPServer: Sendable {
         var listeners: [SocketListener] = []
         var refusing = 0
         var securing = 0
-        var isSweeping = false
         var isStopping = false
         var waiting: [OneShot] = []
     }
 
-    /// How exactly deadlines are kept, and how soon a client's leaving is looked for.
-    private static let sweepInterval = Duration.milliseconds(100)
     /// Connections beyond the limit that are told so at a time; further ones are closed without a word.
     private static let refusalLimit = 64
     /// Handshakes at a time; who comes meanwhile is closed without a word.
@@ -27,6 +24,7 @@ public final class HTTPServer: Sendable {
     private let loop: EventLoop
     private let workers: LoopPool?
     private let state = Mutex(State())
+    private let sweeps: SweepTimer
 
     /// - Parameters:
     ///   - loop: accepts, and serves what comes without a loop of its own.
@@ -41,6 +39,8 @@ public final class HTTPServer: Sendable {
         self.loop = loop
         self.workers = workers
         settings = ServerSettings(limits: limits, handler: handler, observer: observer, render: render)
+        sweeps = SweepTimer(on: loop)
+        sweeps.onFire { [weak self] in self?.sweep() }
     }
 
     /// Serves what a router has.
@@ -144,10 +144,10 @@ public final class HTTPServer: Sendable {
     private func admit(
         _ stream: any ByteStream, _ peer: HTTPPeer, on loop: EventLoop
     ) -> (ServerConnection, Task<Void, Never>)? {
-        let connection = ServerConnection(stream, peer: peer, settings: settings, on: loop)
+        let connection = ServerConnection(stream, peer: peer, settings: settings, sweeps: sweeps, on: loop)
         let key = ObjectIdentifier(connection)
         enum Admission {
-            case open(Int, startsSweep: Bool)
+            case open(Int)
             case refuse, close
         }
         let admission = state.withLock { state -> Admission in
@@ -158,8 +158,7 @@ public final class HTTPServer: Sendable {
                 return .refuse
             }
             state.connections[key] = connection
-            defer { state.isSweeping = true }
-            return .open(state.connections.count, startsSweep: !state.isSweeping)
+            return .open(state.connections.count)
         }
         switch admission {
         case .close:
@@ -168,9 +167,8 @@ public final class HTTPServer: Sendable {
         case .refuse:
             refuse(connection.stream)
             return nil
-        case .open(let count, let startsSweep):
+        case .open(let count):
             settings.observer.onConnections?(count)
-            if startsSweep { scheduleSweep() }
             return (connection, connection.start { [weak self] in self?.remove(key) })
         }
     }
@@ -197,19 +195,19 @@ public final class HTTPServer: Sendable {
         }
     }
 
-    private func scheduleSweep() {
-        loop.schedule(after: Self.sweepInterval) { [weak self] in self?.sweep() }
-    }
-
     private func sweep() {
         let now = loop.time.nanoseconds
-        // Of thousands few are late: the others are looked at and not touched.
-        let (late, goesOn) = state.withLock { state in
-            state.isSweeping = !state.connections.isEmpty
-            return (state.connections.values.filter { $0.isLate(now) }, state.isSweeping)
+        var next = Int64.max
+        // Of thousands few are late, and the others are only read.
+        let late = state.withLock { state in
+            state.connections.values.filter { connection in
+                let deadline = connection.phaseDeadline
+                if deadline > now { next = min(next, deadline) }
+                return deadline <= now
+            }
         }
         for connection in late { connection.checkDeadline(now) }
-        if goesOn { scheduleSweep() }
+        sweeps.fire(by: next)
     }
 
     private nonisolated(nonsending) func drained(within limit: Duration) async {

@@ -48,9 +48,11 @@ final class ServerConnection: Sendable {
     let loop: EventLoop
     /// Monotonic nanoseconds, when the phase has lasted too long. Written under the state's lock; the sweep looks without it.
     private let deadline = Atomic(Int64.max)
+    private let sweeps: SweepTimer
     let peer: HTTPPeer
 
-    init(_ stream: any ByteStream, peer: HTTPPeer, settings: ServerSettings, on loop: EventLoop) {
+    init(_ stream: any ByteStream, peer: HTTPPeer, settings: ServerSettings, sweeps: SweepTimer, on loop: EventLoop) {
+        self.sweeps = sweeps
         self.stream = WatchedStream(stream, on: loop)
         self.peer = peer
         self.settings = settings
@@ -93,12 +95,12 @@ final class ServerConnection: Sendable {
         loop.schedule(after: Self.abortGrace) { [stream] in stream.close() }
     }
 
-    func isLate(_ now: Int64) -> Bool { now >= deadline.load(ordering: .relaxed) }
+    var phaseDeadline: Int64 { deadline.load(ordering: .sequentiallyConsistent) }
 
     /// Called by the sweep.
     func checkDeadline(_ now: Int64) {
         let late = state.withLock { state -> (phase: Phase, headSent: Bool)? in
-            guard isLate(now) else { return nil }
+            guard now >= phaseDeadline else { return nil }
             deadline.store(.max, ordering: .relaxed)
             // Still under the lock: a moment later the stream may be somebody else's, who may live on when the client says no more.
             if state.phase == .handling { watchForLeaving(state.task) }
@@ -357,7 +359,9 @@ final class ServerConnection: Sendable {
 
     private func enter(_ phase: Phase, _ limit: Duration, _ state: inout State) {
         state.phase = phase
-        deadline.store(loop.time.nanoseconds &+ min(limit.nanoseconds, .max / 2), ordering: .relaxed)
+        let end = loop.time.nanoseconds &+ min(limit.nanoseconds, .max / 2)
+        deadline.store(end, ordering: .sequentiallyConsistent)
+        sweeps.fire(by: end)
     }
 }
 

@@ -41,7 +41,7 @@ extension ManifestSummary {
             throw ImageError(.tooLarge, "the manifest is larger than \(StoredManifest.byteLimit) bytes")
         }
         let document: Document
-        do { document = try QuickJSON.decodeLeniently(Document.self, from: bytes) } catch {
+        do { document = try JSON.decodeLeniently(Document.self, from: bytes) } catch {
             throw ImageError(.invalid, "the manifest cannot be read", cause: error)
         }
         guard document.schemaVersion ?? 2 == 2 else {

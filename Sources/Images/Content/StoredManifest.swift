@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// The manifest of an image: it names the configuration and the layers as they are sent.
@@ -33,7 +32,7 @@ public struct StoredManifest: Sendable {
             throw ImageError(.tooLarge, "manifest \(digest) is larger than \(Self.byteLimit) bytes")
         }
         do {
-            let document = try QuickJSON.decodeLeniently(Document.self, from: bytes)
+            let document = try JSON.decodeLeniently(Document.self, from: bytes)
             mediaType = document.mediaType ?? MediaType.manifest
             config = document.config
             layers = document.layers ?? []
@@ -47,9 +46,7 @@ public struct StoredManifest: Sendable {
 
     /// Makes the manifest of an image that came without one: always the same bytes for the same blobs.
     init(config: ContentDescriptor, layers: [ContentDescriptor]) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         let document = Document(mediaType: MediaType.manifest, config: config, layers: layers)
-        try self.init(Array(try encoder.encode(document)))
+        try self.init(try JSON.encode(document))
     }
 }

@@ -94,7 +94,7 @@ struct ImageArchive {
     func document<T: Decodable>(_ name: String, as type: T.Type) throws -> T {
         let bytes = try bytes(name)
         do {
-            return try QuickJSON.decodeLeniently(type, from: bytes)
+            return try JSON.decodeLeniently(type, from: bytes)
         } catch {
             throw ImageError(.invalid, "the archive's \(name.prefix(100)) cannot be read", cause: error)
         }

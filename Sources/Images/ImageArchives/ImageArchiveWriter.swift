@@ -1,6 +1,5 @@
 import CArchive
 import CLinux
-import FoundationEssentials
 import Glibc
 import Platform
 
@@ -72,9 +71,7 @@ struct ImageArchiveWriter {
     }
 
     private func document(_ name: String, _ value: some Encodable) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let bytes = Array(try encoder.encode(value))
+        let bytes = try JSON.encode(value)
         try begin(name, size: Int64(bytes.count))
         try bytes.withUnsafeBytes { try tar.write($0) }
         try handOver()

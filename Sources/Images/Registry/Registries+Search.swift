@@ -61,7 +61,7 @@ extension Registries {
     private func find(_ words: String, _ limit: Int, _ client: RegistryClient) async throws -> [Found]? {
         let response = try await client.get("/v1/search", query: [("q", words), ("n", "\(limit)")], scope: .none)
         if client.endpoint.domain != "docker.io", !response.isSuccess { return nil }
-        guard response.isSuccess, let found = try? QuickJSON.decodeLeniently(Results.self, from: response.body) else {
+        guard response.isSuccess, let found = try? JSON.decodeLeniently(Results.self, from: response.body) else {
             throw client.failure(response, "searching for '\(words.prefix(100))' failed")
         }
         return Array((found.results ?? []).prefix(limit))
@@ -85,7 +85,7 @@ extension Registries {
         var next = try await client.address(path, query: [("n", "\(Limits.page)")])
         while names.count < Limits.names {
             let response = try await client.send(TransferRequest(address: next), scope: scope)
-            guard response.isSuccess, let page = try? QuickJSON.decodeLeniently(Names.self, from: response.body) else {
+            guard response.isSuccess, let page = try? JSON.decodeLeniently(Names.self, from: response.body) else {
                 throw client.failure(response, subject)
             }
             let more = part(page) ?? []

@@ -16,7 +16,7 @@ extension TransferResponse {
 
     /// The error message in an answer: the registry's own words, or its status (distribution spec, error codes).
     var failureText: String {
-        let failure = try? QuickJSON.decodeLeniently(Failure.self, from: body)
+        let failure = try? JSON.decodeLeniently(Failure.self, from: body)
         let entries = (failure?.errors ?? []).compactMap { entry in
             entry.message.flatMap { $0.isEmpty ? nil : $0 } ?? entry.code
         }

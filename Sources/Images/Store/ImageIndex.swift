@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// The node's images and their names, as written to `images.json` and, once that is durable, to a copy beside it.
@@ -26,7 +25,7 @@ struct ImageIndex: Codable, Sendable {
                 guard ChecksummedJSON.isWhole(bytes) else {
                     throw ImageError(.corrupt, "\(path) is damaged")
                 }
-                return try JSONDecoder().decode(ImageIndex.self, from: Data(bytes))
+                return try JSON.decode(ImageIndex.self, from: bytes)
             } catch {
                 failure = failure ?? error
                 let reason = (error as? DecodingError)?.reason ?? "\(error)"
@@ -43,9 +42,7 @@ struct ImageIndex: Codable, Sendable {
 
     /// Durable when it returns. The copy may become so later: it is for a file that is damaged when nothing is written.
     func write(to path: String) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys]
-        let bytes = ChecksummedJSON.adding(to: try encoder.encode(self))
+        let bytes = ChecksummedJSON.adding(to: try JSON.encode(self))
         try Files.replace(path, with: bytes, mode: 0o600)
         let (copy, temporary) = (Self.copy(of: path), Self.copy(of: path) + ".tmp")
         do {

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// Images whose content is here get their layers unpacked and a name.
@@ -32,9 +31,7 @@ extension ImageStore {
         try await receiving {
             let content = content
             let id = try await Self.onThread("the image's configuration cannot be stored") {
-                let encoder = JSONEncoder()
-                encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-                return try content.write(Array(try encoder.encode(configuration)))
+                return try content.write(try JSON.encode(configuration))
             }
             return try await store(Parts(configuration: id, layers: layers), as: references, from: nil)
         }

@@ -1,4 +1,5 @@
 package import HTTP
+import Platform
 
 extension HTTPClient {
     /// Sends a request of the leader to a node, and returns the whole answer.
@@ -8,7 +9,7 @@ extension HTTPClient {
         -> HTTPResponse
     {
         let headers: HTTPHeaders = ["Content-Type": "application/json"]
-        let body = HTTPBody(try json.map { try HTTPJSON.encode($0) } ?? [])
+        let body = HTTPBody(try json.map { try JSON.encode($0) } ?? [])
         let response = try await send(HTTPRequest(method, target, headers: headers, body: body))
         let bytes = try await response.body.collect(upTo: HTTPJSON.defaultLimit)
         guard response.status.code >= 300 else {

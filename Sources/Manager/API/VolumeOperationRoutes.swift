@@ -189,6 +189,7 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
                 "the volume \(record.volume.name) has the driver \(record.volume.driver), which has no snapshots. "
                     + "'clusterctl volume move --driver martlet' converts a named plain volume")
         }
+        if request.method == .delete { try api.snapshot.refuseWhileRollingBack(record) }
         return try await ask(record, method ?? request.method, path, body: body)
     }
 

@@ -18,7 +18,7 @@ public final class AnonymousConfirmations: Sendable {
     /// Identifies a policy; nil stands for a port that is open to all.
     public static func digest(of policy: AccessPolicy?) -> String {
         guard let policy else { return "open" }
-        return Digest.hex(Digest.sha256((try? CanonicalJSON.encode(policy)) ?? []))
+        return Digest.hex(Digest.sha256((try? JSON.encode(policy)) ?? []))
     }
 
     /// Records the digest that a worker reports.

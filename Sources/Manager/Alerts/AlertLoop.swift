@@ -8,6 +8,8 @@ public actor AlertLoop {
         /// The pause between two rounds. Within these bounds, it is `idleFactor` times as long as the last survey took.
         static let pause: ClosedRange<Duration> = .seconds(2)...(.seconds(30))
         static let idleFactor = 200
+        /// Between two rounds while there is no finding, no receiver and no change of the state.
+        static let quiet: Duration = .seconds(15)
         /// Callers of the API share a survey for this many times as long as it took.
         static let reuseFactor = 10
     }
@@ -35,11 +37,16 @@ public actor AlertLoop {
 
     /// Runs until the term ends.
     func run() async {
-        var pause = Limits.pause.lowerBound
-        while (try? await clock.pause(for: pause)) != nil {
-            do { try await round() } catch { log.debug("alerts are not sent yet", ["error": "\(error)"]) }
-            pause = min(
-                max((last?.cost ?? .zero) * Limits.idleFactor, Limits.pause.lowerBound), Limits.pause.upperBound)
+        var due = clock.monotonic + Limits.pause.lowerBound
+        let loop = ControlLoop(to: "send alerts", on: clock, rest: .fixed(Limits.pause.lowerBound))
+        await loop.run(watching: ClusterSurvey.tables + [AlertSettings.self], in: store) {
+            guard clock.monotonic >= due else { return .zero }
+            try await round()
+            due = clock.monotonic + min((last?.cost ?? .zero) * Limits.idleFactor, Limits.pause.upperBound)
+            let snapshot = store.snapshot
+            let isQuiet =
+                tracker.isEmpty && snapshot.alertJournal.entries.isEmpty && snapshot.alertSettings.receivers.isEmpty
+            return isQuiet ? Limits.quiet : .zero
         }
     }
 

@@ -12,6 +12,9 @@ struct AlertTracker {
 
     private var sightings: [String: Sighting] = [:]
 
+    /// Whether the last survey had no finding that is listed or may come to be.
+    var isEmpty: Bool { sightings.isEmpty }
+
     /// - Parameter journal: its open alerts are listed without a delay and keep their beginning, also under a new leader.
     /// - Returns: the listed findings, the critical ones first. Among equals, those about nodes come first, because they
     ///   often cause the others, and then the oldest.

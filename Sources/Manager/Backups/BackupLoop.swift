@@ -11,7 +11,10 @@ public actor BackupLoop {
     }
 
     private enum Limits {
+        /// Between two checks of a node that a backup waits for.
         static let interval: Duration = .seconds(1)
+        /// The longest wait for the schedule: the time of day may be set.
+        static let scheduleCheck: Duration = .seconds(60)
         static let nodesAtOnce = 4
         /// How long a backup waits for a node to connect, for the end of a move, or for the start of a task with a command.
         static let readiness: Duration = .seconds(60)
@@ -44,10 +47,13 @@ public actor BackupLoop {
 
     /// Runs until the term ends.
     func run() async {
-        while (try? await clock.pause(for: Limits.interval)) != nil {
-            do { try await runNext() } catch {
-                if !Task.isCancelled { log.warning("cannot record a backup yet", ["error": "\(error)"]) }
-            }
+        // The agents need a moment to connect to a new leader.
+        try? await clock.pause(for: Limits.interval)
+        let loop = ControlLoop(to: "record a backup", on: clock, rest: .fixed(.milliseconds(100)))
+        await loop.run(watching: [BackupConfiguration.self, ClusterBackup.self, Node.self], in: store) {
+            try await runNext()
+            guard let next = BackupTimetable(store.snapshot, at: clock.wall)?.next else { return nil }
+            return min(max(next - clock.wall, Limits.interval), Limits.scheduleCheck)
         }
     }
 
@@ -124,9 +130,15 @@ public actor BackupLoop {
         let users = store.snapshot.all(Node.self) {
             $0.status.state == .ready && $0.takesVolumeOrders && ($0.currentRole == .manager || writers.contains($0.id))
         }
-        await withDiscardingTaskGroup { [storage] tasks in
+        await withDiscardingTaskGroup { [storage, store] tasks in
             // A lock that stays is named in the next error of restic.
-            for node in users { tasks.addTask { try? await storage.removeStaleLocks(in: repository, on: node) } }
+            for node in users {
+                guard
+                    let handed = repository.name == .cluster
+                        ? repository : try? store.snapshot.backupRepository(for: node.id)
+                else { continue }
+                tasks.addTask { try? await storage.removeStaleLocks(in: handed, on: node) }
+            }
         }
     }
 

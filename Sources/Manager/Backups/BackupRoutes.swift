@@ -104,6 +104,7 @@ struct BackupRoutes: VolumeRecordRoutes {
                 clusterID: api.snapshot.all(Cluster.self).first?.id ?? "")
             next.nodeKey = try await loop().storage.prepare(repository, nodeKey: former?.nodeKey)
         }
+        next.settings.isAppendOnly = try await isAppendOnly(next, asked: changes.isAppendOnly, changing: old)
         next.takeover = try await takeover(for: next, changing: old)
         if (old.schedule, old.timeZone, old.isEnabled) != (new.schedule, new.timeZone, new.isEnabled) {
             next.scheduledSince = api.now()
@@ -118,12 +119,49 @@ struct BackupRoutes: VolumeRecordRoutes {
                 throw Refusal(.invalid, "a backup is running. Change the target when it has ended")
             }
             if isNewTarget { written.failedChecks = [] }
-            (written.settings, written.nodeKey, written.scheduledSince) = (new, next.nodeKey, next.scheduledSince)
+            (written.settings, written.nodeKey, written.scheduledSince) = (
+                next.settings, next.nodeKey, next.scheduledSince
+            )
             written.takeover = next.takeover
             if new.isEnabled == true { written.recoveryWarnings = nil }
             try transaction.put(written)
         }
         return try await list()
+    }
+
+    /// Whether workers may only add after a change of the settings. A new target gets that if it works. Once it is on, only the user
+    /// turns it off, or a change to a shared folder.
+    private func isAppendOnly(_ next: BackupConfiguration, asked: Bool?, changing old: BackupSettings) async throws
+        -> Bool?
+    {
+        let (target, wanted) = (next.settings.target, asked ?? old.isAppendOnly)
+        let isNewTarget = old.target?.url != target?.url
+        guard wanted != false, asked == true || isNewTarget || wanted == true && old.target != target else {
+            return wanted
+        }
+        if asked == nil, target?.isFolder == true { return nil }
+        do {
+            guard target?.isFolder == false else {
+                throw Refusal(.invalid, "they mount a shared folder themselves. Use an S3 or SFTP target")
+            }
+            let earlier = api.snapshot.all(Node.self) {
+                !$0.status.hasLeft && !$0.reaches(dispatchLevel: DispatchLevel.backupGateway)
+            }
+            guard earlier.isEmpty, api.proposer.reaches(level: CommandLevel.folders) else {
+                throw Refusal(
+                    .invalid,
+                    "\(earlier.first?.description.hostname ?? "a manager") runs an earlier version. Upgrade all nodes")
+            }
+            var trial = Transaction(api.snapshot, at: api.now())
+            try trial.put(next)
+            try await loop().storage.checkGateway(to: try trial.snapshot.backupRepository(.volumes))
+            return true
+        } catch {
+            guard wanted == true else { return nil }
+            throw Refusal(
+                .invalid,
+                "workers cannot be limited to adding backups: \(error). With --workers full, they get the credentials")
+        }
     }
 
     /// The claim to the target after a change of the settings.

@@ -118,7 +118,7 @@ struct BackupSelection {
             return item
         }
         var request = VolumeBackupRequest(
-            items, commands: commands.byContainer, to: try snapshot.backupRepository(.volumes))
+            items, commands: commands.byContainer, to: try snapshot.backupRepository(for: group.first?.nodeID ?? ""))
         request.commandSeconds = commands.seconds.isEmpty ? nil : commands.seconds
         return request
     }

@@ -12,6 +12,8 @@ public protocol BackupStorage: Sendable {
     /// - Returns: the key of the nodes.
     func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key
 
+    /// Checks that this node can open the repository for workers that may only add to it.
+    func checkGateway(to repository: BackupRepository) async throws
     func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot]
     func hasLocks(_ repository: BackupRepository) async throws -> Bool
     func removeStaleLocks(in repository: BackupRepository, on node: Node) async throws

@@ -1,6 +1,6 @@
-internal import Model
+public import Model
 internal import Platform
-internal import Store
+public import Store
 
 /// Questions about backups.
 extension Snapshot {
@@ -13,6 +13,34 @@ extension Snapshot {
                 ? configuration.nodeKey : configuration.settings.passphrase.map({ .init(password: $0) })
         else { throw Refusal(.invalid, "backups are not set up. Run 'clusterctl backup configure'") }
         return BackupRepository(name, of: target, key: key, clusterID: all(Cluster.self).first?.id ?? "")
+    }
+
+    /// The repository of volumes as a node gets it. Managers know the credentials in any case.
+    ///
+    /// - Throws: `Refusal` if backups are not set up, or the node cannot use the gateway that the settings ask for.
+    func backupRepository(for nodeID: String) throws(Refusal) -> BackupRepository {
+        let (repository, node) = (try backupRepository(.volumes), get(Node.self, nodeID))
+        guard backupConfiguration?.settings.isAppendOnly == true, !repository.target.isFolder,
+            node?.currentRole != .manager
+        else { return repository }
+        guard node?.reaches(dispatchLevel: DispatchLevel.backupGateway) == true else {
+            throw Refusal(
+                .invalid,
+                "the node runs an earlier version of clusterd, which needs the credentials of the target. Upgrade it")
+        }
+        return repository.throughLeader
+    }
+
+    /// What the gateway lets a node do; nil if nothing. A node with volumes may remove its stale locks at any time.
+    ///
+    /// - Returns: with `isOrdered` while a backup runs, or the node is fetching one.
+    public func backupAccess(of nodeID: String) -> (repository: BackupRepository, isOrdered: Bool)? {
+        let hasVolumes = !volumes(onNode: nodeID).isEmpty
+        let isRestoring = operations.contains { $0.fetchesBackup(on: nodeID) }
+        guard hasVolumes || isRestoring, has(Node.self, nodeID), let repository = try? backupRepository(.volumes) else {
+            return nil
+        }
+        return (repository, isRestoring || contains(ClusterBackup.self) { $0.phase == .running })
     }
 
     /// Oldest first.
@@ -32,6 +60,13 @@ extension Snapshot {
 
     /// The volumes that wait to be restored after the restore of the cluster.
     var awaitedVolumes: [ClusterVolume] { indexed(ClusterVolume.self, by: VolumeIndex.awaited, VolumeIndex.awaited) }
+}
+
+extension VolumeOperation {
+    /// Whether this node has to read a backup for it now.
+    func fetchesBackup(on nodeID: String) -> Bool {
+        course.origin == .backup && targetID == nodeID && phase == .copying
+    }
 }
 
 extension VolumeBackup {

@@ -15,17 +15,16 @@ actor ControllerLoop {
     }
 
     private struct Setback {
-        var count = 0
+        var retry = Limits.retry
         var retryAt = Duration.zero
         /// After a final error: what the call was made of. It is repeated once that has changed.
         var refused: (spec: CSIVolumeSpec, secrets: [String: String], instances: [String])?
     }
 
     private enum Limits {
-        static let interval: Duration = .milliseconds(200)
-        static let idleInterval: Duration = .seconds(1)
+        static let rest: Duration = .milliseconds(200)
         static let callsAtOnce = 8
-        static let longestRetry: Duration = .seconds(60)
+        static let retry = Backoff(from: .milliseconds(200), to: .seconds(60))
         /// Longer than the node waits for the plugin.
         static let call: Duration = .seconds(150)
         /// Failures before a problem is shown.
@@ -36,33 +35,34 @@ actor ControllerLoop {
     private let proposer: any Proposer
     private let clock: any TimeSource
     private let send: Send
-    private var busy: Set<String> = []
+    private let signal = Signal()
+    /// The calls under way, by the ID of the volume.
+    private let calls: KeyedJobs<String>
     private var setbacks: [Key: Setback] = [:]
 
     init(store: Store, proposer: any Proposer, clock: any TimeSource, send: @escaping Send) {
         (self.store, self.proposer, self.clock, self.send) = (store, proposer, clock, send)
+        calls = KeyedJobs(waking: signal)
     }
 
     /// Runs until the term ends.
     func run() async {
-        await withDiscardingTaskGroup { group in
-            while (try? await clock.pause(
-                for: store.snapshot.count(CSIVolume.self) > 0 ? Limits.interval : Limits.idleInterval)) != nil
-            {
-                for (call, nodeID) in due() { group.addTask { await self.perform(call, on: nodeID) } }
-            }
+        let loop = ControlLoop(to: "call CSI plugins", on: clock, wokenBy: signal, rest: .fixed(Limits.rest))
+        await loop.run(watching: [CSIVolume.self, CSINode.self, Node.self, Secret.self], in: store) {
+            let now = clock.monotonic
+            startCalls(at: now)
+            return setbacks.values.map { $0.retryAt - now }.filter { $0 > .zero }.min()
         }
+        await calls.stop()
     }
 
-    /// The calls to make now, each with the node whose controller takes it.
-    func due() -> [(ControllerCall, nodeID: String)] {
+    private func startCalls(at now: Duration) {
         let snapshot = store.snapshot
         let volumes = snapshot.all(CSIVolume.self) { !$0.neededActions.isEmpty }
         let needed = Set(
             volumes.flatMap { volume in volume.neededActions.map { Key(volumeID: volume.id, action: $0) } })
         setbacks = setbacks.filter { needed.contains($0.key) }
-        var calls: [(ControllerCall, nodeID: String)] = []
-        for volume in volumes where !busy.contains(volume.id) && busy.count < Limits.callsAtOnce {
+        for volume in volumes where !calls.contains(volume.id) && calls.count < Limits.callsAtOnce {
             let controllers = snapshot.controllers(for: volume)
             let order = snapshot.order(for: volume)
             for action in volume.neededActions where !controllers.isEmpty {
@@ -70,18 +70,16 @@ actor ControllerLoop {
                 let isRefused =
                     setback.refused.map { $0 == (volume.spec, order.secrets, controllers.map(\.plugin.instance)) }
                     ?? false
-                guard setback.retryAt <= clock.monotonic, !isRefused else { continue }
-                busy.insert(volume.id)
-                calls.append((ControllerCall(action, order), controllers[setback.count / 3 % controllers.count].nodeID))
+                guard setback.retryAt <= now, !isRefused else { continue }
+                let nodeID = controllers[setback.retry.count / 3 % controllers.count].nodeID
+                calls.start(volume.id) { await self.perform(ControllerCall(action, order), on: nodeID) }
                 break
             }
         }
-        return calls
     }
 
-    func perform(_ call: ControllerCall, on nodeID: String) async {
+    private func perform(_ call: ControllerCall, on nodeID: String) async {
         let (volume, key) = (call.order.volume, Key(volumeID: call.order.volume.id, action: call.action))
-        defer { busy.remove(volume.id) }
         var answer: ControllerCall.Answer
         do { answer = try await withTimeLimit(Limits.call, on: clock) { [send] in try await send(call, nodeID) } } catch
         {
@@ -89,13 +87,11 @@ actor ControllerLoop {
         }
         if case .failed(_, let isFinal) = answer {
             var setback = setbacks[key] ?? Setback()
-            setback.retryAt =
-                clock.monotonic + min(Limits.interval * (1 << min(setback.count, 16)), Limits.longestRetry)
-            setback.count += 1
+            setback.retryAt = clock.monotonic + setback.retry.next()
             let instances = store.snapshot.controllers(for: volume).map(\.plugin.instance)
             setback.refused = isFinal ? (volume.spec, call.order.secrets, instances) : nil
             setbacks[key] = setback
-            guard isFinal || setback.count > Limits.quietFailures else { return }
+            guard isFinal || setback.retry.count > Limits.quietFailures else { return }
         }
         // If this is lost, the call is made again.
         _ = try? await store.update(through: proposer, at: clock.wall) { [answer] in

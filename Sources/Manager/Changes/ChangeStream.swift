@@ -144,6 +144,6 @@ package struct ChangeStream: Sendable {
     }
 
     private static func encode(_ line: ChangeLine) throws -> [UInt8] {
-        try QuickJSON.encode(line) + [UInt8(ascii: "\n")]
+        try JSON.encode(line) + [UInt8(ascii: "\n")]
     }
 }

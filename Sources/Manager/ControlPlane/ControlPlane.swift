@@ -11,8 +11,7 @@ final class ControlPlane: Sendable {
     enum Limits {
         /// Between rounds, so that changes come together.
         static let pause: Duration = .milliseconds(2)
-        static let retryPause: Duration = .milliseconds(200)
-        static let conflictPause: Duration = .milliseconds(2)
+        static let retry = Backoff(from: .milliseconds(200), to: .milliseconds(200))
         /// After a round that found nothing to do, services whose tasks only go on wait so many times as long as it took: while the tasks of
         /// a large service begin, something changes all the time.
         static let progressShare = 4
@@ -44,9 +43,9 @@ final class ControlPlane: Sendable {
         var nextFull: Duration = .zero
 
         /// When there is something to do though nothing changes.
-        var nextDue: Duration? {
+        var nextDue: Duration {
             [deadlines.values.min(), wide == .none ? nil : wideDue, progress == .none ? nil : progressDue]
-                .compactMap(\.self).min()
+                .compactMap(\.self).reduce(nextFull, min)
         }
     }
 
@@ -59,7 +58,6 @@ final class ControlPlane: Sendable {
     private let identifiers: any IdentifierSource
     private let inbox = Mutex(Inbox())
     private let signal = Signal()
-    private let log = Logger("control-plane")
 
     init(store: Store, proposer: any Proposer, clock: any TimeSource, identifiers: any IdentifierSource) {
         self.store = store
@@ -106,18 +104,15 @@ final class ControlPlane: Sendable {
 
     private func reconcile() async {
         var reconciler = Reconciler()
-        var timer: Task<Void, Never>?
-        defer { timer?.cancel() }
-        signal.wake()
-        for await _ in signal.wakes {
+        let loop = ControlLoop(
+            to: "commit scheduling decisions", on: clock, wokenBy: signal, rest: .fixed(Limits.pause),
+            retry: Limits.retry)
+        await loop.run {
             let (scope, hasRoom) = take()
             let start = clock.monotonic
-            let pause = await round(&reconciler, scope, hasRoom)
-            Self.roundSeconds.observe((clock.monotonic - start).seconds)
-            try? await clock.pause(for: max(pause, Limits.pause))
-            if Task.isCancelled { return }
-            timer?.cancel()
-            timer = startTimer()
+            defer { Self.roundSeconds.observe((clock.monotonic - start).seconds) }
+            try await round(&reconciler, scope, hasRoom)
+            return inbox.withLock { $0.nextDue } - clock.monotonic
         }
     }
 
@@ -145,9 +140,9 @@ final class ControlPlane: Sendable {
         }
     }
 
-    /// Plans and commits; returns how long to wait before the next round. What could not be committed is planned anew.
-    private func round(_ reconciler: inout Reconciler, _ scope: Scope, _ hasRoom: Bool) async -> Duration {
-        guard scope != .none else { return .zero }
+    /// Plans and commits. What could not be committed is planned again.
+    private func round(_ reconciler: inout Reconciler, _ scope: Scope, _ hasRoom: Bool) async throws {
+        guard scope != .none else { return }
         // In this order: should time pass between the two, services are looked at too early, and then again. Never too late.
         let (monotonic, now) = (clock.monotonic, clock.wall)
         let draft = Phase.schedule.measure {
@@ -165,19 +160,16 @@ final class ControlPlane: Sendable {
         }
         guard !draft.transaction.isEmpty else {
             if scope.isWide { restFromWide(since: monotonic) } else { restFromProgress(since: monotonic) }
-            return .zero
+            return
         }
         do {
             try await store.commit(draft.transaction, through: proposer)
             if scope.isWide { restFromWide(since: monotonic) }
-            return .zero
         } catch let error as StoreError where error.code == .conflict {
             retry(scope, hasRoom)
-            return Limits.conflictPause
         } catch {
-            log.warning("cannot commit scheduling decisions", ["error": "\(error)"])
             retry(.all, true)
-            return Limits.retryPause
+            throw error
         }
     }
 
@@ -207,17 +199,5 @@ final class ControlPlane: Sendable {
             }
         }
         signal.wake()
-    }
-
-    /// Wakes the loop at the earliest deadline. Unstructured because it is replaced at every round; the loop cancels it.
-    private func startTimer() -> Task<Void, Never> {
-        let now = clock.monotonic
-        let next = inbox.withLock { $0.nextDue }
-        let delay = min(max(next.map { $0 - now } ?? Limits.fullInterval, Limits.pause), Limits.fullInterval)
-        // Replaced at every round; the loop cancels it.
-        return Task { [signal, clock] in
-            try? await clock.pause(for: delay)
-            if !Task.isCancelled { signal.wake() }
-        }
     }
 }

@@ -27,7 +27,9 @@ struct Scope: Equatable {
 extension Scope {
     /// What a change may matter to.
     init(_ change: Change) {
-        self.init()
+        let wakes = change.wakes
+        self.init(isAll: wakes.contains(.allPlanners), hasVolumeChanges: wakes.contains(.volumePlanners))
+        guard wakes.contains(.plannersOfRow) else { return }
         switch change.table {
         case ClusterTask.table:
             if let id = (change.after(ClusterTask.self) ?? change.before(ClusterTask.self))?.serviceID { add(id) }
@@ -48,13 +50,11 @@ extension Scope {
             for volume in [change.before(CSIVolume.self), change.after(CSIVolume.self)] {
                 nodes.formUnion(volume?.claims.map(\.nodeID) ?? [])
             }
-        case VolumeOperation.table, VolumeCopies.table, CSINode.table, FolderProbe.table: hasVolumeChanges = true
-        case Cluster.table, ProxyConfiguration.table: self = .all
         case Rebalance.table:
             // The tasks that moves make are looked at with their services.
             add(change.id)
             for move in change.after(Rebalance.self)?.moves ?? [] where !move.isOver { add(move.serviceID) }
-        default: break
+        default: preconditionFailure("the table \(change.table) has no rule for the planners of a row")
         }
     }
 

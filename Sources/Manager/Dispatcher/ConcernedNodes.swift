@@ -21,36 +21,26 @@ enum ConcernedNodes: Equatable {
             self = .all
             return
         }
-        for change in changes {
-            switch change.table {
-            case ClusterTask.table:
-                for task in [change.before(ClusterTask.self), change.after(ClusterTask.self)] {
-                    if let nodeID = task?.nodeID { add(nodeID) }
-                }
-            // Nodes that fetch volumes from it need its new address.
-            case Node.table
-            where change.before(Node.self)?.clusterAddress.map({ $0 != change.after(Node.self)?.clusterAddress ?? $0 })
-                == true:
-                self = .all
-                return
-            // What others see of it is in the networks, which are compared from plan to plan.
-            case Node.table: add(change.id)
-            case FolderProbe.table:
-                if let probe = change.after(FolderProbe.self) ?? change.before(FolderProbe.self) { add(probe.nodeID) }
-            case Service.table where change.changesLocalPorts:
-                self = .all
-                return
-            case Service.table, ServiceVersion.table, Network.table: break
-            case StackRelease.table, ReleaseContent.table, StackSettings.table, GitSettings.table: break
-            case AlertSettings.table, AlertJournal.table: break
-            // Nodes hear of the registry's content by themselves.
-            case RepositoryManifest.table: break
-            // The table of the proxies is compared from plan to plan too.
-            case SiteCertificate.table: break
-            default:
-                self = .all
-                return
+        for change in changes where self != .all {
+            if change.wakes.contains(.allAgents) { self = .all }
+            if change.wakes.contains(.agentsOfRow) { add(row: change) }
+        }
+    }
+
+    private mutating func add(row change: Change) {
+        switch change.table {
+        case ClusterTask.table:
+            for task in [change.before(ClusterTask.self), change.after(ClusterTask.self)] {
+                if let nodeID = task?.nodeID { add(nodeID) }
             }
+        case Node.table:
+            let (old, new) = (change.before(Node.self)?.clusterAddress, change.after(Node.self)?.clusterAddress)
+            // Nodes that fetch volumes from it need its new address.
+            if old != nil, new != nil, old != new { self = .all } else { add(change.id) }
+        case FolderProbe.table:
+            if let probe = change.after(FolderProbe.self) ?? change.before(FolderProbe.self) { add(probe.nodeID) }
+        case Service.table: if change.changesLocalPorts { self = .all }
+        default: preconditionFailure("the table \(change.table) has no rule for the agents of a row")
         }
     }
 }

@@ -7,15 +7,11 @@ internal import Store
 extension Dispatcher {
     func note(_ events: [ChangeEvent]) {
         for event in events { concerned.add(event) }
-        let namingImages = [Service.table, RepositoryManifest.table, ReleaseContent.table]
-        if events.contains(where: { namingImages.contains(where: $0.mayConcern) }) { images.changes.wake() }
         signal.wake()
     }
 
     func assign() async {
-        signal.wake()
-        for await _ in signal.wakes {
-            let begin = clock.monotonic
+        await ControlLoop(to: "assign tasks", on: clock, wokenBy: signal, rest: Limits.assignmentRest).run {
             let former = plan
             let current = AssignmentPlan(
                 store.snapshot, after: former, plansRoutes: proposer.reaches(level: CommandLevel.routes))
@@ -29,10 +25,7 @@ extension Dispatcher {
             {
                 proxyChanges.wake()
             }
-            let took = clock.monotonic - begin
-            try? await clock.pause(
-                for: max(Limits.assignmentPause, min(took * Limits.assignmentShare, Limits.longestPause)))
-            if Task.isCancelled { return }
+            return nil
         }
     }
 

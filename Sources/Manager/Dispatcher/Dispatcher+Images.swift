@@ -44,25 +44,12 @@ extension Dispatcher {
 
     /// Tells each agent which images its node is to keep, or to fetch because too few have them.
     func keepImages() async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { [clock, images] in
-                while (try? await clock.sleep(for: ImageLimits.interval)) != nil { images.changes.wake() }
-            }
-            await planCopies()
-            group.cancelAll()
-        }
-    }
-
-    private func planCopies() async {
         var requests = CopyRequests()
-        for await _ in images.changes.wakes {
-            try? await clock.sleep(for: ImageLimits.pause)
-            if Task.isCancelled { return }
-            guard hasHeardOfAllImages else {
-                // The silent node either reports its images or is marked down.
-                images.changes.wake()
-                continue
-            }
+        let loop = ControlLoop(to: "plan copies of images", on: clock, wokenBy: images.changes)
+        await loop.run(watching: [Service.self, RepositoryManifest.self, ReleaseContent.self], in: store) {
+            try await clock.sleep(for: ImageLimits.pause)
+            // The silent node either reports its images or is marked down.
+            guard hasHeardOfAllImages else { return .zero }
             let members = sessions.values.filter { images.hasHeard(of: $0.nodeID) }
             let (snapshot, directory) = (store.snapshot, images.directory)
             let copies = ImageCopies(
@@ -73,6 +60,7 @@ extension Dispatcher {
                 overdue: requests.overdue(at: clock.monotonic))
             requests.note(plan, directory, at: clock.monotonic)
             for session in members { await send(plan[session.nodeID] ?? [], to: session) }
+            return ImageLimits.interval
         }
     }
 

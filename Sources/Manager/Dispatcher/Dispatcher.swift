@@ -9,16 +9,15 @@ internal import Store
 /// unknown: it keeps its tasks and gets no others (`doubt`).
 actor Dispatcher {
     enum Limits {
-        /// Between two looks for silent nodes.
+        /// The least time between two checks for silent nodes.
         static let sweepInterval: Duration = .milliseconds(250)
-        /// And at least so long for each node, which is a tenth of the heartbeat period in a large cluster.
+        /// A check is due after at least this time for each node, which is a tenth of the heartbeat period in a large cluster.
         static let sweepPause = Liveness.spacing / 10
         /// Between two rounds of assignments, so that changes come together.
-        static let assignmentPause: Duration = .milliseconds(10)
-        /// The pause is at least so many times as long as the round.
-        static let assignmentShare = 3
-        /// And no longer than this for that reason: the machine itself may have stood still.
-        static let longestPause: Duration = .seconds(2)
+        static let assignmentRest = ControlLoop.Rest.times(3, within: .milliseconds(10)...(.seconds(2)))
+        /// How often and how long a request waits for the next round.
+        static let planPoll: Duration = .milliseconds(10)
+        static let planWait: Duration = .seconds(2)
     }
 
     let store: Store
@@ -45,12 +44,15 @@ actor Dispatcher {
     var keptImages: [String: [ServiceImage]] = [:]
     /// Wakes the rounds of assignments.
     let signal = Signal()
+    /// Wakes the check for silent nodes.
+    private let arrived = Signal()
     let log = Logger("dispatcher")
     var sessions: [String: AgentSession] = [:]
     /// Assignments that each agent was told, by session id.
     var deliveries: [String: AssignmentDelivery] = [:]
-    /// The managers as of the last look for silent nodes: thousands of heartbeats ask for them.
+    /// The managers, and when they are read again: thousands of heartbeats ask for them.
     private var managers: [ManagerEndpoint] = []
+    private var managersDue = Duration.zero
     /// The managers as each agent was told last in this term.
     private var told: [String: [ManagerEndpoint]] = [:]
     private var liveness: Liveness
@@ -162,6 +164,7 @@ actor Dispatcher {
         concerned.add(session.nodeID)
         log.info("agent registered", ["node": session.nodeID, "session": session.id])
         signal.wake()
+        arrived.wake()
         return true
     }
 
@@ -201,7 +204,11 @@ actor Dispatcher {
             guard id == session.id else { return session.connection.close() }
             liveness.told(session.nodeID)
             try await session.connection.send(.heartbeat(periodNanoseconds: liveness.period.inNanoseconds))
-            // Who comes in later must be known when the others are gone.
+            if clock.monotonic >= managersDue {
+                managersDue = clock.monotonic + Limits.sweepInterval
+                managers = await members.managers()
+            }
+            // An agent must know the managers that joined after it, in case the others go.
             if !managers.isEmpty, managers != told[session.nodeID] {
                 told[session.nodeID] = managers
                 try await session.connection.send(.managers(managers))
@@ -289,10 +296,11 @@ actor Dispatcher {
     /// Marks nodes down that were silent for the whole grace, and ready again when they are heard after all. The sessions
     /// of those that still seem connected are ended.
     private func sweep() async {
-        while !Task.isCancelled {
-            let interval = max(Limits.sweepInterval, Limits.sweepPause * store.snapshot.count(Node.self))
-            try? await clock.pause(for: interval)
-            managers = await members.managers()
+        let loop = ControlLoop(
+            to: "update the state of nodes", on: clock, wokenBy: arrived,
+            rest: .times(20, within: Limits.sweepInterval...(.seconds(1))),
+            retry: Backoff(from: Limits.sweepInterval, to: Limits.sweepInterval))
+        await loop.run(watching: [Node.self, Cluster.self], in: store) {
             let snapshot = store.snapshot
             let (silent, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }
             if clocks.count > snapshot.count(Node.self) {
@@ -302,13 +310,12 @@ actor Dispatcher {
                 log.warning("node is down", ["node": node.id])
                 sessions[node.id]?.connection.close()
             }
-            do {
-                try await mark(silent, .down)
-                try await mark(back, .ready)
-                // What their clocks are was said where that is now.
-                for node in back { clocks[node.id] = nil }
-            } catch {
-                log.warning("cannot update the state of nodes that are down", ["error": "\(error)"])
+            try await mark(silent, .down)
+            try await mark(back, .ready)
+            // The mark has replaced the message about the node's clock.
+            for node in back { clocks[node.id] = nil }
+            return liveness.timeToNextLook(at: clock.monotonic) { sessions[$0] != nil }.map {
+                $0 > .zero ? max($0, Limits.sweepPause * snapshot.count(Node.self)) : .zero
             }
         }
     }

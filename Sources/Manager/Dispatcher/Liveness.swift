@@ -89,6 +89,16 @@ struct Liveness {
         return (silent, back)
     }
 
+    /// The time after the last `look` until a node can be silent for its whole grace; nil if all are down and without a session.
+    func timeToNextLook(at now: Duration, isConnected: (String) -> Bool) -> Duration? {
+        nodes.entries.compactMap { node in
+            guard node.value.state != .down || isConnected(node.id) else { return nil }
+            guard node.value.state == .ready, !node.value.isStopped, let word = words[node.id] else { return .zero }
+            // The period of a node may get shorter with its next heartbeat.
+            return word.time + period * DispatchLimits.heartbeatGrace - now
+        }.min()
+    }
+
     /// The grace is longer for a node that this leader has not heard of yet, and for one that was asked for a word less often.
     private func isSilent(_ nodeID: String, at now: Duration) -> Bool {
         guard let word = words[nodeID] else {

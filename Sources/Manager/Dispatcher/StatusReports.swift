@@ -8,7 +8,7 @@ actor StatusReports {
     enum Limits {
         /// Between two writes, so that reports of many agents share one.
         static let interval: Duration = .milliseconds(20)
-        static let retry: Duration = .milliseconds(200)
+        static let retry = Backoff(from: .milliseconds(200), to: .milliseconds(200))
         static let batch = Command.writesLimit
     }
 
@@ -21,12 +21,9 @@ actor StatusReports {
     private let proposer: any Proposer
     private let clock: any TimeSource
     private let signal = Signal()
-    private let log = Logger("status-reports")
     private var pending: [String: Report] = [:]
     /// The tasks in `pending`, those first that wait longest.
     private var queue: [String] = []
-    /// Whether the last write failed: said once, however often it is tried again.
-    private var isWaiting = false
 
     init(store: Store, proposer: any Proposer, clock: any TimeSource) {
         self.store = store
@@ -48,7 +45,10 @@ actor StatusReports {
     }
 
     func run() async {
-        for await _ in signal.wakes {
+        let loop = ControlLoop(
+            to: "store the statuses of tasks", on: clock, wokenBy: signal, rest: .fixed(Limits.interval),
+            retry: Limits.retry)
+        await loop.run {
             while !pending.isEmpty, !Task.isCancelled {
                 let ids = queue.prefix(Limits.batch)
                 queue.removeFirst(ids.count)
@@ -57,21 +57,14 @@ actor StatusReports {
                     try await store.update(through: proposer, at: clock.wall) { transaction in
                         for (id, report) in batch { Self.write(report, of: id, to: &transaction) }
                     }
-                    if isWaiting { log.info("reports are written again") }
-                    isWaiting = false
                 } catch {
-                    if !isWaiting, !Task.isCancelled {
-                        log.warning("reports wait", ["tasks": batch.count, "error": "\(error)"])
-                        isWaiting = true
-                    }
                     let missing = batch.filter { pending[$0.id] == nil }
                     for (id, report) in missing { pending[id] = report }
                     queue.insert(contentsOf: missing.map(\.id), at: 0)
-                    try? await clock.pause(for: Limits.retry)
+                    throw error
                 }
             }
-            try? await clock.pause(for: Limits.interval)
-            if Task.isCancelled { return }
+            return nil
         }
     }
 

@@ -19,7 +19,7 @@ final class TaskSizes: Sendable {
         let version = Version(serviceID: task.serviceID, index: task.specVersion?.index)
         if let size = known.withLock({ $0[version] }) { return size }
         // One that cannot be encoded fails when it is sent.
-        let size = (try? QuickJSON.encode(task).count) ?? 0
+        let size = (try? JSON.encode(task).count) ?? 0
         known.withLock { known in
             if known.count >= Self.limit { known = [:] }
             known[version] = size

@@ -6,12 +6,9 @@ internal import Store
 struct DrillLoop: Sendable {
     private enum Limits {
         static let busyInterval: Duration = .milliseconds(250)
-        /// While no drill is under way, the loop only looks for a new one.
-        static let idleInterval: Duration = .seconds(1)
         /// Between rounds for the schedule, and for what nodes have brought back.
         static let fullInterval: Duration = .seconds(30)
-        static let firstRetry: Duration = .milliseconds(250)
-        static let longestRetry: Duration = .seconds(30)
+        static let retry = Backoff(from: .milliseconds(250), to: .seconds(30))
     }
 
     let store: Store
@@ -21,57 +18,40 @@ struct DrillLoop: Sendable {
 
     /// Runs until the term ends.
     func run() async {
-        var running: [DrillCall: Task<Void, Never>] = [:]
-        defer { for task in running.values { task.cancel() } }
-        var (isBusy, nextFull) = (false, Duration.zero)
-        while (try? await clock.pause(for: isBusy ? Limits.busyInterval : Limits.idleInterval)) != nil {
+        let running = KeyedJobs<DrillCall>()
+        defer { running.cancelAll() }
+        let loop = ControlLoop(to: "run drills", on: clock, rest: .fixed(Limits.busyInterval))
+        await loop.run(watching: [Drill.self, BackupConfiguration.self], in: store) {
             let snapshot = store.snapshot
-            isBusy = snapshot.contains(Drill.self) { !$0.hasEnded }
-            guard isBusy || !running.isEmpty || snapshot.backupConfiguration != nil && clock.monotonic >= nextFull,
-                proposer.reaches(level: CommandLevel.folders)
-            else { continue }
-            nextFull = clock.monotonic + Limits.fullInterval
-            guard let calls = await round(from: snapshot) else { continue }
-            for call in running.keys where !calls.contains(call) { running.removeValue(forKey: call)?.cancel() }
-            for call in calls where running[call] == nil {
-                // It is in `running` until the planner no longer wants the call, or the term ends.
-                running[call] = Task { await repeatedly(call) }
-            }
+            let isBusy = snapshot.contains(Drill.self) { !$0.hasEnded }
+            guard isBusy || running.count > 0 || snapshot.backupConfiguration != nil else { return nil }
+            guard proposer.reaches(level: CommandLevel.folders) else { return Limits.fullInterval }
+            let calls = try await round(from: snapshot)
+            running.cancel { !calls.contains($0) }
+            for call in calls { running.start(call) { await repeatedly(call) } }
+            return isBusy || !calls.isEmpty ? .zero : Limits.fullInterval
         }
     }
 
-    /// - Returns: nil if the round was not committed.
-    private func round(from snapshot: Snapshot) async -> [DrillCall]? {
-        do {
-            var transaction = Transaction(snapshot, at: clock.wall)
-            let calls = try DrillPlanner.plan(&transaction, newID: Identifier.randomHex(bytes: DrillName.idBytes))
-            try await store.commit(transaction, through: proposer)
-            for drill in transaction.snapshot.drills where snapshot.get(Drill.self, drill.id)?.outcome == nil {
-                guard let outcome = drill.outcome else { continue }
-                Logger("drills").info(
-                    "a drill has its result",
-                    ["stack": drill.stack, "result": outcome.result.rawValue, "reason": outcome.reason ?? ""])
-            }
-            return calls
-        } catch {
-            Logger("drills").debug("a round is repeated", ["error": "\(error)"])
-            return nil
+    private func round(from snapshot: Snapshot) async throws -> [DrillCall] {
+        var transaction = Transaction(snapshot, at: clock.wall)
+        let calls = try DrillPlanner.plan(&transaction, newID: Identifier.randomHex(bytes: DrillName.idBytes))
+        try await store.commit(transaction, through: proposer)
+        for drill in transaction.snapshot.drills where snapshot.get(Drill.self, drill.id)?.outcome == nil {
+            guard let outcome = drill.outcome else { continue }
+            Logger("drills").info(
+                "a drill has its result",
+                ["stack": drill.stack, "result": outcome.result.rawValue, "reason": outcome.reason ?? ""])
         }
+        return calls
     }
 
     /// Makes a call until it is cancelled. A node refuses to remove a volume until its containers are gone.
     private func repeatedly(_ call: DrillCall) async {
-        var pause = Limits.firstRetry
-        while !Task.isCancelled {
-            do {
-                try await make(call)
-                // The next round cancels it, unless the effect does not show.
-                pause = Limits.longestRetry
-            } catch {
-                Logger("drills").debug("a call to a node is repeated", ["error": "\(error)"])
-            }
-            try? await clock.pause(for: pause)
-            pause = min(pause * 2, Limits.longestRetry)
+        await ControlLoop(to: "finish a drill on a node", on: clock, retry: Limits.retry).run {
+            try await make(call)
+            // The next round cancels this job, unless the effect of the call does not show.
+            return Limits.retry.pauses.upperBound
         }
     }
 

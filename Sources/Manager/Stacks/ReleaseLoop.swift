@@ -20,41 +20,33 @@ struct ReleaseLoop: Sendable {
         static let rollbackInterval: Duration = .milliseconds(100)
     }
 
+    /// The job of one release. A stack that was removed counts from 1 again, so the ID alone is not enough.
+    private struct Rollout: Hashable {
+        let releaseID: String
+        let since: Timestamp
+
+        init(of release: StackRelease) {
+            releaseID = release.id
+            since = release.createdAt
+        }
+    }
+
     let api: ClusterAPI
     let clock: any TimeSource
     let logs: RolloutLogs
 
     /// Runs until the term ends.
     func run() async {
-        // By stack. They are unstructured so that each can be cancelled alone, and all are cancelled at the end.
-        var rollouts: [String: (releaseID: String, since: Timestamp, task: Task<Void, Never>)] = [:]
-        defer { for rollout in rollouts.values { rollout.task.cancel() } }
-        let (_, feed) = api.store.watch()
-        var events = [ChangeEvent.lagged]
-        while true {
-            if events.contains(where: { $0.mayConcern(StackRelease.table) }) {
-                let snapshot = api.snapshot
-                let releases = snapshot.indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
-                for (stack, rollout) in rollouts where !releases.contains(where: { $0.stack == stack }) {
-                    rollout.task.cancel()
-                    rollouts[stack] = nil
-                }
-                logs.keep { snapshot.has(StackRelease.self, $0) }
-                for release in releases {
-                    let former = rollouts[release.stack]
-                    // A stack that was removed counts from 1 again.
-                    if former?.releaseID == release.id, former?.since == release.createdAt { continue }
-                    former?.task.cancel()
-                    // It is in `rollouts` until it is cancelled.
-                    let task = Task {
-                        await former?.task.value
-                        await rollOut(release)
-                    }
-                    rollouts[release.stack] = (release.id, release.createdAt, task)
-                }
-            }
-            guard let next = await feed.nextBatch() else { return }
-            events = next
+        let rollouts = KeyedJobs<Rollout>()
+        defer { rollouts.cancelAll() }
+        await ControlLoop(to: "roll out releases", on: clock).run(watching: [StackRelease.self], in: api.store) {
+            let snapshot = api.snapshot
+            let releases = snapshot.indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
+            let wanted = Set(releases.map(Rollout.init))
+            let replaced = rollouts.cancel { !wanted.contains($0) }
+            logs.keep { snapshot.has(StackRelease.self, $0) }
+            for release in releases { rollouts.start(Rollout(of: release), after: replaced) { await rollOut(release) } }
+            return nil
         }
     }
 

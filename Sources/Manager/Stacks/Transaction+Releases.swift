@@ -34,12 +34,36 @@ extension Snapshot {
         throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
     }
 
-    /// Refuses new work in a stack that a failed rollback has left stopped. A user who starts its services has accepted the data.
+    /// Refuses to remove snapshots of a volume that a rollback has yet to restore.
+    func refuseWhileRollingBack(_ record: ClusterVolume) throws(Refusal) {
+        for release in indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay) {
+            guard let rollback = release.dataRollback, let lineage = record.volume.lineage else { continue }
+            let isWaiting = rollback.snapshots.contains {
+                if case .snapshot(_, lineage) = $0.source { true } else { false }
+            }
+            let isRunning = rollback.operationIDs.contains {
+                get(VolumeOperation.self, $0)?.concerns(lineage: lineage) == true
+            }
+            guard isWaiting || isRunning else { continue }
+            throw Refusal(
+                .invalid,
+                "release \(release.number) of \(release.stack) is restoring \(record.volume.name). Wait for its end")
+        }
+    }
+
+    /// The failed rollback that has left a stack stopped with a part of its data restored. A user who starts the services has accepted
+    /// the data.
+    func rollbackWithMixedData(in stack: String) -> StackRelease? {
+        guard let rollback = releases(of: stack).unfinishedDataRollback else { return nil }
+        let isStarted = contains(Service.self) {
+            $0.spec.stack == stack && !$0.spec.isStopped && !$0.spec.isOneTimeCommand
+        }
+        return isStarted ? nil : rollback
+    }
+
+    /// Refuses new work in a stack with mixed data.
     func refuseMixedData(in stack: String) throws(Refusal) {
-        guard let rollback = releases(of: stack).unfinishedDataRollback,
-            !contains(
-                Service.self, where: { $0.spec.stack == stack && !$0.spec.isStopped && !$0.spec.isOneTimeCommand })
-        else { return }
+        guard let rollback = rollbackWithMixedData(in: stack) else { return }
         throw Refusal(
             .invalid,
             "release \(rollback.number) may have restored only a part of the data of \(stack). Repeat it with "
@@ -115,11 +139,12 @@ extension Transaction {
     static func stored(_ spec: ReleaseSpec) throws -> [UInt8] {
         var spec = spec
         for index in spec.stack.files.indices { spec.stack.files[index].spec.data = nil }
-        let bytes = try HTTPJSON.encode(spec)
+        let bytes = try JSON.encode(spec)
         guard bytes.count <= ReleaseContent.limit else {
             throw HTTPError(
                 .contentTooLarge,
-                "the settings have \(bytes.count) bytes, and a release can have \(ReleaseContent.limit)")
+                "the settings have \(bytes.count) bytes, and a release can have \(ReleaseContent.limit). Split the stack"
+            )
         }
         return bytes
     }

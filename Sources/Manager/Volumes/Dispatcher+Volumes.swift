@@ -41,15 +41,16 @@ extension Dispatcher {
     }
 
     func promoteCopies() async {
-        while (try? await clock.pause(for: Self.failoverInterval)) != nil {
-            guard store.snapshot.count(VolumeCopies.self) > 0 else { continue }
-            do {
-                var transaction = Transaction(store.snapshot, at: clock.wall)
-                try failover.plan(&transaction, at: clock.monotonic)
-                try await store.commit(transaction, through: proposer)
-            } catch let error as StoreError where error.code == .conflict {
-                continue
-            } catch { log.warning("cannot promote copies of volumes", ["error": "\(error)"]) }
+        let interval = Self.failoverInterval
+        let loop = ControlLoop(
+            to: "promote copies of volumes", on: clock, rest: .fixed(interval),
+            retry: Backoff(from: interval, to: interval))
+        await loop.run(watching: [VolumeCopies.self, VolumeOperation.self, Node.self], in: store) {
+            guard Failover.isNeeded(in: store.snapshot) else { return nil }
+            var transaction = Transaction(store.snapshot, at: clock.wall)
+            try failover.plan(&transaction, at: clock.monotonic)
+            try await store.commit(transaction, through: proposer)
+            return .zero
         }
     }
 }
@@ -73,10 +74,8 @@ extension Snapshot {
             orders.peers[id] = .init(
                 hostname: node.description.hostname, endpoint: ManagerEndpoint(nodeID: id, address: address))
         }
-        if orders.operations.contains(where: {
-            $0.course.origin == .backup && $0.targetID == nodeID && $0.phase == .copying
-        }) {
-            orders.backups = try? backupRepository(.volumes)
+        if orders.operations.contains(where: { $0.fetchesBackup(on: nodeID) }) {
+            orders.backups = try? backupRepository(for: nodeID)
         }
         return orders
     }

@@ -119,7 +119,7 @@ struct JournalStore: Sendable {
     func advance(_ journal: inout Journal, to phase: Journal.Phase) async throws {
         var next = journal
         next.phase = phase
-        let value = try JSONValue(encoding: Base64Bytes(try HTTPJSON.encode(next)))
+        let value = try JSONValue(encoding: Base64Bytes(try JSON.encode(next)))
         next.index = try await change(journal, "cas", value).items("Results").first?.at("KV.ModifyIndex")?.integer ?? 0
         journal = next
     }

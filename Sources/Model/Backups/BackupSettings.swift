@@ -24,6 +24,8 @@ public struct BackupSettings: Codable, Sendable, Equatable {
     public var isEnabled: Bool?
     /// Whether each stack gets a `Drill` every week. Nil in settings from before drills existed, until the user has chosen.
     public var hasWeeklyDrills: Bool?
+    /// Whether workers can only add to the target, through the leader. Nil until that was chosen or found to work.
+    public var isAppendOnly: Bool?
 
     public init() {}
 
@@ -39,6 +41,7 @@ public struct BackupSettings: Codable, Sendable, Equatable {
         case needsLabel = "OnlyLabelled"
         case isEnabled = "Enabled"
         case hasWeeklyDrills = "WeeklyDrills"
+        case isAppendOnly = "WorkersAppendOnly"
     }
 }
 

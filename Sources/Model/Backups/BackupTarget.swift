@@ -45,6 +45,9 @@ public struct BackupTarget: Codable, Sendable, Equatable {
         case bandwidth = "Bandwidth"
     }
 
+    /// Whether it is a shared folder, which all nodes have mounted.
+    public var isFolder: Bool { url?.hasPrefix(bytes: "/") == true }
+
     /// Checks all members, and returns the kind of storage.
     public func checkedPlace() throws(Mistake) -> Place {
         let url = url ?? ""
@@ -54,7 +57,7 @@ public struct BackupTarget: Codable, Sendable, Equatable {
         guard bandwidth.map(VolumeSettings.bandwidths.contains) ?? true else {
             throw Mistake(description: "the bandwidth must be 64K or more")
         }
-        if url.hasPrefix(bytes: "/") { return .folder }
+        if isFolder { return .folder }
         if let rest = url.after(bytes: "s3:"), !rest.isEmpty {
             try checkCredentials()
             return .s3
@@ -128,9 +131,19 @@ public struct BackupRepository: Codable, Sendable, Equatable {
     public var key: Key
     /// The host name of all snapshots.
     public var clusterID: String
+    /// True if `target` has no credentials, and the node uses the leader's gateway. Needs `DispatchLevel.backupGateway`.
+    public var isThroughLeader: Bool?
 
     public init(_ name: Name, of target: BackupTarget, key: Key, clusterID: String) {
         (self.name, self.target, self.key, self.clusterID) = (name, target, key, clusterID)
+    }
+
+    /// The repository as a worker gets it that may only add to it.
+    public var throughLeader: BackupRepository {
+        var limited = BackupRepository(name, of: BackupTarget(url: target.url), key: key, clusterID: clusterID)
+        limited.target.bandwidth = target.bandwidth
+        limited.isThroughLeader = true
+        return limited
     }
 
     public var url: String {

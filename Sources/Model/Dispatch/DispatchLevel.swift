@@ -6,6 +6,8 @@ public enum DispatchLevel {
     public static let current = 1
     /// An agent reports, moves and saves folders of its host. A manager keeps records of them.
     public static let folders = 1
+    /// An agent understands `BackupRepository.isThroughLeader`. A manager serves channels with the purpose `backups`.
+    public static let backupGateway = 1
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

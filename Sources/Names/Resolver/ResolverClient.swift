@@ -65,7 +65,7 @@ public actor ResolverClient {
 
     /// Keeps the resolver running until the task is cancelled: holds a connection to it, and starts it again when that breaks.
     public func supervise() async {
-        var pause = Duration.milliseconds(10)
+        var retry = Backoff(from: .milliseconds(10), to: .seconds(5))
         while !Task.isCancelled {
             do {
                 try await ensureRunning()
@@ -73,14 +73,13 @@ public actor ResolverClient {
                 defer { stream.close() }
                 let beginning = ContinuousClock.now
                 _ = try await stream.read(upTo: 1)
-                if ContinuousClock.now - beginning > .seconds(10) { pause = .milliseconds(10) }
+                if ContinuousClock.now - beginning > .seconds(10) { retry.reset() }
                 log.warning("the resolver exited, starting it again")
             } catch {
                 if Task.isCancelled { return }
                 log.warning("the resolver is not running", ["reason": "\(error)"])
             }
-            try? await Task.sleep(for: pause)
-            pause = min(pause * 2, .seconds(5))
+            try? await Task.sleep(for: retry.next())
         }
     }
 

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import Platform
 
 /// A file in the run directory in which the resolver keeps what one that is started anew must know.
@@ -18,7 +17,7 @@ struct StateFile<Content: Codable & Sendable>: Sendable {
     /// The content; nil if it is missing, unreadable or of another version.
     func load() -> Content? {
         guard let bytes = try? Files.read(path, limit: StateFile.maximumLength),
-            let envelope = try? JSONDecoder().decode(Envelope.self, from: Data(bytes)),
+            let envelope = try? JSON.decode(Envelope.self, from: bytes),
             envelope.version == StateFile.version
         else { return nil }
         return envelope.content
@@ -26,9 +25,7 @@ struct StateFile<Content: Codable & Sendable>: Sendable {
 
     /// Replaces it by renaming, without a sync: after a crash of the machine no sandbox is left either.
     func save(_ content: Content) throws {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        let bytes = Array(try encoder.encode(Envelope(version: StateFile.version, content: content)))
+        let bytes = try JSON.encode(Envelope(version: StateFile.version, content: content))
         let temporary = "\(path).new"
         try Files.write(temporary, bytes, mode: 0o600)
         try Files.rename(temporary, to: path)

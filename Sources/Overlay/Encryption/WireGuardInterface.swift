@@ -30,11 +30,11 @@ struct WireGuardInterface: Sendable {
     /// - Parameter isInKernel: what `kernelHasWireGuard` said.
     /// - Throws: `OverlayError` that says what to install on a node that cannot encrypt.
     static func checkPrograms(isInKernel: Bool) throws(OverlayError) {
-        guard (try? ChildProcess.find("wg")) != nil else {
+        guard Program("wg").path != nil else {
             throw OverlayError(.encryptionUnavailable, "this node cannot encrypt. Install wireguard-tools there")
         }
         if isInKernel { return }
-        guard (try? ChildProcess.find("wireguard-go")) != nil else {
+        guard Program("wireguard-go").path != nil else {
             throw OverlayError(
                 .encryptionUnavailable,
                 "this node cannot encrypt: its kernel has no WireGuard. Install wireguard-go there")

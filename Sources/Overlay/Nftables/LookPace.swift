@@ -1,3 +1,5 @@
+import Platform
+
 /// When to look at the rules after somebody has changed them: soon, but seldom while the changes go on. Pure.
 ///
 /// Who loads a firewall anew does it in several steps, so the first looks follow each other quickly.
@@ -10,7 +12,7 @@ struct LookPace: Sendable {
     static let restFactor = 30
 
     private var isDue = false
-    private var pause = Self.shortest
+    private var pauses = Backoff(from: Self.shortest * 2, to: Self.longest)
     private var lastLook: (end: Duration, length: Duration)?
 
     /// How long to wait with the next look; nil if one is due already.
@@ -19,7 +21,8 @@ struct LookPace: Sendable {
         isDue = true
         guard let lastLook else { return Self.shortest }
         let rest = now - lastLook.end
-        pause = rest > Self.longest ? Self.shortest : min(pause * 2, Self.longest)
+        if rest > Self.longest { pauses.reset() }
+        let pause = rest > Self.longest ? Self.shortest : pauses.next()
         return max(Self.shortest, max(pause, lastLook.length * Self.restFactor) - rest)
     }
 

@@ -85,7 +85,7 @@ struct PortRelay {
             setsockopt(number, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
         }
         try checked(try SocketAddress.unix(socket).withSockaddr { connect(number, $0, $1) }, "connect", socket)
-        let list = try CanonicalJSON.encode(ports)
+        let list = try JSON.encode(ports)
         try checked(send(number, list, list.count, Int32(MSG_NOSIGNAL)), "send", socket)
         shutdown(number, Int32(SHUT_WR))
         return String(decoding: try Files.read(connection.rawValue, upTo: 1_024, socket), as: UTF8.self)

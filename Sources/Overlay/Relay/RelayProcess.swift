@@ -8,6 +8,7 @@ public actor RelayProcess {
     public static let command = "relay"
     /// Each connection takes one of the host's 28,000 client ports.
     private static let connectionLimit = 16_384
+    private static let listBytes = 16 << 20
     private static let lostPeerLimit = Duration.seconds(120)
 
     private nonisolated let loop: EventLoop
@@ -43,9 +44,10 @@ public actor RelayProcess {
     private func takePorts(from daemon: SocketStream) async throws {
         defer { daemon.close() }
         var list: [UInt8] = []
-        while list.count <= CanonicalJSON.limit, case let piece = try await daemon.read(upTo: 64 << 10), !piece.isEmpty
-        { list += piece }
-        let ports = try CanonicalJSON.decode([RelayedPort].self, from: list)
+        while list.count <= Self.listBytes, case let piece = try await daemon.read(upTo: 64 << 10), !piece.isEmpty {
+            list += piece
+        }
+        let ports = try JSON.decode([RelayedPort].self, from: list)
         let wanted = Set(ports)
         listeners = listeners.filter { wanted.contains($0.key) }
         var problems: [String] = []

@@ -126,16 +126,16 @@ public struct Logger: Sendable {
         var line = ""
         switch format {
         case .text:
-            line = "time=\(time) level=\(level.name) component=\(component) msg=\(JSONText.quoted(message))"
+            line = "time=\(time) level=\(level.name) component=\(component) msg=\(JSON.quoted(message))"
             for (key, value) in fields {
                 let text = value.description
-                line += " \(key)=\(isPlain(text) ? text : JSONText.quoted(text))"
+                line += " \(key)=\(isPlain(text) ? text : JSON.quoted(text))"
             }
         case .json:
-            line = "{\"time\":\"\(time)\",\"level\":\"\(level.name)\",\"component\":\(JSONText.quoted(component))"
-            line += ",\"msg\":\(JSONText.quoted(message))"
+            line = "{\"time\":\"\(time)\",\"level\":\"\(level.name)\",\"component\":\(JSON.quoted(component))"
+            line += ",\"msg\":\(JSON.quoted(message))"
             for (key, value) in fields {
-                line += ",\(JSONText.quoted(key)):\(JSONText.quoted(value.description))"
+                line += ",\(JSON.quoted(key)):\(JSON.quoted(value.description))"
             }
             line += "}"
         }

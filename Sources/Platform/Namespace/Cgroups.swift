@@ -77,11 +77,10 @@ public struct Cgroups: Sendable, Hashable {
     /// Removes the group of a process that is about to end, and waits for that. Blocks, for a second at most.
     @discardableResult
     public func removeOnceEmpty(_ group: String) -> Bool {
-        var pause: UInt32 = 500
-        while pause < 600_000 {
+        var pauses = Backoff(from: .microseconds(500), to: .seconds(1))
+        while !pauses.isAtLongest {
             if remove(group) { return true }
-            usleep(pause)
-            pause *= 2
+            usleep(UInt32(pauses.next().nanoseconds / 1_000))
         }
         return remove(group)
     }

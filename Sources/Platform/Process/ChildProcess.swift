@@ -196,15 +196,13 @@ public final class ChildProcess: Sendable {
         return (pid, pidfd)
     }
 
-    /// The path of a program, as execvp(3) looks for it.
+    /// The path of a program. One with a slash is left to execve(2), whose error says more.
     public static func find(_ executable: String) throws(SystemError) -> String {
-        if executable.utf8.contains(UInt8(ascii: "/")) { return executable }
-        let path = getenv("PATH").map { String(cString: $0) } ?? "/usr/sbin:/usr/bin:/sbin:/bin"
-        for folder in path.split(byte: ":") {
-            let candidate = "\(folder)/\(executable)"
-            if access(candidate, X_OK) == 0, !Files.isDirectory(candidate) { return candidate }
+        if executable.contains(byte: "/") { return executable }
+        guard let path = Program(executable).path else {
+            throw SystemError(errno: ENOENT, call: "execve", subject: executable)
         }
-        throw SystemError(errno: ENOENT, call: "execve", subject: executable)
+        return path
     }
 }
 

@@ -40,10 +40,10 @@ public struct ACMEClient: Sendable {
     /// Registers a new key, and agrees to the terms in the user's name.
     public mutating func createAccount() async throws -> ProxyConfiguration.Account {
         var members = [#""termsOfServiceAgreed":true"#]
-        if let email = settings.email { members.append(#""contact":[\#(JSONText.quoted("mailto:\(email)"))]"#) }
+        if let email = settings.email { members.append(#""contact":[\#(JSON.quoted("mailto:\(email)"))]"#) }
         if let id = settings.bindingID, let secret = settings.bindingKey.flatMap(Base64URL.bytes) {
             let header =
-                #"{"alg":"HS256","kid":\#(JSONText.quoted(id)),"url":\#(JSONText.quoted(directory.newAccount))}"#
+                #"{"alg":"HS256","kid":\#(JSON.quoted(id)),"url":\#(JSON.quoted(directory.newAccount))}"#
             let binding = Self.signed(header, publicKey) { Digest.hmacSHA256(key: secret, message: $0) }
             members.append(#""externalAccountBinding":\#(binding)"#)
         } else if directory.meta?.externalAccountRequired == true {
@@ -74,9 +74,9 @@ public struct ACMEClient: Sendable {
             if nonce == nil {
                 nonce = try await Self.send(.head, directory.newNonce, settings, environment)["replay-nonce"]
             }
-            let signer = accountURL.map { #""kid":\#(JSONText.quoted($0))"# } ?? #""jwk":\#(publicKey)"#
+            let signer = accountURL.map { #""kid":\#(JSON.quoted($0))"# } ?? #""jwk":\#(publicKey)"#
             let header =
-                #"{"alg":"ES256",\#(signer),"nonce":\#(JSONText.quoted(nonce.take() ?? "")),"url":\#(JSONText.quoted(url))}"#
+                #"{"alg":"ES256",\#(signer),"nonce":\#(JSON.quoted(nonce.take() ?? "")),"url":\#(JSON.quoted(url))}"#
             let response = try await Self.send(
                 .post, url, settings, environment, body: Self.signed(header, payload, by: key.signES256))
             nonce = response["replay-nonce"]
@@ -112,8 +112,10 @@ public struct ACMEClient: Sendable {
     }
 
     static func decode<Object: Decodable>(_ response: TransferResponse) throws -> Object {
-        do { return try CanonicalJSON.decode(Object.self, from: response.body) } catch {
-            throw ACMEError("\(response.address) does not answer as an ACME server does: \(error)")
+        do { return try JSON.decode(Object.self, from: response.body) } catch {
+            throw ACMEError(
+                "\(response.address) does not answer as an ACME server does: \((error as? DecodingError)?.reason ?? "\(error)")"
+            )
         }
     }
 

@@ -10,8 +10,7 @@ public struct CertificateOrder: Sendable {
 
     private enum Limits {
         /// Between two readings of a resource, unless the authority asks for more.
-        static let firstPoll: Duration = .milliseconds(250)
-        static let longestPoll: Duration = .seconds(10)
+        static let polls = Backoff(from: .milliseconds(250), to: .seconds(10))
         /// The time limit for the authority to validate a name, or to issue the certificate.
         static let step: Duration = .seconds(300)
         static let tokenBytes = 16...256
@@ -111,17 +110,16 @@ public struct CertificateOrder: Sendable {
     {
         let time = client.time
         let end = time.monotonic + Limits.step
-        var pause = Limits.firstPoll
+        var polls = Limits.polls
         while true {
             let response = try await client.post(url)
             let object: Object = try ACMEClient.decode(response)
             if isDone(object) { return object }
-            let wait = max(pause, ACMEClient.retryAfter(in: response, now: time.wall) ?? .zero)
+            let wait = max(polls.next(), ACMEClient.retryAfter(in: response, now: time.wall) ?? .zero)
             guard time.monotonic + wait < end else {
                 throw ACMEError("the authority is still working on the order", retryAfter: wait)
             }
             try await time.pause(for: wait)
-            pause = min(pause * 2, Limits.longestPoll)
         }
     }
 

@@ -23,9 +23,7 @@ struct HAProxyProcess: Sendable {
     }
 
     /// The path of the program; nil if it is not installed.
-    static var program: String? {
-        ["haproxy", "/usr/sbin/haproxy"].lazy.compactMap { try? ChildProcess.find($0) }.first(where: Files.exists)
-    }
+    static var program: String? { Program("haproxy").path }
 
     /// Changes when the program is upgraded.
     static var programInode: UInt64? {
@@ -48,7 +46,7 @@ struct HAProxyProcess: Sendable {
 
     /// The ports that it was started with.
     var ports: [UInt16]? {
-        try? CanonicalJSON.decode([UInt16].self, from: Files.read("\(directory)/\(ProxyFiles.ports)"))
+        try? JSON.decode([UInt16].self, from: Files.read("\(directory)/\(ProxyFiles.ports)"))
     }
 
     /// Starts a master in a network namespace, and returns once its worker runs.
@@ -61,7 +59,7 @@ struct HAProxyProcess: Sendable {
         guard let program else { throw ProxyError("HAProxy is not installed. Run 'apt install haproxy'") }
         let directory = places.directory
         let sockets = try await PublicSockets.open(ports, in: places.hostNamespace)
-        try Files.write("\(directory)/\(ProxyFiles.ports)", try CanonicalJSON.encode(ports))
+        try Files.write("\(directory)/\(ProxyFiles.ports)", try JSON.encode(ports))
         let appending = O_WRONLY | O_CREAT | O_APPEND
         let messages = try Files.open("\(directory)/\(ProxyFiles.messages)", appending | O_TRUNC, mode: 0o600)
         // A full disk must not keep the proxy from starting.

@@ -20,11 +20,11 @@ struct ProxyDirectory: Sendable {
     /// Does nothing before the first `write`.
     func save(_ table: ProxyTable) throws {
         guard Mounts.isMountPoint(path) else { return }
-        try Files.replace("\(path)/\(ProxyFiles.table)", with: try QuickJSON.encode(table), mode: 0o600)
+        try Files.replace("\(path)/\(ProxyFiles.table)", with: try JSON.encode(table), mode: 0o600)
     }
 
     var savedTable: ProxyTable? {
-        try? QuickJSON.decode(ProxyTable.self, from: Files.read("\(path)/\(ProxyFiles.table)", limit: 1 << 30))
+        try? JSON.decode(ProxyTable.self, from: Files.read("\(path)/\(ProxyFiles.table)", limit: 1 << 30))
     }
 
     func remove() throws {

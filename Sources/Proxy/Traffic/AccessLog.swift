@@ -127,7 +127,7 @@ public struct AccessLog: Sendable {
     }
 
     private static func encode(_ records: [RequestRecord]) throws -> [UInt8] {
-        try records.flatMap { try QuickJSON.encode($0) + [UInt8(ascii: "\n")] }
+        try records.flatMap { try JSON.encode($0) + [UInt8(ascii: "\n")] }
     }
 
     /// Reads `TIME BACKEND:SERVICE-ID:SERVICE SERVER STATUS BYTES MILLISECONDS CLIENT METHOD PATH HOST`; nil for other lines.

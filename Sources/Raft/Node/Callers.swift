@@ -13,6 +13,8 @@ final class Callers: Sendable {
 
     private let state = Mutex(State())
 
+    var isEmpty: Bool { state.withLock { $0.waiting.isEmpty } }
+
     /// Returns the token by which the caller is answered.
     func add(_ continuation: Continuation, until deadline: MonotonicInstant) -> UInt64 {
         state.withLock { state in

@@ -140,6 +140,7 @@ extension RaftNode {
             hasLeader.store(false, ordering: .relaxed)
             return (Array(shared.observers.values), shared.stopWaiters)
         }
+        shared.withLock { $0.watchdog.take() }?.cancel()
         for observer in observers { observer.finish() }
         for waiter in waiters { waiter.resume(returning: failure) }
     }

@@ -77,6 +77,7 @@ public final class RaftNode: Sendable {
         var status = Status()
         var observers: [Int: AsyncStream<RoleChange>.Continuation] = [:]
         var nextObserver = 0
+        var watchdog: Task<Void, Never>?
         var stopWaiters: [CheckedContinuation<RaftError?, Never>] = []
     }
 
@@ -87,6 +88,8 @@ public final class RaftNode: Sendable {
     public let loop: EventLoop
     let mailbox: Mailbox
     let callers = Callers()
+    /// Wakes the watchdog, which only runs while callers wait.
+    private let requests = Signal()
     let shared = Mutex(Shared())
     let log = Logger("raft")
     /// When the turn began that the member's thread is in; 0 while it waits for something to do.
@@ -258,17 +261,24 @@ public final class RaftNode: Sendable {
 
     /// Answers those who wait while the member's thread hangs, which is not there to do it.
     private func answerWhileStuck() {
-        // Lives until the member has stopped, and looks so seldom that it costs nothing.
-        Task {
-            while !shared.withLock({ $0.status.isStopped }) {
-                try? await Task.sleep(for: .nanoseconds(Int64(clamping: patience)))
-                guard isStuck else { continue }
-                let untaken = RaftError(.notLeader(leader: nil), "the disk of this member hangs; nothing was changed")
-                for token in mailbox.withdrawRequests() { callers.answer(token, .failure(untaken)) }
-                let late = RaftError(.timedOut, "the disk of this member hangs; the request may still be carried out")
-                callers.refuse(lateAt: MemberClock.now(), late)
+        let interval = Duration.nanoseconds(Int64(clamping: patience))
+        let loop = ControlLoop(
+            to: "answer waiting callers", on: SystemTime(), wokenBy: requests, rest: .fixed(interval))
+        // Cancelled when the member stops.
+        let task = Task {
+            await loop.run {
+                if isStuck {
+                    let untaken = RaftError(
+                        .notLeader(leader: nil), "the disk of this member hangs; nothing was changed")
+                    for token in mailbox.withdrawRequests() { callers.answer(token, .failure(untaken)) }
+                    let late = RaftError(
+                        .timedOut, "the disk of this member hangs; the request may still be carried out")
+                    callers.refuse(lateAt: MemberClock.now(), late)
+                }
+                return callers.isEmpty ? nil : .zero
             }
         }
+        shared.withLock { $0.watchdog = task }
     }
 
     /// The role now, then each change of role, term or leader. Ends when the member stops. A slow reader misses the oldest.
@@ -318,6 +328,7 @@ public final class RaftNode: Sendable {
                 return continuation.resume(throwing: error)
             }
             let token = callers.add(continuation, until: MemberClock.now() + (limit ?? settings.answerTimeout))
+            requests.wake()
             switch mailbox.post(item(token), bytes: bytes) {
             case nil: break
             case .full?:

@@ -131,7 +131,7 @@ package struct ClusterRepositories: RepositoryIndex {
     /// Repeated while no leader answers, or the leader still waits for copies: each change can be made twice.
     private func change(_ change: RepositoryChange) async throws -> RepositoryState {
         let replica = try await replica()
-        let body = HTTPBody(try HTTPJSON.encode(change))
+        let body = HTTPBody(try JSON.encode(change))
         let begin = clock.monotonic
         var deadline = begin + Limits.leader
         while true {

@@ -89,6 +89,6 @@ struct RepositoryError: Error, Sendable, CustomStringConvertible {
         var headers = headers
         headers["Content-Type"] = "application/json"
         let answer = Answer(errors: [.init(code: code.rawValue, message: description)])
-        return HTTPResponse(status, headers: headers, body: HTTPBody((try? HTTPJSON.encode(answer)) ?? []))
+        return HTTPResponse(status, headers: headers, body: HTTPBody((try? JSON.encode(answer)) ?? []))
     }
 }

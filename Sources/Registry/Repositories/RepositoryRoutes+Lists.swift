@@ -65,7 +65,7 @@ extension RepositoryRoutes {
     private static func json(_ value: some Encodable, _ headers: HTTPHeaders) throws -> HTTPResponse {
         var headers = headers
         if headers["Content-Type"] == nil { headers["Content-Type"] = "application/json" }
-        return HTTPResponse(headers: headers, body: HTTPBody(try HTTPJSON.encode(value)))
+        return HTTPResponse(headers: headers, body: HTTPBody(try JSON.encode(value)))
     }
 
     /// A page of names: at most `n` after the name `last`, and a link to the rest.

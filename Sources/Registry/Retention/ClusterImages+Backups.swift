@@ -27,14 +27,14 @@ extension ClusterImages {
                 failures.append("the image \(image.name): \(error)")
             }
         }
-        try Files.write("\(folder)/\(Self.listName)", try QuickJSON.encode(exported))
+        try Files.write("\(folder)/\(Self.listName)", try JSON.encode(exported))
         return failures
     }
 
     /// Stores the images of such a folder on this node. It needs no cluster.
     package func importImages(from folder: String) async throws {
         let source = HeldContent(folder: folder)
-        for image in try QuickJSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
+        for image in try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
             guard let digest = ContentDigest(image.digest) else { continue }
             let name = try ImageReference(image.name)
             try await ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, _ in source }

@@ -67,14 +67,14 @@ final class ImageUpkeep: Sendable {
     ///
     /// - Parameter copy: called now and then to fetch the kept images that are still missing, or that a user has removed.
     func run(copy: @escaping @Sendable ([ServiceImage]) -> Void) async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { [self] in
-                while (try? await clock.sleep(for: Limits.interval)) != nil {
-                    if await listsAllVersions() != nil, let kept = state.withLock({ $0.kept }) { copy(kept) }
-                    signal.wake()
-                }
+        var nextCopy = clock.monotonic + Limits.interval
+        await ControlLoop(to: "remove old images", on: clock, wokenBy: signal).run {
+            if clock.monotonic >= nextCopy {
+                nextCopy = clock.monotonic + Limits.interval
+                if await listsAllVersions() != nil, let kept = state.withLock({ $0.kept }) { copy(kept) }
             }
-            for await _ in signal.wakes { await tidy() }
+            await tidy()
+            return nextCopy - clock.monotonic
         }
     }
 

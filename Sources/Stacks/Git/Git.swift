@@ -22,20 +22,18 @@ package struct Git: Sendable {
         outputLimit: Int = ChildProcess.outputLimit
     ) async throws -> [UInt8] {
         let words = wrapper + ["git"] + arguments
-        var command = ChildProcess.Command(
-            words[0], Array(words.dropFirst()), environment: environment, workingDirectory: directory)
-        command.isSessionLeader = true
+        var program = Program(words[0])
+        program.environment = environment
+        program.workingDirectory = directory
+        program.timeout = timeout
         let output: ChildProcess.Output
         do {
-            output = try await ChildProcess.run(
-                command, input: Array(input.utf8), timeout: timeout, outputLimit: outputLimit, loop: loop)
+            output = try await program.output(
+                Array(words.dropFirst()), input: Array(input.utf8), limit: outputLimit, loop: loop)
+        } catch let failure as Program.Failure {
+            throw Failure(failure.kind == .missing ? failure.description : "git: \(failure.complaint)")
         } catch let error as SystemError {
-            throw Failure(
-                "cannot run git: \(error.reason)",
-                hint: (try? ChildProcess.find("git")) == nil ? "Install the package git." : nil)
-        }
-        guard output.status == .exited(0) else {
-            throw Failure("git: \(PrivateURL.hidingCredentials(in: output.stderrText).trimmed.suffix(600))")
+            throw Failure("cannot run git: \(error.reason)")
         }
         guard !output.isTruncated else { throw Failure("git: the output has more than \(outputLimit) bytes") }
         return output.stdout

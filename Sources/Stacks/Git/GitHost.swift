@@ -44,6 +44,8 @@ package final class GitHost: Sendable {
     /// A release that is under way for longer may hang, and gives way to a later push.
     package static let patience: Duration = .seconds(10)
 
+    /// To be woken when `ClusterState` may have changed.
+    package let stackChanges = Signal()
     let directory: String
     let loop: EventLoop
     private let runDirectory: String

@@ -7,6 +7,7 @@ import Platform
 /// manager removes the repositories of stacks that are gone.
 actor GitUpkeep {
     private enum Limits {
+        /// Between two rounds of the leader while a stack follows a repository or is a preview.
         static let interval: Duration = .seconds(2)
         /// Between two attempts to remove a preview.
         static let removal: Duration = .seconds(60)
@@ -18,7 +19,7 @@ actor GitUpkeep {
     }
 
     private let host: GitHost
-    private var running: Set<String> = []
+    private let running = KeyedJobs<String>()
     /// When each stack was last worked on, and with which address and branch.
     private var last: [String: (time: Duration, target: [String?])] = [:]
     private var unused: Set<String> = []
@@ -29,17 +30,17 @@ actor GitUpkeep {
 
     func run(_ state: @Sendable () async -> GitHost.ClusterState?) async {
         var swept = clock.monotonic
-        await withDiscardingTaskGroup { group in
-            while (try? await clock.sleep(for: Limits.interval)) != nil {
-                guard let state = await state() else { continue }
-                for settings in state.isLeading ? due(state.settings) : [] {
-                    group.addTask { await self.work(on: settings) }
-                }
-                guard clock.monotonic - swept >= Limits.sweep else { continue }
+        await ControlLoop(to: "update stacks from git", on: clock, wokenBy: host.stackChanges).run {
+            guard let state = await state() else { return Limits.sweep }
+            let followed = state.isLeading ? state.settings.filter { $0.upstream != nil || $0.preview != nil } : []
+            for settings in due(followed) { running.start(settings.id) { await self.work(on: settings) } }
+            if clock.monotonic - swept >= Limits.sweep {
                 swept = clock.monotonic
                 await sweep(keeping: state.pushed.union(state.settings.map { $0.preview?.parent ?? $0.id }))
             }
+            return followed.isEmpty ? swept + Limits.sweep - clock.monotonic : Limits.interval
         }
+        await running.stop()
     }
 
     private func due(_ all: [StackSettings]) -> [StackSettings] {
@@ -57,17 +58,13 @@ actor GitUpkeep {
         let chosen = Array(
             due.sorted { last[$0.id]?.time ?? .zero < last[$1.id]?.time ?? .zero }.prefix(Limits.atOnce - running.count)
         )
-        for settings in chosen {
-            running.insert(settings.id)
-            last[settings.id] = (clock.monotonic, Self.target(of: settings))
-        }
+        for settings in chosen { last[settings.id] = (clock.monotonic, Self.target(of: settings)) }
         return chosen
     }
 
     private static func target(of settings: StackSettings) -> [String?] { [settings.upstream?.url, settings.branch] }
 
     private func work(on settings: StackSettings) async {
-        defer { running.remove(settings.id) }
         do {
             if let upstream = settings.upstream, settings.preview == nil {
                 try await poll(upstream, of: settings)

@@ -154,8 +154,8 @@ package struct ReleaseSpec: Codable, Sendable {
     package var digest: String {
         get throws {
             let parts = [
-                try HTTPJSON.encode(stack.services.map(\.spec)), try HTTPJSON.encode(stack.services.map(\.portRanges)),
-                try HTTPJSON.encode(stack.networks), try HTTPJSON.encode(images.mapValues(\.name)),
+                try JSON.encode(stack.services.map(\.spec)), try JSON.encode(stack.services.map(\.portRanges)),
+                try JSON.encode(stack.networks), try JSON.encode(images.mapValues(\.name)),
             ]
             return Digest.hex(Digest.sha256(parts.flatMap(\.self)))
         }

@@ -5,9 +5,6 @@ import Platform
 
 /// Waits for a service that another one needs, by the conditions of `depends_on`.
 struct DependencyWait {
-    private static let firstInterval: Duration = .milliseconds(20)
-    private static let longestInterval: Duration = .milliseconds(200)
-
     let engine: EngineClient
     let clock: any TimeSource
     let timeout: Duration
@@ -18,7 +15,7 @@ struct DependencyWait {
     func run(for name: String, _ condition: StackService.Condition, isUpdated: Bool, dependent: String) async throws {
         let id = try await engine.fetch(Service.self, ["services", name]).id
         let start = clock.monotonic
-        var interval = Self.firstInterval
+        var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(200))
         var former: Set<String>?
         while true {
             let isOver = clock.monotonic - start >= timeout
@@ -26,7 +23,7 @@ struct DependencyWait {
             do {
                 readings = try await ServiceReading.load([id], engine)
             } catch let error as EngineError where error.isWithoutLeader && !isOver {
-                try await clock.pause(for: Self.longestInterval)
+                try await clock.pause(for: intervals.pauses.upperBound)
                 continue
             }
             guard let reading = readings[id] else { throw Failure("the service \(name) was removed in the meantime") }
@@ -53,8 +50,7 @@ struct DependencyWait {
             if isFirstReading {
                 report(.init("\(dependent) waits for \(name) to be \(Self.word(condition))", isProgress: true))
             }
-            try await clock.pause(for: interval)
-            interval = min(interval * 2, Self.longestInterval)
+            try await clock.pause(for: intervals.next())
         }
     }
 

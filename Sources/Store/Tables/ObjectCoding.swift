@@ -4,7 +4,7 @@ internal import Platform
 /// How objects are written: JSON with sorted keys, so that the same object is the same bytes everywhere.
 public enum ObjectCoding {
     public static func encode(_ object: some Encodable) throws -> [UInt8] {
-        do { return try QuickJSON.encode(object) } catch {
+        do { return try JSON.encode(object) } catch {
             throw StoreError(.malformed, "cannot encode a \(type(of: object))", cause: error)
         }
     }
@@ -24,7 +24,7 @@ public enum ObjectCoding {
     private static func decode<Object: Decodable>(
         _ type: Object.Type, from bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable]
     ) throws -> Object {
-        do { return try QuickJSON.decode(type, from: bytes, userInfo: userInfo) } catch {
+        do { return try JSON.decode(type, from: bytes, userInfo: userInfo) } catch {
             throw StoreError(.malformed, "cannot decode a \(Object.self)", cause: error)
         }
     }

@@ -7,6 +7,7 @@ public struct TableSchema: Sendable {
     public let uniqueNames: Bool
     /// The `CommandLevel` of the first version that knows it.
     public let level: Int
+    let wakes: TableWakes
     /// The type of its objects.
     let type: ObjectIdentifier
     /// Sorted by name.
@@ -28,15 +29,17 @@ public struct TableSchema: Sendable {
     ///
     /// - Parameter decode: makes its rows, where that is done in a way of their own.
     public init<Object: ClusterObject>(
-        of type: Object.Type, uniqueNames: Bool = true, level: Int = CommandLevel.first,
+        of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true, level: Int = CommandLevel.first,
         indexes: [String: @Sendable (Object) -> [String]] = [:],
         decode: (@Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow)? = nil
     ) {
-        self.init(of: type, uniqueNames: uniqueNames, level: level, indexes: indexes, decode: decode, advance: nil)
+        self.init(
+            of: type, wakes: wakes, uniqueNames: uniqueNames, level: level, indexes: indexes, decode: decode,
+            advance: nil)
     }
 
     init<Object: ClusterObject>(
-        of type: Object.Type, uniqueNames: Bool = true, level: Int = CommandLevel.first,
+        of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true, level: Int = CommandLevel.first,
         indexes: [String: @Sendable (Object) -> [String]],
         decode: (@Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow)?, advance: Advance?
     ) {
@@ -44,6 +47,7 @@ public struct TableSchema: Sendable {
         self.type = ObjectIdentifier(type)
         self.uniqueNames = uniqueNames
         self.level = level
+        self.wakes = wakes
         self.indexes = indexes.sorted { $0.key < $1.key }.map { index in
             let keys = index.value
             return Index(name: index.key) { row in keys(Self.typed(row, Object.self).object) }

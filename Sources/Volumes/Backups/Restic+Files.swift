@@ -30,7 +30,7 @@ extension Restic {
     /// - Throws: `EngineError` unless the path is a regular file.
     static func size(ofFile path: String, in listing: [UInt8]) throws(EngineError) -> Int {
         let entries = listing.split(separator: 10).lazy.prefix(namesInMessage + 3).compactMap {
-            try? QuickJSON.decode(Entry.self, from: Array($0))
+            try? JSON.decode(Entry.self, from: Array($0))
         }
         let shown = path.after(bytes: "/\(root)/") ?? "."
         guard let entry = entries.first(where: { $0.path == path }) else {

@@ -35,6 +35,7 @@ package struct Restic: Sendable {
     let repository: BackupRepository
     let host: VolumeHost
     let loop: EventLoop
+    var gateway = GatewayPort()
 
     // MARK: Repositories
 
@@ -166,7 +167,9 @@ package struct Restic: Sendable {
     ) async throws -> ChildProcess.Output {
         let secrets = Identifier.randomHex(bytes: 8)
         defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
-        var command = try self.command(arguments, secretsIn: secrets)
+        let port = repository.isThroughLeader == true ? try await gateway.open(to: repository, loop: loop) : nil
+        defer { port?.listener.close() }
+        var command = try self.command(arguments, secretsIn: secrets, at: port?.url)
         if let program = wrapper.first {
             command.arguments = ["--", program] + wrapper.dropFirst() + [command.executable] + command.arguments
             command.executable = "/usr/bin/env"
@@ -176,7 +179,7 @@ package struct Restic: Sendable {
             var measuring: Task<Void, Never>?
             defer { measuring?.cancel() }
             return try await ChildProcess.run(
-                command, input: input, timeout: Tool.longestRun, outputLimit: Self.outputBytes, loop: loop
+                command, input: input, timeout: Program.longestRun, outputLimit: Self.outputBytes, loop: loop
             ) { child in
                 // Cancelled when restic has ended.
                 measuring = meter.map { meter in Task { await measure(meter, of: child.pid) } }
@@ -193,8 +196,19 @@ package struct Restic: Sendable {
         }
     }
 
-    /// - Parameter secrets: the name of a new folder in the working directory, for the files of the target.
-    func command(_ arguments: [String], secretsIn secrets: String) throws -> ChildProcess.Command {
+    /// The credentials of a target, and the daemon's proxies.
+    static func variables(for target: BackupTarget) -> [String: String] {
+        var variables = target.credentials ?? [:]
+        for name in proxyVariables { variables[name] = getenv(name).map { String(cString: $0) } }
+        return variables
+    }
+
+    /// - Parameters:
+    ///   - secrets: the name of a new folder in the working directory, for the files of the target.
+    ///   - gatewayURL: replaces the address of the repository.
+    func command(_ arguments: [String], secretsIn secrets: String, at gatewayURL: String? = nil) throws
+        -> ChildProcess.Command
+    {
         let (target, work, cache) = (repository.target, host.resticDirectory, host.backupDirectory + "/cache")
         for folder in [work, "\(work)/\(Self.root)", "\(work)/\(secrets)", host.backupDirectory, cache] {
             try Files.createDirectories(folder, mode: 0o700)
@@ -205,8 +219,10 @@ package struct Restic: Sendable {
         }
         var options = target.bandwidth.map { ["--limit-upload=\($0 >> 10)"] } ?? []
         if target.rootCertificate != nil { options.append("--cacert=\(try file("ca", target.rootCertificate))") }
-        if case .sftp(let login, let port) = try target.checkedPlace() {
-            _ = try Tool.ssh.command([])
+        if gatewayURL != nil {
+            options.append("--option=rest.connections=\(BackupGateway.connections)")
+        } else if case .sftp(let login, let port) = try target.checkedPlace() {
+            try Program.ssh.require()
             let settings = [
                 "BatchMode=yes", "IdentitiesOnly=yes", "StrictHostKeyChecking=yes", "ConnectTimeout=20",
                 "ServerAliveInterval=15", "UserKnownHostsFile=\(try file("hosts", target.knownHosts))",
@@ -214,10 +230,9 @@ package struct Restic: Sendable {
             ].map { "-o \($0)" }.joined(separator: " ")
             options.append("--option=sftp.command=ssh -F none \(settings) \(login) -s sftp")
         }
-        var command = try Tool.restic.command(options + arguments)
-        var variables = target.credentials ?? [:]
-        for name in Self.proxyVariables { variables[name] = getenv(name).map { String(cString: $0) } }
-        (variables["RESTIC_REPOSITORY"], variables["RESTIC_CACHE_DIR"]) = (repository.url, cache)
+        var command = try Program.restic.command(options + arguments)
+        var variables = Self.variables(for: target)
+        (variables["RESTIC_REPOSITORY"], variables["RESTIC_CACHE_DIR"]) = (gatewayURL ?? repository.url, cache)
         (variables["RESTIC_PASSWORD"], variables["RESTIC_KEY_HINT"]) = (repository.key.password, repository.key.id)
         variables["TMPDIR"] = cache
         command.environment?.merge(variables) { $1 }
@@ -233,7 +248,7 @@ package struct Restic: Sendable {
         _ type: Value.Type, from output: ChildProcess.Output, isAccepted: Bool = false
     ) throws -> Value {
         guard output.status.isSuccess || isAccepted else { throw failure(output) }
-        do { return try QuickJSON.decode(type, from: Array(output.stdout.split(separator: 10).last ?? [])) } catch {
+        do { return try JSON.decode(type, from: Array(output.stdout.split(separator: 10).last ?? [])) } catch {
             throw EngineError(.runtime, "restic has given an answer that this version cannot read", cause: error)
         }
     }

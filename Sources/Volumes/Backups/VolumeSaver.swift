@@ -31,7 +31,7 @@ struct VolumeSaver: Sendable {
 
     /// Runs the commands of the services. They need no turn of the node, so one that hangs holds up no other volume.
     func runCommands() async throws {
-        _ = try Tool.restic.command([])
+        try Program.restic.require()
         for (container, command) in request.commands.sorted(by: { $0.key < $1.key }) {
             try await run(command, in: container)
         }
@@ -190,7 +190,7 @@ struct ChangedFiles {
 
     /// True also if the search has failed, as it does when files are deleted meanwhile.
     func exist() async throws -> Bool {
-        let found = try? await Tool.find.run(search + ["-print", "-quit"], loop: loop)
+        let found = try? await Program.find.run(search + ["-print", "-quit"], loop: loop)
         try Task.checkCancellation()
         return found != ""
     }
@@ -198,7 +198,7 @@ struct ChangedFiles {
     /// Has restic read them again, and notice their next change. A write to a mapped page that is dirty already changes no time of
     /// its file. So this renews the time of the inode by an empty `chmod`, and writes the pages out.
     func mark() async throws {
-        try await Tool.find.run(
+        try await Program.find.run(
             search + ["-type", "f", "-exec", "chmod", "u+", "--", "{}", "+", "-exec", "sync", "--", "{}", "+"],
             loop: loop)
     }

@@ -18,14 +18,13 @@ actor CSIDriver: VolumeDriver {
 
     private enum Limits {
         static let interval: Duration = .milliseconds(250)
-        static let idleInterval: Duration = .seconds(2)
         /// How long a task waits for its volume before it fails.
         static let mount: Duration = .seconds(180)
         /// How long the order for a task may come after the task.
         static let order: Duration = .seconds(10)
         /// How long a mount fails before its error is shown.
         static let quiet: Duration = .seconds(5)
-        static let longestRetry: Duration = .seconds(10)
+        static let retry = Backoff(from: interval, to: .seconds(10))
     }
 
     nonisolated let plugins: CSIPlugins
@@ -38,7 +37,8 @@ actor CSIDriver: VolumeDriver {
     private var sizes: [String: Int64] = [:]
     /// The volumes of which only the staging is left to undo.
     private var unpublished: Set<String> = []
-    private var busy: Set<String> = []
+    /// Woken when the node gets its first plugin or order.
+    private let uses = Signal()
     /// The lasting errors in unmounting or growing, and those in mounting.
     private var problems: [String: String] = [:]
     private var mountProblems: [String: String] = [:]
@@ -49,7 +49,10 @@ actor CSIDriver: VolumeDriver {
 
     init(host: VolumeHost, loop: EventLoop) { (self.host, self.loop, plugins) = (host, loop, CSIPlugins(loop: loop)) }
 
-    func take(_ orders: [CSIOrder]) { self.orders = Dictionary(orders.map { ($0.volume.volumeName, $0) }) { $1 } }
+    func take(_ orders: [CSIOrder]) {
+        self.orders = Dictionary(orders.map { ($0.volume.volumeName, $0) }) { $1 }
+        if !orders.isEmpty { uses.wake() }
+    }
 
     // MARK: The engine's calls
 
@@ -72,7 +75,7 @@ actor CSIDriver: VolumeDriver {
             loop.time.monotonic,
             run.container.standalone == nil ? run.container.labels["com.docker.swarm.task.id"] : nil
         )
-        var (pause, isStaged, wasOrdered) = (Limits.interval, false, false)
+        var (retry, isStaged, wasOrdered) = (Limits.retry, false, false)
         defer { mountProblems[name] = nil }
         while true {
             let waited = loop.time.monotonic - begin
@@ -103,8 +106,7 @@ actor CSIDriver: VolumeDriver {
                 if waited >= Limits.quiet, mountProblems.updateValue("\(error)", forKey: name) != "\(error)" {
                     Logger("csi").warning("cannot mount a volume yet", ["volume": name, "error": "\(error)"])
                 }
-                try await loop.time.pause(for: pause)
-                pause = min(pause * 2, Limits.longestRetry)
+                try await loop.time.pause(for: retry.next())
             }
         }
     }
@@ -123,7 +125,7 @@ actor CSIDriver: VolumeDriver {
         }
         if records[name] == nil {
             try Files.createDurableDirectories(recordDirectory, mode: 0o700)
-            try Files.replace("\(recordDirectory)/\(name)", with: try QuickJSON.encode(record), mode: 0o600)
+            try Files.replace("\(recordDirectory)/\(name)", with: try JSON.encode(record), mode: 0o600)
             records[name] = record
         }
         try Files.createDirectories(hostPaths(name, record).staging, mode: 0o750)
@@ -148,8 +150,9 @@ actor CSIDriver: VolumeDriver {
     private func sharedFolder(of plugin: String) async throws -> String {
         let folder = "\(mountDirectory)/\(plugin)"
         try Files.createDirectories(folder, mode: 0o700)
-        if try await !Tool.findmnt.run("-no", "PROPAGATION", "-T", folder, loop: loop).hasPrefix("shared") {
-            try await Tool.mount.run("--rbind", "--make-rshared", "--", folder, folder, loop: loop)
+        uses.wake()
+        if try await !Program.findmnt.run("-no", "PROPAGATION", "-T", folder, loop: loop).hasPrefix("shared") {
+            try await Program.mount.run("--rbind", "--make-rshared", "--", folder, folder, loop: loop)
         }
         return folder
     }
@@ -163,22 +166,25 @@ actor CSIDriver: VolumeDriver {
 
     /// Follows the plugins and the containers until it is cancelled.
     func run(_ containers: ContainerEngine, _ volumes: ContainerVolumes) async {
+        let jobs = KeyedJobs<String>()
         await withDiscardingTaskGroup { group in
-            repeat {
+            await ControlLoop(to: "follow CSI plugins", on: loop.time, wokenBy: uses, rest: .fixed(Limits.interval)).run
+            {
                 // Most nodes never have a plugin.
-                guard Files.exists(mountDirectory) || orders?.isEmpty == false else { continue }
+                guard Files.exists(mountDirectory) || orders?.isEmpty == false else { return nil }
                 for container in await plugins.update(from: await containers.list()) {
                     group.addTask { await self.plugins.greet(container) }
                 }
-                for name in records.keys where needsWork(name, volumes) && busy.insert(name).inserted {
-                    group.addTask { await self.attend(to: name, volumes) }
+                for name in records.keys where needsWork(name, volumes) {
+                    jobs.start(name) { await self.attend(to: name, volumes) }
                 }
                 await updateReport(volumes)
                 // The removal fails for a volume that a container still has.
                 for volume in volumes.store.all where isLeftOver(volume) { try? await volumes.remove(volume.name) }
-            } while (try? await loop.time.pause(
-                for: Files.exists(mountDirectory) ? Limits.interval : Limits.idleInterval)) != nil
+                return .zero
+            }
         }
+        await jobs.stop()
     }
 
     /// Whether it is the engine's entry for a CSI volume that this node no longer has.
@@ -196,8 +202,8 @@ actor CSIDriver: VolumeDriver {
 
     /// Unmounts a volume that no container uses, or grows one that is mounted.
     private func attend(to name: String, _ volumes: ContainerVolumes) async {
-        defer { (problems[name], _) = (nil, busy.remove(name)) }
-        var (pause, refusedBy) = (Limits.interval, String?.none)
+        defer { problems[name] = nil }
+        var (retry, refusedBy) = (Limits.retry, String?.none)
         while !Task.isCancelled {
             do {
                 return try await volumes.holdingName(CSIContainers.engineName(of: name)) { [refusedBy] in
@@ -207,11 +213,10 @@ actor CSIDriver: VolumeDriver {
                 if let failure = error as? CSIClient.Failure, failure.isFinal {
                     refusedBy = await purpose(of: name, volumes)
                     problems[name] = failure.description
-                } else if pause == Limits.longestRetry, refusedBy == nil {
+                } else if retry.isAtLongest, refusedBy == nil {
                     problems[name] = "\(error)"
                 }
-                try? await loop.time.pause(for: pause)
-                pause = min(pause * 2, Limits.longestRetry)
+                try? await loop.time.pause(for: retry.next())
             }
         }
     }
@@ -264,7 +269,7 @@ actor CSIDriver: VolumeDriver {
         var records: [String: Record] = [:]
         for name in (try? Files.list(recordDirectory)) ?? [] {
             do {
-                records[name] = try QuickJSON.decode(Record.self, from: Files.read("\(recordDirectory)/\(name)"))
+                records[name] = try JSON.decode(Record.self, from: Files.read("\(recordDirectory)/\(name)"))
             } catch {
                 Logger("csi").error(
                     "cannot read the record of a mounted volume", ["volume": name, "error": "\(error)"])

@@ -83,7 +83,7 @@ struct HostFolder: Sendable {
 
     static func delete(_ path: String, loop: EventLoop) async throws {
         guard Files.exists(path) else { return }
-        try await Tool.rm.run("-rf", "--one-file-system", "--", path, loop: loop)
+        try await Program.rm.run("-rf", "--one-file-system", "--", path, loop: loop)
         // Nothing would remove a folder that comes back after a power cut.
         try Files.syncDirectory(Files.parent(of: path))
     }

@@ -64,7 +64,7 @@ struct GlusterDriver: VolumeDriver {
         try Files.createDirectories(path)
         try Files.unlink(path + ".log")
         let source = try Source(volume.options, name: volume.name)
-        var command = try Tool.glusterfs.command(
+        var command = try Program.glusterfs.command(
             source.arguments + ["--log-level=ERROR", "--log-file=\(path).log", path])
         // The client goes to the background, and outlives the daemon as the containers do.
         command.cgroups = try Cgroups.system.makeAccountingGroups("\(host.cgroup)/\(Self.name)")

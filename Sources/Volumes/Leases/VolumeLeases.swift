@@ -17,6 +17,7 @@ final class VolumeLeases: Sendable {
     private let host: VolumeHost
     private let loop: EventLoop
     private let writing = Mutex(())
+    private let extensions = Signal()
     private let starting = Gate(width: 1)
 
     init(_ host: VolumeHost, loop: EventLoop) {
@@ -41,6 +42,7 @@ final class VolumeLeases: Sendable {
                 try files.setEnd(of: lineage, to: end)
             }
         }
+        extensions.wake()
         try await ensureGuard()
     }
 
@@ -77,7 +79,7 @@ final class VolumeLeases: Sendable {
     /// Does the guard's work too, in case that hangs, and logs the leases that end. Runs until it is cancelled.
     func watch() async {
         var ended: Set<String> = []
-        while (try? await loop.time.pause(for: Limits.watch)) != nil {
+        await ControlLoop(to: "enforce leases", on: loop.time, wokenBy: extensions, rest: .fixed(Limits.watch)).run {
             let now = loop.time.monotonic
             LeaseGuard.enforce(files, at: now)
             let present = Set(files.ends.filter { $0.value <= now }.keys)
@@ -86,6 +88,7 @@ final class VolumeLeases: Sendable {
                     "the lease of a volume has ended, its containers are killed", ["lineage": lineage])
             }
             ended = present
+            return files.ends.isEmpty ? nil : .zero
         }
     }
 

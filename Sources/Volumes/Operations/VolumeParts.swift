@@ -12,11 +12,14 @@ struct VolumeParts: Sendable {
     let host: VolumeHost
     let loop: EventLoop
     let pauseTurn = Gate(width: 1)
+    let gatewayPort = GatewayPort()
 
     var folders: NodeFolders { NodeFolders(containers: containers, host: host, loop: loop) }
     var pause: BackupPause { BackupPause(containers: containers, host: host, time: loop.time, turn: pauseTurn) }
 
-    func restic(_ repository: BackupRepository) -> Restic { Restic(repository: repository, host: host, loop: loop) }
+    func restic(_ repository: BackupRepository) -> Restic {
+        Restic(repository: repository, host: host, loop: loop, gateway: gatewayPort)
+    }
 
     /// A volume that a backup may read, and the path of its data. A folder of the host is described like a plain volume.
     func source(named name: String) throws(EngineError) -> (volume: Volume, path: String) {

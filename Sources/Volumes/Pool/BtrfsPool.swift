@@ -35,7 +35,7 @@ actor BtrfsPool {
         if isOpen { return }
         await turn.enter()
         defer { turn.leave() }
-        _ = try Tool.btrfs.command([])
+        try Program.btrfs.require()
         try Files.createDirectories(directory, mode: 0o700)
         if FileSystem(path: directory).kind != .btrfs || Files.exists(file) && !Mounts.isMountPoint(directory) {
             if !Files.exists(file) { try await createFile() }
@@ -49,23 +49,23 @@ actor BtrfsPool {
         try Files.unlink(new)
         try await allocate(new, bytes: PoolGrowth.overhead)
         // Without -K it would discard the file's blocks, and a full disk would cause I/O errors inside the pool.
-        try await Tool.mkfs.run("-q", "-K", "-m", "single", "--", new, loop: loop)
+        try await Program.mkfs.run("-q", "-K", "-m", "single", "--", new, loop: loop)
         try Files.rename(new, to: file)
         try Files.syncDirectory(dataDirectory)
     }
 
     private func mountFile() async throws {
         // A second device for a file that is still in use would destroy the file system.
-        let device = try await Tool.losetup.run("--find", "--show", "--nooverlap", "--", file, loop: loop)
+        let device = try await Program.losetup.run("--find", "--show", "--nooverlap", "--", file, loop: loop)
         // Saves a second cache of the data. Not every file system can do it.
-        _ = try? await Tool.losetup.run("--direct-io=on", device, loop: loop)
-        try await Tool.mount.run("-t", "btrfs", "-o", "noatime,nodiscard", "--", device, directory, loop: loop)
+        _ = try? await Program.losetup.run("--direct-io=on", device, loop: loop)
+        try await Program.mount.run("-t", "btrfs", "-o", "noatime,nodiscard", "--", device, directory, loop: loop)
         // The device goes with its last user.
-        try await Tool.losetup.run("--detach", device, loop: loop)
+        try await Program.losetup.run("--detach", device, loop: loop)
         chmod(directory, 0o700)
         // mkfs.btrfs gives metadata 8 MiB. Once data has taken all other chunks, as after a refused fallocate, no volume could be written
         // or even emptied. This replaces that chunk by one of the usual size, and does nothing the next time.
-        _ = try? await Tool.btrfs.run(
+        _ = try? await Program.btrfs.run(
             "balance", "start", "-mvrange=0..\(Limits.firstChunksEnd)", directory, loop: loop)
     }
 
@@ -85,9 +85,9 @@ actor BtrfsPool {
             spare: max(0, spare) + max(0, Int64(try Files.size(file)) - total))
         guard let wanted = growth.size(toHold: reserved, adding: coming) else { return }
         try await allocate(file, bytes: (wanted >> 20 + 1) << 20)
-        let device = try await Tool.losetup.run("--noheadings", "--output=NAME", "--associated", file, loop: loop)
-        try await Tool.losetup.run("--set-capacity", device, loop: loop)
-        try await Tool.btrfs.run("-q", "filesystem", "resize", "max", directory, loop: loop)
+        let device = try await Program.losetup.run("--noheadings", "--output=NAME", "--associated", file, loop: loop)
+        try await Program.losetup.run("--set-capacity", device, loop: loop)
+        try await Program.btrfs.run("-q", "filesystem", "resize", "max", directory, loop: loop)
     }
 
     /// Reads `bytes_used` and `total_bytes` of device 1 with BTRFS_IOC_DEV_INFO (linux/btrfs.h).

@@ -12,9 +12,8 @@ struct FullPool: Sendable {
         "its pool is full and cannot grow. Free room on the node's disk, or delete files and the snapshots that have them"
 
     private enum Limits {
-        static let interval: Duration = .seconds(3)
-        /// The pause after a round is so many times as long as the round: it may read the extents of millions of files.
-        static let share = 10
+        /// A round may read the extents of millions of files.
+        static let rest = ControlLoop.Rest.times(10, within: .seconds(3)...(.seconds(3_600)))
         /// Less is not worth sending the whole volume again.
         static let leastGain: Int64 = 64 << 20
     }
@@ -22,13 +21,10 @@ struct FullPool: Sendable {
     let parts: VolumeParts
 
     /// Runs until it is cancelled.
-    func watch() async {
-        let time = parts.loop.time
-        var pause = Limits.interval
-        while (try? await time.pause(for: pause)) != nil {
-            let begin = time.monotonic
+    func watch(wokenBy signal: Signal) async {
+        await ControlLoop(to: "free room in the pool", on: parts.loop.time, wokenBy: signal, rest: Limits.rest).run {
             if await parts.pool.isFull { await relieve() }
-            pause = max(Limits.interval, (time.monotonic - begin) * Limits.share)
+            return nil
         }
     }
 
@@ -57,7 +53,8 @@ struct FullPool: Sendable {
 
     /// The bytes of the extents below a path, each counted once.
     private func footprint(of path: String) async throws -> Int64 {
-        let table = try await Tool.btrfs.run("filesystem", "du", "--summarize", "--raw", "--", path, loop: parts.loop)
+        let table = try await Program.btrfs.run(
+            "filesystem", "du", "--summarize", "--raw", "--", path, loop: parts.loop)
         // The columns are Total, Exclusive and Set shared.
         return table.lines.dropFirst().first?.words.dropFirst().prefix(2).compactMap { Int64($0) }.reduce(0, +) ?? 0
     }

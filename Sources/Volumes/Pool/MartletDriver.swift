@@ -58,7 +58,7 @@ struct MartletDriver: VolumeDriver {
     private func snapshotIfUpdated(_ lineage: String, for container: ContainerSpecification) async throws {
         guard let service = container.labels["com.docker.swarm.service.name"] else { return }
         let parts = [[container.image], container.entrypoint, container.command, container.environment]
-        let program = Digest.hex(Digest.sha256(try QuickJSON.encode(parts)).prefix(8))
+        let program = Digest.hex(Digest.sha256(try JSON.encode(parts)).prefix(8))
         try await pool.change(lineage) { volume in
             guard let former = volume.index.programs.updateValue(program, forKey: service), former != program else {
                 return

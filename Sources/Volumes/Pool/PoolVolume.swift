@@ -25,19 +25,19 @@ struct PoolVolume: Sendable {
     /// Creates `data`, empty or with the content of a snapshot.
     func createData(from snapshot: String? = nil) async throws {
         guard let snapshot else {
-            try await Tool.btrfs.run("-q", "subvolume", "create", data, loop: loop)
+            try await Program.btrfs.run("-q", "subvolume", "create", data, loop: loop)
             // Whatever the umask is: users in containers must be able to enter it.
             chmod(data, 0o755)
             return
         }
-        try await Tool.btrfs.run("-q", "subvolume", "snapshot", snapshot, data, loop: loop)
+        try await Program.btrfs.run("-q", "subvolume", "snapshot", snapshot, data, loop: loop)
     }
 
     @discardableResult
     mutating func takeSnapshot(_ kind: VolumeSnapshot.Kind, named name: String? = nil) async throws -> VolumeSnapshot {
         let snapshot = VolumeSnapshot(
             id: Identifier.randomHex(bytes: 6), name: name, kind: kind, createdAt: loop.time.wall)
-        try await Tool.btrfs.run("-q", "subvolume", "snapshot", "-r", data, path(of: snapshot.id), loop: loop)
+        try await Program.btrfs.run("-q", "subvolume", "snapshot", "-r", data, path(of: snapshot.id), loop: loop)
         index.snapshots.append(snapshot)
         index.current = nil
         return snapshot
@@ -51,7 +51,7 @@ struct PoolVolume: Sendable {
     /// Takes the snapshot that a backup reads. The index does not list it, and it replaces one that a crash has left.
     func takeBackupSnapshot() async throws {
         try await deleteBackupSnapshot()
-        try await Tool.btrfs.run("-q", "subvolume", "snapshot", "-r", data, folder + "/backup", loop: loop)
+        try await Program.btrfs.run("-q", "subvolume", "snapshot", "-r", data, folder + "/backup", loop: loop)
     }
 
     func deleteBackupSnapshot() async throws { try await delete([folder + "/backup"]) }
@@ -60,7 +60,7 @@ struct PoolVolume: Sendable {
     func replaceData(by subvolume: String) async throws {
         let next = folder + "/next"
         try await delete([next])
-        try await Tool.btrfs.run("-q", "subvolume", "snapshot", subvolume, next, loop: loop)
+        try await Program.btrfs.run("-q", "subvolume", "snapshot", subvolume, next, loop: loop)
         try FileSystem.exchange(next, data)
         try await delete([next])
         try await FileSystem(path: folder).sync()
@@ -84,7 +84,7 @@ struct PoolVolume: Sendable {
         await volume.deleteUnlisted()
         do { try await volume.delete([volume.data]) } catch {
             // A container has created subvolumes of its own in it.
-            try await Tool.find.run(volume.data, "-delete", loop: loop)
+            try await Program.find.run(volume.data, "-delete", loop: loop)
         }
         // Last, because it fails while a snapshot is being sent.
         try await volume.delete([folder + "/next", folder + "/backup", volume.snapshots])
@@ -94,6 +94,6 @@ struct PoolVolume: Sendable {
     private func delete(_ subvolumes: [String]) async throws {
         let present = subvolumes.filter(Files.exists)
         guard !present.isEmpty else { return }
-        try await Tool.btrfs.run(["-q", "subvolume", "delete", "--"] + present, loop: loop)
+        try await Program.btrfs.run(["-q", "subvolume", "delete", "--"] + present, loop: loop)
     }
 }

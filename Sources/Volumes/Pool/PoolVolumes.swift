@@ -9,6 +9,8 @@ final class PoolVolumes: Sendable {
     /// Begins the name of a folder that is being deleted.
     private static let trashPrefix = ".old-"
 
+    /// Wakes the node's upkeep of volumes, which sleeps until the node has a pool or work.
+    let uses = Signal()
     private let pool: BtrfsPool
     private let loop: EventLoop
     private let locks = NameLocks()
@@ -21,6 +23,9 @@ final class PoolVolumes: Sendable {
         pool = BtrfsPool(dataDirectory: dataDirectory, loop: loop)
         self.loop = loop
     }
+
+    /// See `BtrfsPool.exists`.
+    var exists: Bool { pool.exists }
 
     /// See `BtrfsPool.isFull`.
     var isFull: Bool { get async { await pool.isFull } }
@@ -45,6 +50,7 @@ final class PoolVolumes: Sendable {
         defer { opening.leave() }
         guard known.withLock({ $0 == nil }) else { return }
         try await pool.open()
+        uses.wake()
         var indexes: [String: SnapshotIndex] = [:]
         for name in try Files.list(pool.directory) {
             do {
@@ -58,7 +64,7 @@ final class PoolVolumes: Sendable {
     private func read(_ lineage: String) throws -> SnapshotIndex? {
         let path = folder(of: lineage) + "/index.json"
         guard Files.exists(path) else { return nil }
-        var index = try QuickJSON.decode(SnapshotIndex.self, from: Files.read(path))
+        var index = try JSON.decode(SnapshotIndex.self, from: Files.read(path))
         guard index.version == 1 else {
             throw EngineError(.unsupported, "\(path) has the unknown version \(index.version)")
         }
@@ -94,7 +100,7 @@ final class PoolVolumes: Sendable {
         if stored == nil {
             try Files.createDirectories(volume.folder, mode: 0o700)
             if !Files.exists(volume.snapshots) {
-                try await Tool.btrfs.run("-q", "subvolume", "create", volume.snapshots, loop: loop)
+                try await Program.btrfs.run("-q", "subvolume", "create", volume.snapshots, loop: loop)
             }
             try await write(volume.index, of: lineage)
             stored = volume.index
@@ -118,7 +124,7 @@ final class PoolVolumes: Sendable {
     private func write(_ index: SnapshotIndex, of lineage: String) async throws {
         let path = folder(of: lineage) + "/index.json"
         try await runOnThread(named: "volume-index") {
-            try Files.replace(path, with: try QuickJSON.encode(index), mode: 0o600)
+            try Files.replace(path, with: try JSON.encode(index), mode: 0o600)
         }
         known.withLock { $0?[lineage] = index }
     }
@@ -157,7 +163,7 @@ final class PoolVolumes: Sendable {
     }
 
     /// Has btrfs free the room of deleted snapshots now, and not at its next commit.
-    func reclaim() async { _ = try? await Tool.btrfs.run("filesystem", "sync", pool.directory, loop: loop) }
+    func reclaim() async { _ = try? await Program.btrfs.run("filesystem", "sync", pool.directory, loop: loop) }
 
     /// Deletes a lineage with its data and its snapshots. A snapshot that is being sent is left to `emptyTrash`.
     func delete(_ lineage: String) async throws {

@@ -68,7 +68,7 @@ final class ProgramLink: Sendable {
                 try await self.awaitSilence()
                 end()
             }
-            let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
+            let output = try await ChildProcess.run(command, timeout: Program.longestRun, loop: loop)
             // Children of the program may still have the socket.
             shutdown(theirs, Int32(SHUT_RDWR))
             if !output.status.isSuccess { group.addTask { try await self.loop.time.pause(for: Limits.afterFailure) } }

@@ -30,7 +30,7 @@ struct Rsync: Sendable {
     func send(_ folder: String, over link: ProgramLink) async throws {
         let file = runDirectory + "/rsyncd.conf"
         try Files.replace(file, with: Array(Self.configuration.utf8), mode: 0o600)
-        var command = try Tool.rsync.command(["--daemon", "--config=\(file)"])
+        var command = try Program.rsync.command(["--daemon", "--config=\(file)"])
         command.environment?["VOLUME"] = folder
         // The client gets its errors.
         _ = try await link.runAttached(command)
@@ -42,7 +42,7 @@ struct Rsync: Sendable {
     /// - Parameter syncedAt: that of the last complete copy; nil distrusts all files.
     func distrustFiles(in folder: String, changedSince syncedAt: Timestamp?) async throws {
         let isRecent = syncedAt.map { ["-newermt", "@\($0.seconds - Self.timeSlackSeconds)"] } ?? []
-        try await Tool.find.run(
+        try await Program.find.run(
             [folder, "-type", "f"] + isRecent + ["-exec", "touch", "-h", "--", "{}", "+"], loop: loop)
     }
 
@@ -58,15 +58,15 @@ struct Rsync: Sendable {
 
     /// Whether changed blocks can be written in place. That would also change a file that is no longer a hard link on the sender.
     func canWriteInPlace(in folder: String) async throws -> Bool {
-        try await Tool.find.run(folder, "-type", "f", "-links", "+1", "-print", "-quit", loop: loop).isEmpty
+        try await Program.find.run(folder, "-type", "f", "-links", "+1", "-print", "-quit", loop: loop).isEmpty
     }
 
     /// Whether a file takes less room than its size. True if that cannot be found out.
     func mayHaveHoles(in folder: String) async throws -> Bool {
-        let command = try Tool.find.command([
+        let command = try Program.find.command([
             folder, "-ignore_readdir_race", "-type", "f", "-size", "+4k", "-printf", "%S\\n",
         ])
-        let output = try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop)
+        let output = try await ChildProcess.run(command, timeout: Program.longestRun, loop: loop)
         return !output.status.isSuccess || output.isTruncated
             || output.stdoutText.words.contains { Double($0) ?? 0 < 1 }
     }
@@ -78,7 +78,7 @@ struct Rsync: Sendable {
     {
         // Without --modify-window, a change of the same size within one second is lost.
         let options = ["-aHAX", "--numeric-ids", "--delete", "--modify-window=-1", "--no-whole-file", "--timeout=100"]
-        var command = try Tool.rsync.command(
+        var command = try Program.rsync.command(
             options + leftOut.map { "--exclude=/\($0)" } + (hasHoles ? ["--sparse"] : [])
                 + (inPlace ? ["--inplace"] : []) + [
                     "--", "rsync://source/volume/", ".",
@@ -89,7 +89,7 @@ struct Rsync: Sendable {
         command.environment?["RSYNC_CONNECT_PROG"] = "{ cat <&\(connection); kill $$; } & exec cat >&\(connection)"
         let output = try await link.run(command)
         guard output.status.isSuccess || !isFinal && output.status == Self.vanished else {
-            throw Tool.rsync.failure(output)
+            throw Program.rsync.failure(output)
         }
     }
 }

@@ -47,7 +47,7 @@ extension ByteStream {
 
     /// Writes JSON behind its length in four bytes.
     func send(message: some Encodable) async throws {
-        let bytes = try QuickJSON.encode(message)
+        let bytes = try JSON.encode(message)
         try await write([24, 16, 8, 0].map { UInt8(truncatingIfNeeded: bytes.count >> $0) } + bytes)
     }
 
@@ -57,7 +57,7 @@ extension ByteStream {
         guard length <= Self.messageLimit else {
             throw EngineError(.runtime, "the other node sends a message of \(length) bytes")
         }
-        return try QuickJSON.decode(type, from: try await read(exactly: length))
+        return try JSON.decode(type, from: try await read(exactly: length))
     }
 
     private func read(exactly count: Int) async throws -> [UInt8] {
@@ -73,6 +73,9 @@ extension ByteStream {
 
 /// Whether another attempt would fail in the same way.
 func isFinal(_ error: any Error) -> Bool {
-    (error as? EngineError).map { [.invalid, .unsupported, .notFound].contains($0.code) }
-        ?? ((error as? SystemError)?.errno == ENOSPC)
+    switch error {
+    case let error as EngineError: [.invalid, .unsupported, .notFound].contains(error.code)
+    case let error as Program.Failure: error.kind != .other
+    default: (error as? SystemError)?.errno == ENOSPC
+    }
 }

@@ -22,7 +22,7 @@ struct VolumeReceiver: Sendable {
     func copyFolder(
         _ request: TransferRequest, into folder: String, syncedAt: Timestamp?, makeRoom: (Int64) async throws -> Void
     ) async throws -> TransferReply.Offer {
-        _ = try Tool.rsync.command([])
+        try Program.rsync.require()
         try await rsync.distrustFiles(in: folder, changedSince: syncedAt)
         let inPlace = try await rsync.canWriteInPlace(in: folder)
         var request = request
@@ -52,7 +52,8 @@ struct VolumeReceiver: Sendable {
                     try await receiveSnapshot(request, into: &$0, isIncremental: isIncremental)
                 }
                 isIncremental = true
-            } catch let error as EngineError where isIncremental && error.message.cut(bytes: "find parent").after != nil
+            } catch let error as Program.Failure
+                where isIncremental && error.complaint.cut(bytes: "find parent").after != nil
             {
                 isIncremental = false
             }
@@ -77,9 +78,9 @@ struct VolumeReceiver: Sendable {
             else { throw EngineError(.runtime, "\(source.hostname) offers a snapshot that cannot be used") }
             try await pool.grow(adding: offer.size ?? 0)
             let output = try await link.runAttached(
-                try Tool.btrfs.command(["-q", "receive", "-e", "--chroot", target.snapshots]))
+                try Program.btrfs.command(["-q", "receive", "-e", "--chroot", target.snapshots]))
             guard output.status.isSuccess, Files.isDirectory(target.path(of: offer.sent ?? "")) else {
-                throw Tool.btrfs.failure(output)
+                throw Program.btrfs.failure(output)
             }
         }
         try await FileSystem(path: volume.folder).sync()

@@ -37,7 +37,7 @@ struct VolumeSender: Sendable {
         var offer = TransferReply.Offer(labels: volume.labels)
         if request.wantsSize { offer.size = try await size(of: folder) }
         guard let lineage = volume.lineage else {
-            _ = try Tool.rsync.command([])
+            try Program.rsync.require()
             // After the sync, the first write to each page changes the time of its file again.
             let now = loop.time.wall
             offer.syncedAt = now
@@ -58,14 +58,14 @@ struct VolumeSender: Sendable {
             volume.index.bases[peerID] = [parent, sent].compactMap(\.self)
             volume.index.prune()
             (offer.snapshots, offer.sent) = (volume.index.snapshots, sent)
-            return try Tool.btrfs.command(
+            return try Program.btrfs.command(
                 ["-q", "send"] + (parent.map { ["-p", volume.path(of: $0)] } ?? []) + [volume.path(of: sent)])
         }
         return (
             offer,
             {
                 let output = try await ProgramLink(to: $0, loop: loop, bandwidth: bandwidth).runAttached(command)
-                guard output.status.isSuccess else { throw Tool.btrfs.failure(output) }
+                guard output.status.isSuccess else { throw Program.btrfs.failure(output) }
             }
         )
     }
@@ -85,9 +85,9 @@ struct VolumeSender: Sendable {
 
     /// Holes do not count. `du` fails for files that are deleted meanwhile, and counts the others.
     private func size(of folder: String) async throws -> Int64? {
-        let command = try Tool.du.command(["--summarize", "--block-size=1", "--", folder])
-        return try await ChildProcess.run(command, timeout: Tool.longestRun, loop: loop).stdoutText.words.first.flatMap
-        { Int64($0) }
+        let command = try Program.du.command(["--summarize", "--block-size=1", "--", folder])
+        return try await ChildProcess.run(command, timeout: Program.longestRun, loop: loop).stdoutText.words.first
+            .flatMap { Int64($0) }
     }
 }
 

@@ -52,7 +52,7 @@ struct Contexts: Codable, Sendable, Equatable {
         guard let path = Self.path(environment) else { throw Failure("cannot save contexts because $HOME is not set") }
         do {
             try Files.createDirectories(Files.parent(of: path), mode: 0o700)
-            try Files.replace(path, with: try HTTPJSON.encode(self), mode: 0o600)
+            try Files.replace(path, with: try JSON.encode(self), mode: 0o600)
         } catch {
             throw Failure("\(path): \(error)")
         }

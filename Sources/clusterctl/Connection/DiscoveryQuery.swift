@@ -69,8 +69,7 @@ extension DiscoveryQuery {
 /// Follows the answer to a query through lost connections and changes of leaders.
 struct QueryFollower {
     private enum Limits {
-        static let firstPause = Duration.seconds(1)
-        static let longestPause = Duration.seconds(15)
+        static let retry = Backoff(from: .seconds(1), to: .seconds(15))
         /// Between two answers that say the same.
         static let sameAnswer = Duration.milliseconds(100)
     }
@@ -98,12 +97,12 @@ struct QueryFollower {
     ///
     /// - Throws: what the first request met, and later what trying again does not mend.
     mutating func next() async throws -> DiscoveryQuery.Answer {
-        var pause = Limits.firstPause
+        var retry = Limits.retry
         while true {
             do {
                 let answer = try await query.answer(after: index, from: engine)
-                if pause > Limits.firstPause { warn("The daemon answers again.") }
-                pause = Limits.firstPause
+                if retry.count > 0 { warn("The daemon answers again.") }
+                retry.reset()
                 index = Self.next(after: index, answer.index)
                 if answer.body != last {
                     last = answer.body
@@ -113,9 +112,8 @@ struct QueryFollower {
             } catch {
                 try Task.checkCancellation()
                 guard last != nil || isPatient, Self.isTemporary(error) else { throw error }
-                if pause == Limits.firstPause { warn("\(error)\nTrying again until it answers.") }
-                try await Task.sleep(for: pause)
-                pause = min(pause * 2, Limits.longestPause)
+                if retry.count == 0 { warn("\(error)\nTrying again until it answers.") }
+                try await Task.sleep(for: retry.next())
             }
         }
     }

@@ -37,7 +37,7 @@ struct LockRequests: Sendable {
             "NodeChecks": .array([]),
         ]
         do {
-            let response = try await request(.put, ["session", "create"], body: try HTTPJSON.encode(body))
+            let response = try await request(.put, ["session", "create"], body: try JSON.encode(body))
             return try await response.decode(JSONValue.self)["ID"]?.text
         } catch let error as EngineError where error.status >= 500 || error.status == 429 {
             return nil
@@ -81,7 +81,7 @@ struct LockRequests: Sendable {
         let query: [(String, String?)] = [("acquire", session), ("flags", "\(LockKeys.flags)")]
         do {
             let response = try await request(
-                .put, ["kv", keys.key(slot)], query: query, body: try HTTPJSON.encode(note))
+                .put, ["kv", keys.key(slot)], query: query, body: try JSON.encode(note))
             return try await response.decode(Bool.self) ? .done : .refused
         } catch let error as EngineError where error.message.contains("invalid session") {
             return .noSession
@@ -140,7 +140,7 @@ struct LockRequests: Sendable {
 
     /// - Returns: why nothing was done; nil if all was.
     private func transact(_ operations: [Semaphore.Operation]) async throws -> String? {
-        let response = try await request(.put, ["txn"], body: try HTTPJSON.encode(operations), accepting: [409])
+        let response = try await request(.put, ["txn"], body: try JSON.encode(operations), accepting: [409])
         if response.status.isSuccess { return nil }
         let errors = try await response.decode(JSONValue.self)["Errors"]?.array ?? []
         return errors.compactMap { $0["What"]?.text }.joined(separator: "\n")

@@ -106,7 +106,7 @@ struct Semaphore: Sendable {
         var note = note
         note.slot = place
         return operations + [
-            Operation("lock", keys.key(of: session), try HTTPJSON.encode(note), session: session),
+            Operation("lock", keys.key(of: session), try JSON.encode(note), session: session),
             try list(alive + former + [session]),
         ]
     }
@@ -122,7 +122,7 @@ struct Semaphore: Sendable {
 
     private func list(_ holders: [String]) throws -> Operation {
         let state = State(limit: keys.limit, holders: Dictionary(holders.map { ($0, true) }) { first, _ in first })
-        return Operation("cas", keys.root, try HTTPJSON.encode(state), index: version)
+        return Operation("cas", keys.root, try JSON.encode(state), index: version)
     }
 
     /// One operation of `PUT /v1/txn`.

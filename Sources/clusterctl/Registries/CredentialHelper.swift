@@ -45,7 +45,7 @@ struct CredentialHelper: Sendable {
         let entry = Entry(
             server: credentials.server, username: hasToken ? Self.tokenUser : credentials.username,
             secret: hasToken ? credentials.identityToken : credentials.password)
-        let output = try await run("store", try HTTPJSON.encode(entry))
+        let output = try await run("store", try JSON.encode(entry))
         guard output.status.isSuccess else { throw failure("store", output) }
     }
 

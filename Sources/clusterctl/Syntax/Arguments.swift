@@ -11,11 +11,18 @@ struct Arguments: Sendable {
 
     init(path: [String]) { self.path = path }
 
-    func flag(_ name: String) -> Bool { values[name] != nil }
+    /// The values of an option; nil if it is not given. Debug builds stop at a name that no command declares, which would otherwise
+    /// read as not given.
+    func given(_ name: String) -> [String]? {
+        assert(CommandTree.optionNames.contains(name), "no command has the option --\(name)")
+        return values[name]
+    }
 
-    func value(_ name: String) -> String? { values[name]?.last }
+    func flag(_ name: String) -> Bool { given(name) != nil }
 
-    func values(_ name: String) -> [String] { values[name] ?? [] }
+    func value(_ name: String) -> String? { given(name)?.last }
+
+    func values(_ name: String) -> [String] { given(name) ?? [] }
 
     /// A whole number within bounds.
     func integer(_ name: String, in range: ClosedRange<Int>) throws(UsageError) -> Int? {
@@ -63,7 +70,7 @@ struct Arguments: Sendable {
 
     /// `KEY=VALUE`, repeated; a lone `KEY` has the empty value. Nil if the option is not given.
     func pairs(_ name: String) throws(UsageError) -> [String: String]? {
-        guard let words = values[name] else { return nil }
+        guard let words = given(name) else { return nil }
         var pairs: [(String, String)] = []
         for word in words {
             let (key, value) = word.split(at: "=")

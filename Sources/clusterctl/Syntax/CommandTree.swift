@@ -57,6 +57,8 @@ enum CommandTree {
     ]
 
     static var syntaxes: [Syntax] { commands.map { $0.syntax } }
+    /// The options of all commands.
+    static let optionNames = Set((syntaxes.flatMap(\.options) + Syntax.globals).map(\.name))
 
     /// The meaning of a command line.
     enum Resolution {

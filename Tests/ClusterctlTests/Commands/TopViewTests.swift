@@ -1,5 +1,6 @@
 import HTTP
 import Model
+import Platform
 import Testing
 
 @testable import APIClient
@@ -7,7 +8,7 @@ import Testing
 
 struct TopViewTests {
     private func fetched(_ row: UsageRow) throws -> Fetched<UsageRow> {
-        try HTTPJSON.decode(Fetched<UsageRow>.self, from: HTTPJSON.encode(row))
+        try HTTPJSON.decode(Fetched<UsageRow>.self, from: JSON.encode(row))
     }
 
     @Test func keysSwitchWhatIsShown() {

@@ -76,15 +76,18 @@ import Testing
 
     @Test func invalidValuesNameTheOptionAndTheRule() throws {
         var arguments = Arguments(path: ["x"])
-        arguments.values = ["n": ["11"], "d": ["1 m"], "b": ["lots"], "c": ["-1"], "w": ["sometimes"], "p": ["=x"]]
-        #expect(throws: UsageError("--n must be a whole number from 0 to 10, not '11'", path: ["x"])) {
-            try arguments.integer("n", in: 0...10)
+        arguments.values = [
+            "replicas": ["11"], "timeout": ["1 m"], "memory": ["lots"], "cpus": ["-1"], "pull": ["sometimes"],
+            "label": ["=x"],
+        ]
+        #expect(throws: UsageError("--replicas must be a whole number from 0 to 10, not '11'", path: ["x"])) {
+            try arguments.integer("replicas", in: 0...10)
         }
-        #expect(throws: UsageError.self) { try arguments.nanoseconds("d") }
-        #expect(throws: UsageError.self) { try arguments.bytes("b") }
-        #expect(throws: UsageError.self) { try arguments.nanoCPUs("c") }
-        #expect(throws: UsageError.self) { try arguments.choice("w", of: ["always", "never"]) }
-        #expect(throws: UsageError.self) { try arguments.pairs("p") }
-        #expect(try arguments.integer("missing", in: 0...1) == nil)
+        #expect(throws: UsageError.self) { try arguments.nanoseconds("timeout") }
+        #expect(throws: UsageError.self) { try arguments.bytes("memory") }
+        #expect(throws: UsageError.self) { try arguments.nanoCPUs("cpus") }
+        #expect(throws: UsageError.self) { try arguments.choice("pull", of: ["always", "never"]) }
+        #expect(throws: UsageError.self) { try arguments.pairs("label") }
+        #expect(try arguments.integer("tail", in: 0...1) == nil)
     }
 }

@@ -43,7 +43,7 @@ import Testing
             let error = #expect(throws: HTTPError.self) { try tokens.find(word) }
             #expect(error?.status == .forbidden && error?.message.contains("idci") == false)
         }
-        let encoded = String(decoding: try HTTPJSON.encode(token("ci", [])), as: UTF8.self)
+        let encoded = String(decoding: try JSON.encode(token("ci", [])), as: UTF8.self)
         #expect(!encoded.contains("secretci"))
         // One who shows nothing has nothing to prove, and cannot be shown.
         let anonymous = AccessToken(

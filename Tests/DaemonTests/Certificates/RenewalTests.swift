@@ -243,7 +243,7 @@ import Testing
         clock.advance(by: life * 0.82)
         try await eventually { kept.value > 0 && clock.sleeping == 1 }
         #expect(kept.value == 1)
-        clock.advance(by: RenewalSchedule.Limits.firstRetry)
+        clock.advance(by: RenewalSchedule.Limits.retry.present)
         try await eventually { kept.value == 2 }
         task.cancel()
         await task.value

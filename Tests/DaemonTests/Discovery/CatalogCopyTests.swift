@@ -93,7 +93,7 @@ import Testing
         func queries(_ name: String) throws -> PreparedQueries {
             let query = PreparedQuery(
                 id: "q", createdAt: .init(seconds: 1), name: name, selection: .init(service: "web"))
-            return try PreparedQueries(decoding: try HTTPJSON.encode([["query": query]]))
+            return try PreparedQueries(decoding: try JSON.encode([["query": query]]))
         }
         let keeper = CatalogKeeper(loop: loop)
         let heads = Mutex<[CatalogNews.Head]>([])

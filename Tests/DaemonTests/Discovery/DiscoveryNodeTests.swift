@@ -103,7 +103,7 @@ import Testing
         (query.selection.near, query.timeToLive) = ("_ip", "1m30s")
         var open = query
         (open.id, open.queryName, open.tokenID) = ("q2", "open", "reader")
-        let texts = try [query, open].map { String(decoding: try HTTPJSON.encode($0), as: UTF8.self) }
+        let texts = try [query, open].map { String(decoding: try JSON.encode($0), as: UTF8.self) }
         let known = "[{\"query\":\(texts[0])},{\"query\":\(texts[1]),\"isAllowed\":true}]"
         catalog.apply(
             (1...2).flatMap { number -> [CatalogChange] in

@@ -66,7 +66,7 @@ import Testing
         #expect(registration.checks.count == 1 && check.id == "service:web")
         #expect(check.skipsVerification && check.interval == .seconds(10) && check.kind == .http)
         // So it is read from disk again.
-        #expect(try RequestJSON.peek(ServiceRegistration.self, into: HTTPJSON.encode(registration)) == registration)
+        #expect(try RequestJSON.peek(ServiceRegistration.self, into: JSON.encode(registration)) == registration)
     }
 
     @Test(arguments: [
@@ -115,7 +115,7 @@ import Testing
             do {
                 let registration = try ServiceRegistration.request(body, allowsCommands: true)
                 // What was taken can be kept and read again.
-                let kept = try RequestJSON.peek(ServiceRegistration.self, into: HTTPJSON.encode(registration))
+                let kept = try RequestJSON.peek(ServiceRegistration.self, into: JSON.encode(registration))
                 #expect(kept == registration)
             } catch {
                 #expect(HTTPError(describing: error).status == .badRequest, "\(error)")

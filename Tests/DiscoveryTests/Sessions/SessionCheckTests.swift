@@ -15,10 +15,10 @@ import Testing
         let holder = try await member.session(body)
         #expect(try await member.ask(.put, "/v1/kv/leader?acquire=\(holder)", "db").text == "true")
         try await member.register("db", .warning)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(try await member.ask(.get, "/v1/kv/leader").text.contains(holder))
         try await member.register("db", .critical)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(!(try await member.ask(.get, "/v1/kv/leader").text.contains("Session")))
         #expect(try await member.ask(.get, "/v1/session/info/\(holder)").text == "[]")
     }
@@ -29,7 +29,7 @@ import Testing
         let bound = try await member.session(#"{"ServiceChecks":[{"ID":"db-check"}]}"#)
         let free = try await member.session()
         _ = try await member.ask(.put, "/v1/catalog/deregister", #"{"Node":"host1","ServiceID":"db"}"#)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [free])
         #expect(bound != free)
     }

@@ -165,11 +165,11 @@ import Testing
         let eager = try await member.session(#"{"TTL":"10s"}"#)
         let endless = try await member.session()
         _ = try await member.ask(.put, "/v1/kv/lock?acquire=\(lazy)", "1")
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         for _ in 0..<4 {
             member.time.advance(by: .seconds(6))
             #expect(try await member.ask(.put, "/v1/session/renew/\(eager)").status == 200)
-            await member.sessions.tick()
+            try await member.sessions.endDue()
         }
         let left = member.store.snapshot.part(SessionState.self).all.map(\.id)
         #expect(left == [eager, endless].sorted())
@@ -180,12 +180,12 @@ import Testing
     @Test func itsTTLIsTheLeastItLives() async throws {
         let member = try LoneMember()
         let id = try await member.session(#"{"TTL":"10s"}"#)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         member.time.advance(by: .seconds(19))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).session(id) != nil)
         member.time.advance(by: .seconds(2))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).session(id) == nil)
     }
 
@@ -194,26 +194,26 @@ import Testing
         let holder = try await member.session(#"{"TTL":"10s","LockDelay":"10s"}"#)
         let other = try await member.session()
         _ = try await member.ask(.put, "/v1/kv/lock?acquire=\(holder)", "1")
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         member.time.advance(by: .seconds(19))
         member.leadAnew()
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         member.time.advance(by: .seconds(19))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).session(holder) != nil)
         member.time.advance(by: .seconds(1))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).session(holder) == nil)
         // The same for the delay of the lock.
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         member.time.advance(by: .seconds(9))
         member.leadAnew()
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         member.time.advance(by: .seconds(9))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(try await member.ask(.put, "/v1/kv/lock?acquire=\(other)", "2").text == "false")
         member.time.advance(by: .seconds(1))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(try await member.ask(.put, "/v1/kv/lock?acquire=\(other)", "2").text == "true")
     }
 
@@ -228,12 +228,12 @@ import Testing
         let bound = try await member.session(#"{"Node":"host1"}"#)
         let free = try await member.session(#"{"Node":"n1","Checks":[]}"#)
         #expect(try await member.ask(.put, "/v1/session/create", #"{"Node":"host9"}"#).status == 500)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [bound, free].sorted())
         node.status.state = .down
         node.version = try #require(member.store.snapshot.get(Node.self, "n1")).version
         try await member.store.update(through: member, at: .init(seconds: 2)) { try $0.put(node) }
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [free])
         #expect(try await member.ask(.put, "/v1/session/create", #"{"Node":"host1"}"#).status == 500)
     }
@@ -246,13 +246,13 @@ import Testing
         try await member.lone.put(makeNode("id3", "host1", createdAt: 3))
         try await eventually { member.keeper.current.node(named: "host1-id3") != nil }
         let sessions = [try await member.session(), try await member.session(#"{"Node":"host1-id3"}"#)]
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == sessions.sorted())
         try await member.lone.put(makeNode("id3", "host1", .down, createdAt: 3))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [sessions[0]])
         try await member.lone.put(makeNode("id2", "host1", .down, createdAt: 2))
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).count == 0)
     }
 
@@ -266,15 +266,15 @@ import Testing
         var node = try #require(member.store.snapshot.get(Node.self, "id2"))
         node.spec.name = "db"
         try await member.put(node)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [removed, renamed].sorted())
         try await member.store.update(through: member, at: .init(seconds: 3)) { $0.delete(Node.self, "id1") }
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).all.map(\.id) == [renamed])
         node = try #require(member.store.snapshot.get(Node.self, "id2"))
         node.status.state = .down
         try await member.put(node)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.part(SessionState.self).count == 0)
     }
 

@@ -1,3 +1,4 @@
+import Platform
 import Testing
 
 @testable import HTTP
@@ -68,7 +69,7 @@ import Testing
 
     @Test func jsonProblemsAreNamed() throws {
         let sample = Sample(name: "a/b", inner: .init(count: 1))
-        let bytes = try HTTPJSON.encode(sample)
+        let bytes = try JSON.encode(sample)
         #expect(String(decoding: bytes, as: UTF8.self) == #"{"inner":{"count":1},"name":"a/b"}"#)
         #expect(try HTTPJSON.decode(Sample.self, from: bytes) == sample)
         func problem(_ text: String) -> String {

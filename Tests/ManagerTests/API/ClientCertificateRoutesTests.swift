@@ -23,7 +23,7 @@ import Testing
 
     private func ask(_ api: TestAPI, _ wish: ClientCertificateRequest) async throws -> TestAPI.Answer {
         try await api.call(
-            .post, "/swarm/client-certificate", String(decoding: try HTTPJSON.encode(wish), as: UTF8.self))
+            .post, "/swarm/client-certificate", String(decoding: try JSON.encode(wish), as: UTF8.self))
     }
 
     @Test func aClientGetsACertificateForItsOwnKey() async throws {

@@ -167,7 +167,7 @@ import Testing
             let next = CertificateAuthority.make(clusterID: "cluster")
             func update(to authority: CertificateAuthority) async throws -> TestAPI.Answer {
                 let texts = [authority.root.pem, authority.key.pem].map {
-                    JSONText.quoted(String(decoding: $0, as: UTF8.self))
+                    JSON.quoted(String(decoding: $0, as: UTF8.self))
                 }
                 let config = #"{"SigningCACert":\#(texts[0]),"SigningCAKey":\#(texts[1])}"#
                 return try await api.call(

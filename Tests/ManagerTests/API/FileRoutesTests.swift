@@ -113,7 +113,7 @@ import Testing
         try await TestAPI.run { api in
             let data = Base64Bytes([UInt8](repeating: 7, count: FileLimits.dataBytes - 1))
             let body = String(
-                decoding: try HTTPJSON.encode(["Name": .string("a"), "Data": .data(data)] as [String: Member]),
+                decoding: try JSON.encode(["Name": .string("a"), "Data": .data(data)] as [String: Member]),
                 as: UTF8.self)
             #expect(try await api.call(.post, "/secrets/create", body).status == 201)
         }

@@ -217,7 +217,7 @@ import Testing
             ] { #expect(whole.text.contains(member), "\(member) in \(whole.text)") }
             // A client that sends back what it was shown changes nothing.
             let former = try #require(api.cluster.snapshot.get(Service.self, id))
-            let spec = try HTTPJSON.encode(try whole.decode(Service.self).spec)
+            let spec = try JSON.encode(try whole.decode(Service.self).spec)
             let answer = try await api.call(
                 .post, "/services/web/update", query: api.version(ofService: id), String(decoding: spec, as: UTF8.self))
             #expect(answer.status == 200, "\(answer.text)")

@@ -112,7 +112,7 @@ import Testing
             #expect(service.spec.rollbackConfig?.parallelism == 0 && service.spec.rollbackConfig?.order == "stop-first")
             let former = service.spec.rollbackConfig
             service.spec.updateConfig?.order = "stop-first"
-            try await update(api, id, String(decoding: try HTTPJSON.encode(service.spec), as: UTF8.self))
+            try await update(api, id, String(decoding: try JSON.encode(service.spec), as: UTF8.self))
             service = try await api.get("/services/web").decode(Service.self)
             #expect(service.spec.updateConfig?.order == "stop-first" && service.spec.rollbackConfig == former)
         }

@@ -65,6 +65,8 @@ final class MemoryStorage: BackupStorage {
     func hasLocks(_ repository: BackupRepository) throws -> Bool {
         try call { $0.locks[repository.name]?.isEmpty == false }
     }
+    func checkGateway(to repository: BackupRepository) {}
+
     func removeStaleLocks(in repository: BackupRepository, on node: Node) {
         state.withLock {
             $0.locks[repository.name]?.remove(node.id)

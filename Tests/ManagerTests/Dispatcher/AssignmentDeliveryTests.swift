@@ -358,7 +358,7 @@ import Testing
         let second = try #require(try agent.hear(AssignmentPlan(cluster.snapshot)))
         #expect(agent.tasks.values.filter { $0.desiredState == .shutdown }.count == ids.count)
         for message in first + second {
-            #expect(try HTTPJSON.encode(message).count < DispatchLimits.taskBytesPerMessage + 2 << 20)
+            #expect(try JSON.encode(message).count < DispatchLimits.taskBytesPerMessage + 2 << 20)
         }
         // An earlier version would stop what is not in the first message.
         var earlier = Agent("n1", features: [])

@@ -1,10 +1,20 @@
 import Model
-import Store
 import Testing
 
 @testable import Manager
+@testable import Store
 
 @Suite(.timeLimit(.minutes(10))) struct ConcernedNodesTests {
+    /// A table that declares a rule for its rows and has none stops the test.
+    @Test(arguments: Schema.clusterTables.map(\.name)) func changeWakesWhomItsTableDeclares(table: String) {
+        let change = Change(table: table, id: "1", old: nil, new: nil)
+        var concerned = ConcernedNodes.none
+        concerned.add(.changes(revision: 1, [change]))
+        #expect((concerned == .all) == change.wakes.contains(.allAgents))
+        #expect(Scope(change).isAll == change.wakes.contains(.allPlanners))
+        if change.wakes.isEmpty { #expect(concerned == .none && Scope(change) == .none) }
+    }
+
     @Test func aServiceConcernsNodesOnlyWhenItsLocalPortsChange() async throws {
         let cluster = try await TestCluster()
         try await cluster.addService("web")

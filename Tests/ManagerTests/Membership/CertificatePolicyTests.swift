@@ -83,26 +83,6 @@ import Testing
         #expect(error?.status == .badRequest)
     }
 
-    @Test func aCachedAuthorityIsDroppedWhenTheRootExpiresOrChanges() async throws {
-        let store = Store()
-        _ = try await Self.found(store)
-        var cache = AuthorityCache()
-        let first = try cache.authority(in: store.snapshot, now: Self.now)
-        #expect(try cache.authority(in: store.snapshot, now: Self.now).key === first.key)
-        #expect(try cache.roots(in: store.snapshot) == [Self.authority.root])
-        #expect(throws: HTTPError.self) { try cache.authority(in: store.snapshot, now: first.root.notAfter) }
-
-        let next = CertificateAuthority.make(clusterID: "c1", now: Self.now)
-        try await store.update(through: LocalProposer(store), at: Self.now) { transaction in
-            var secrets = try #require(transaction.get(ClusterSecrets.self, "c1"))
-            secrets.rootCertificate = String(decoding: next.root.pem, as: UTF8.self)
-            secrets.rootKey = String(decoding: next.key.pem, as: UTF8.self)
-            try transaction.put(secrets)
-        }
-        #expect(try cache.authority(in: store.snapshot, now: Self.now).root == next.root)
-        #expect(try cache.roots(in: store.snapshot) == [next.root])
-    }
-
     @Test(arguments: [-1, 1, 59_000_000_000, 366 * 86_400_000_000_000] as [Int64])
     func validitiesThatNoneMayBeAreRefused(expiry: Int64) async throws {
         let store = Store()

@@ -78,6 +78,19 @@ import Testing
             refusal { try plan(world) }.contains("pages on node3 cannot be restored: the service other writes to it"))
     }
 
+    @Test func snapshotsAreNotRemovedWhileARollbackNeedsThem() async throws {
+        var world = try await cluster().world
+        let jobs = try #require(world.snapshot.volume("jobs", on: "node3"))
+        #expect(refusal { try world.snapshot.refuseWhileRollingBack(jobs) } == "accepted")
+        let places = try #require(world.snapshot.releases(of: "shop").last?.data?.places)
+        try world.addRelease(3) {
+            $0.state = .applying
+            $0.dataRollback = DataRollback(operationIDs: [], snapshots: places)
+        }
+        #expect(
+            refusal { try world.snapshot.refuseWhileRollingBack(jobs) }.contains("release 3 of shop is restoring jobs"))
+    }
+
     @Test func rollbackThatFailedWhileReplacingCountsUntilAReleaseWorks() throws {
         var world = try World(seed: 1, nodes: 1)
         func add(_ number: Int, _ state: StackRelease.State, _ phase: DataRollback.Phase) throws -> Int? {

@@ -197,7 +197,7 @@ import Testing
 
     @Test func damagedReleasesAreStoredOrRefused() async throws {
         let cluster = try await ReleaseCluster()
-        let body = try HTTPJSON.encode(
+        let body = try JSON.encode(
             try ReleaseCluster.spec(file(1).replacing("\"8000:80\"", with: "\"8100-8105:80\"")))
         var mutator = Mutator(
             [body], spice: ["null", "-1", "4294967295", "[]", "\"\""].map { Array($0.utf8) }, seed: 32)

@@ -1,6 +1,7 @@
 import FoundationEssentials
 import GRPC
 import HTTP
+import Platform
 
 /// Where in a Dockerfile an error is. Clients show the lines around it.
 ///
@@ -38,8 +39,8 @@ extension GRPCStatus {
         let place = ErrorSource.Range.Position(line: line)
         let source = ErrorSource(
             info: .init(filename: name, data: Data(file)), ranges: [.init(start: place, end: place)])
-        guard let text = try? JSONEncoder().encode(source) else { return }
-        details.append(Detail(typeURL: ErrorSource.typeURL, value: [UInt8](text)))
+        guard let text = try? JSON.encode(source) else { return }
+        details.append(Detail(typeURL: ErrorSource.typeURL, value: text))
     }
 
     /// The status for any error of the engine.

@@ -79,7 +79,7 @@ struct OperatorRoutes {
     }
 
     func autopilot() throws -> DiscoveryAnswer {
-        DiscoveryAnswer(index: cluster.store.revision, body: try HTTPJSON.encode(settings))
+        DiscoveryAnswer(index: cluster.store.revision, body: try JSON.encode(settings))
     }
 
     /// On the leader. With `cas`, the answer is false if the configuration has another index.

@@ -10,12 +10,12 @@ enum PolicyRules {
     private static func text(_ rule: AccessPolicy.Rule) -> String {
         let access = rule.access == .read ? "read" : "write"
         func all(_ resources: String...) -> String {
-            resources.map { "\($0)_prefix \(JSONText.quoted("")) { policy = \"\(access)\" }" }.joined(separator: "\n")
+            resources.map { "\($0)_prefix \(JSON.quoted("")) { policy = \"\(access)\" }" }.joined(separator: "\n")
         }
         if let part = rule.part {
             let name =
-                rule.key.map { "\(part.rawValue) \(JSONText.quoted($0))" }
-                ?? "\(part.rawValue)_prefix \(JSONText.quoted(rule.prefix ?? ""))"
+                rule.key.map { "\(part.rawValue) \(JSON.quoted($0))" }
+                ?? "\(part.rawValue)_prefix \(JSON.quoted(rule.prefix ?? ""))"
             return "\(name) { policy = \"\(access)\" }"
         }
         // Consul has no labels: a rule without them would allow more.
@@ -23,7 +23,7 @@ enum PolicyRules {
         switch rule.kind {
         case .key:
             let name =
-                rule.key.map { "key \(JSONText.quoted($0))" } ?? "key_prefix \(JSONText.quoted(rule.prefix ?? ""))"
+                rule.key.map { "key \(JSON.quoted($0))" } ?? "key_prefix \(JSON.quoted(rule.prefix ?? ""))"
             return "\(name) { policy = \"\(access)\" }"
         case .session: return all("session")
         case .service where labels.isEmpty, .catalog: return all("service", "node", "agent", "event", "query")

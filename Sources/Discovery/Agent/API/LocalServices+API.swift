@@ -124,7 +124,7 @@ extension LocalServices {
             guard let service = shownService(id) else { throw HTTPError(.notFound, "unknown service ID: \(id)") }
             try rights.check(.read, .service, service.name)
             var json = self.json(service)
-            let hash = Digest.hex(Digest.sha256(try HTTPJSON.encode(json)).prefix(8))
+            let hash = Digest.hex(Digest.sha256(try JSON.encode(json)).prefix(8))
             if hash != query["hash"] || now >= end {
                 json.contentHash = hash
                 var response = try HTTPResponse.json(json)

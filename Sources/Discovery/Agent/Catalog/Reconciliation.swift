@@ -16,8 +16,7 @@ struct Reconciliation: Sendable {
         static let absence = Duration.seconds(1)
         /// Changes in one write.
         static let changes = 256
-        static let firstRetry = Duration.seconds(1)
-        static let lastRetry = Duration.seconds(60)
+        static let retry = Backoff(from: .seconds(1), to: .seconds(60))
         /// Refusals in a row after which the next write waits a moment. Fewer are enough to find one service among those of a write.
         static let quickRefusals = 10
     }
@@ -238,7 +237,7 @@ struct Reconciliation: Sendable {
     /// - Returns: the service that was refused, once it is known.
     mutating func refuse(_ steps: [Step], at now: Duration) -> CatalogName? {
         refusals += 1
-        if refusals > Limits.quickRefusals { retry = now + Limits.firstRetry }
+        if refusals > Limits.quickRefusals { retry = now + Limits.retry.present }
         takeBack(steps, at: now)
         let services = steps.reduce(into: [CatalogName]()) { services, step in
             if services.last != step.entry.service { services.append(step.entry.service) }
@@ -254,9 +253,7 @@ struct Reconciliation: Sendable {
     }
 
     /// Before the next attempt, after so many that failed.
-    static func pause(after failures: Int) -> Duration {
-        min(Limits.lastRetry, Limits.firstRetry * (1 << min(failures - 1, 6)))
-    }
+    static func pause(after failures: Int) -> Duration { Limits.retry.pause(after: failures - 1) }
 
     /// Whether the catalog shows an entry that was changed here, whatever a check says.
     static func shows(_ entry: CatalogEntry, _ registry: LocalRegistry, node: String, _ catalog: Catalog) -> Bool {

@@ -102,14 +102,14 @@ struct RegistrationFiles: Sendable {
             try Files.unlinkDurably(path(service, .registration))
             return try Files.unlink(path(service, .results))
         }
-        let text = ChecksummedJSON.adding(to: try HTTPJSON.encode(registration))
+        let text = ChecksummedJSON.adding(to: try JSON.encode(registration))
         try Files.replace(path(service, .registration), with: text, mode: 0o600)
     }
 
     /// Keeps how the checks of a service stand. After a crash of the machine it may be damaged.
     func note(_ checks: [String: CheckState.Record], of service: CatalogName) throws {
         let path = path(service, .results)
-        let text = ChecksummedJSON.adding(to: try HTTPJSON.encode(Results(boot: boot, checks: checks)))
+        let text = ChecksummedJSON.adding(to: try JSON.encode(Results(boot: boot, checks: checks)))
         try Files.write(path + ".tmp", text, mode: 0o600)
         try Files.rename(path + ".tmp", to: path)
         // It may have been removed meanwhile.

@@ -41,5 +41,5 @@ enum GELFFormat {
         return String(repeating: "0", count: max(0, width - text.utf8.count)) + text
     }
 
-    private static func string(_ text: String) -> String { JSONText.quoted(text) }
+    private static func string(_ text: String) -> String { JSON.quoted(text) }
 }

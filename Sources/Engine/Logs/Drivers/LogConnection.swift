@@ -2,9 +2,6 @@ import Platform
 
 /// The connection to a log server. It is opened again whenever it was lost.
 struct LogConnection: Sendable {
-    private static let firstPause: Duration = .milliseconds(100)
-    private static let longestPause: Duration = .seconds(10)
-
     private let destination: LogDestination
     /// Whose lines it takes: a container's ID, or a part of this program.
     private let sender: String
@@ -22,8 +19,7 @@ struct LogConnection: Sendable {
     ///
     /// - Throws: `CancellationError` only.
     mutating func send(_ message: [UInt8]) async throws {
-        var pause = Self.firstPause
-        var isSaid = false
+        var retry = Backoff(from: .milliseconds(100), to: .seconds(10))
         while true {
             try Task.checkCancellation()
             let isReused = sink != nil
@@ -31,20 +27,18 @@ struct LogConnection: Sendable {
                 let open = try await reuse()
                 sink = open
                 try await open.send(message, loop.time)
-                if isSaid { logger.info("the log server takes lines again", ["of": sender]) }
+                if retry.count > 0 { logger.info("the log server takes lines again", ["of": sender]) }
                 return
             } catch let error where !(error is CancellationError) {
                 close()
                 // Many servers end connections that are idle, and some their own side of each: that is no failure.
                 if isReused { continue }
-                if !isSaid {
+                if retry.count == 0 {
                     logger.warning(
                         "the log server accepts no lines, they are kept and sent later",
                         ["of": sender, "error": "\(error)"])
                 }
-                isSaid = true
-                try await loop.time.sleep(for: pause)
-                pause = min(pause * 2, Self.longestPause)
+                try await loop.time.sleep(for: retry.next())
             }
         }
     }

@@ -31,7 +31,7 @@ struct RegistryToken: Sendable {
 
     /// Reads the token server's answer; nil if there is no token in it.
     init?(_ bytes: [UInt8], now: Duration) {
-        guard let answer = try? QuickJSON.decodeLeniently(Answer.self, from: bytes),
+        guard let answer = try? JSON.decodeLeniently(Answer.self, from: bytes),
             let value = answer.token.flatMap({ $0.isEmpty ? nil : $0 }) ?? answer.accessToken, !value.isEmpty
         else { return nil }
         self.value = value

@@ -11,7 +11,7 @@ struct RetrySchedule: Sendable {
         static let longest = Duration.seconds(300)
     }
 
-    private var next = Limits.first
+    private var pauses = Backoff(from: Limits.first, to: Limits.longest)
     private var tries = 1
 
     /// How long to wait before the next try; nil: give up.
@@ -20,10 +20,9 @@ struct RetrySchedule: Sendable {
     mutating func wait(atLeast wish: Duration? = nil) -> Duration? {
         guard tries < Limits.tries, wish ?? .zero <= Limits.longest else { return nil }
         tries += 1
-        let wait = max(next, wish ?? .zero)
-        // From the server's wish on it grows too: whoever asks for 5 seconds again and again is overloaded.
-        next = min(wait * 2, Limits.longest)
-        return wait
+        // The pauses grow from the server's wish too: one that asks for 5 seconds again and again is overloaded.
+        if let wish, wish > pauses.present { pauses = Backoff(from: wish, to: Limits.longest) }
+        return pauses.next()
     }
 
     /// Reads a `Retry-After` field: seconds, or a date (RFC 9110, 10.2.3).

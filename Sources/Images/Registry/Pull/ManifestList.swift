@@ -18,7 +18,7 @@ struct ManifestList: Sendable {
     init?(_ fetched: FetchedManifest, name: String) throws(ImageError) {
         let document: Document
         do {
-            document = try QuickJSON.decodeLeniently(Document.self, from: fetched.bytes)
+            document = try JSON.decodeLeniently(Document.self, from: fetched.bytes)
         } catch {
             throw ImageError(.corrupt, "the manifest of \(name) cannot be read", cause: error)
         }

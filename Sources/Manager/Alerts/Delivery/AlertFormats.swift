@@ -70,18 +70,18 @@ struct AlertFormats {
             let events = message.events.map {
                 Webhook.Event(status: $0.endedAt == nil ? "firing" : "resolved", endedAt: $0.endedAt, alert: $0.alert)
             }
-            body = try HTTPJSON.encode(Webhook(cluster: clusterID, title: message.title, events: events))
+            body = try JSON.encode(Webhook(cluster: clusterID, title: message.title, events: events))
         case .slack:
             // Unescaped, a task's error could mention everybody with <!channel>.
             let text = message.text.unicodeScalars.map { ["&": "&amp;", "<": "&lt;", ">": "&gt;"][$0] ?? String($0) }
-            body = try HTTPJSON.encode(Slack(text: text.joined()))
+            body = try JSON.encode(Slack(text: text.joined()))
         case .ntfy:
             let priority = message.severity.map { $0 == .critical ? "high" : "default" } ?? "low"
             headers = [("Title", titleWords.joined(separator: " ")), ("Priority", priority)]
             body = Array(String(decoding: message.text.utf8.prefix(Limits.ntfyBytes), as: UTF8.self).utf8)
         case .alertmanager:
             if address.target == "/" { address = address.resolving("/api/v2/alerts") ?? address }
-            body = try HTTPJSON.encode(message.events.map(postable))
+            body = try JSON.encode(message.events.map(postable))
         }
         var request = TransferRequest(
             method: body == nil ? .get : .post, address: address, body: body.map { .bytes($0) } ?? .none)

@@ -18,8 +18,8 @@ struct AlertNotifier {
         static let entries = 300
         /// The alerts in one message, except for Alertmanager.
         static let batch = 20
-        /// The pause after a failed delivery doubles from the first value to the second.
-        static let retry: ClosedRange<Duration> = .seconds(5)...(.seconds(300))
+        /// The pauses after failed deliveries.
+        static let retry = Backoff(from: .seconds(5), to: .seconds(300))
         /// How long the end of an alert is kept for a receiver that fails.
         static let undelivered: Duration = .seconds(86_400)
         /// Between two pings, and between two repetitions of the open alerts for Alertmanager.
@@ -30,7 +30,8 @@ struct AlertNotifier {
     private struct Progress {
         let receiver: AlertReceiver
         var lastSuccess: Duration?
-        var retry: (at: Duration, pause: Duration)?
+        var retry = Limits.retry
+        var retryAt: Duration?
     }
 
     private static let reportedKinds = Set(
@@ -94,7 +95,7 @@ struct AlertNotifier {
         guard unstored.isEmpty else { return [] }
         return settings.receivers.compactMap { receiver in
             let progress = progress[receiver.name]
-            if let retry = progress?.retry, now < retry.at { return nil }
+            if let retryAt = progress?.retryAt, now < retryAt { return nil }
             let isRepeated = progress?.lastSuccess.map { now - $0 >= Limits.repetition } ?? true
             let entries = journal.entries.filter { entry in
                 guard let isDelivered = entry.isDelivered[receiver.name] else { return false }
@@ -118,10 +119,10 @@ struct AlertNotifier {
         if failure == nil {
             // A message between two repetitions does not have all open alerts.
             if next.lastSuccess.map({ now - $0 >= Limits.repetition }) ?? true { next.lastSuccess = now }
-            next.retry = nil
+            next.retry.reset()
+            next.retryAt = nil
         } else {
-            let pause = next.retry.map { min($0.pause * 2, Limits.retry.upperBound) } ?? Limits.retry.lowerBound
-            next.retry = (now + pause, pause)
+            next.retryAt = now + next.retry.next()
         }
         progress[message.receiver.name] = next
     }

@@ -14,6 +14,11 @@ struct ClusterSurvey {
 
     /// How long deliveries to a receiver may fail. Several retries fall into this time.
     static let receiverDelay: Duration = .seconds(30)
+    /// The tables that the reused findings are made from.
+    static let tables: [any ClusterObject.Type] = [
+        Node.self, Service.self, ClusterTask.self, StackRelease.self, StackSettings.self, ClusterVolume.self,
+        VolumeCopies.self,
+    ]
 
     private var stamps: [UInt64] = []
     private var time = SurveyTime(.zero)
@@ -41,11 +46,7 @@ struct ClusterSurvey {
     }
 
     private mutating func refresh(from snapshot: Snapshot, at now: Timestamp) {
-        let present = [
-            snapshot.stamp(of: Node.self), snapshot.stamp(of: Service.self), snapshot.stamp(of: ClusterTask.self),
-            snapshot.stamp(of: StackRelease.self), snapshot.stamp(of: StackSettings.self),
-            snapshot.stamp(of: ClusterVolume.self), snapshot.stamp(of: VolumeCopies.self),
-        ]
+        let present = Self.tables.map { snapshot.stamp(of: $0) }
         if present == stamps, time.now <= now, time.validUntil.map({ now < $0 }) ?? true { return }
         (stamps, time) = (present, SurveyTime(now))
         stored = NodeFindings.all(in: snapshot) + VolumeFindings.stored(in: snapshot, at: now)

@@ -16,8 +16,7 @@ enum StackFindings {
             let isPaused = effects.contains {
                 snapshot.get(Service.self, findings[$0].alert.object.id)?.isPaused == true
             }
-            let isStopped = !snapshot.contains(Service.self) { $0.spec.stack == release.stack && !$0.spec.isStopped }
-            let mixed = isStopped ? snapshot.releases(of: release.stack).unfinishedDataRollback : nil
+            let mixed = snapshot.rollbackWithMixedData(in: release.stack)
             guard
                 time.isRecent(release.endedAt ?? .zero, within: ServiceFindings.Limits.event) || isPaused
                     || mixed != nil

@@ -20,9 +20,10 @@ struct ScalingLoop: Sendable {
     /// Until the task is cancelled: the term's end.
     func run() async {
         var scalers: [String: Autoscaler] = [:]
-        while !Task.isCancelled {
-            try? await clock.sleep(for: Limits.interval)
-            if !Task.isCancelled { await look(&scalers) }
+        let loop = ControlLoop(to: "scale services", on: clock, rest: .fixed(Limits.interval))
+        await loop.run(watching: [Service.self], in: store) {
+            await look(&scalers)
+            return scalers.isEmpty ? nil : Limits.interval
         }
     }
 

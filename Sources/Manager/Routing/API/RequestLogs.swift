@@ -74,7 +74,7 @@ struct RequestLogs: Sendable {
                             separator: UInt8(ascii: "\n"))
                         return (
                             source,
-                            .success(try lines.map { try QuickJSON.decode(RequestRecord.self, from: Array($0)) })
+                            .success(try lines.map { try JSON.decode(RequestRecord.self, from: Array($0)) })
                         )
                     } catch { return (source, .failure(error)) }
                 }
@@ -88,7 +88,7 @@ struct RequestLogs: Sendable {
                 }
             }
         }
-        for record in records { lines += try QuickJSON.encode(record) + [UInt8(ascii: "\n")] }
+        for record in records { lines += try JSON.encode(record) + [UInt8(ascii: "\n")] }
         try await writer.write(lines)
         return read
     }
@@ -121,13 +121,13 @@ struct RequestLogs: Sendable {
         let response = try await client.send(
             HTTPRequest(
                 .post, AccessLog.Query.path, headers: ["Content-Type": "application/json"],
-                body: HTTPBody(try HTTPJSON.encode(query))))
+                body: HTTPBody(try JSON.encode(query))))
         guard response.status == .ok else { throw HTTPError(.badGateway, "it answers \(response.status)") }
         return response
     }
 
     private static func warning(_ source: Source, _ error: any Error) -> [UInt8] {
         let text = "the requests on \(source.name) are missing: \((error as? HTTPError)?.message ?? "\(error)")"
-        return Array(#"{"Warning":\#(JSONText.quoted(text))}\#n"#.utf8)
+        return Array(#"{"Warning":\#(JSON.quoted(text))}\#n"#.utf8)
     }
 }

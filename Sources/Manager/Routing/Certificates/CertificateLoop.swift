@@ -6,8 +6,10 @@ internal import Store
 /// The leader's loop that obtains and renews the certificates of routes. All that it has to remember is in `SiteCertificate`.
 actor CertificateLoop {
     enum Limits {
-        /// Between two rounds when nothing changes.
+        /// Between two rounds while a certificate is due and cannot be had yet.
         static let interval: Duration = .seconds(5)
+        /// The longest time between two rounds while there are certificates: the time of day may be set.
+        static let longestInterval: Duration = .seconds(60)
         static let ordersAtOnce = 4
         /// Between two lookups of a name that points elsewhere.
         static let lookupInterval: Duration = .seconds(15)
@@ -30,14 +32,14 @@ actor CertificateLoop {
     private let clock: any TimeSource
     private let proxies: Proxies
     private let orders: CertificateOrders?
-    private let log = Logger("certificates")
-    private var busy: Set<RouteHost> = []
+    private let jobs: KeyedJobs<RouteHost>
     /// When a host is next looked at, whatever its row says: its last attempt may not have been stored.
     private var pauses: [RouteHost: Duration] = [:]
 
     /// - Parameter environment: nil orders nothing from outside.
     init(store: Store, proposer: any Proposer, clock: any TimeSource, proxies: Proxies, environment: ACMEEnvironment?) {
         (self.store, self.proposer, self.clock, self.proxies) = (store, proposer, clock, proxies)
+        jobs = KeyedJobs(waking: proxies.changes)
         orders = environment.map {
             CertificateOrders(
                 store: store, proposer: proposer, clock: clock, environment: $0, awaitProxies: proxies.awaitState)
@@ -46,26 +48,28 @@ actor CertificateLoop {
 
     /// Runs until the term ends.
     func run() async {
-        var timer: Task<Void, Never>?
-        defer { timer?.cancel() }
-        await withDiscardingTaskGroup { group in
-            for await _ in proxies.changes.wakes {
-                guard let wanted = await proxies.wantedHosts() else { continue }
-                do { try await keepRows(for: wanted) } catch {
-                    if !Task.isCancelled { log.warning("cannot store certificates yet", ["error": "\(error)"]) }
-                }
-                for host in due(among: wanted).prefix(Limits.ordersAtOnce - busy.count) {
-                    busy.insert(host)
-                    group.addTask { await self.attend(to: host) }
-                }
-                timer?.cancel()
-                guard !wanted.isEmpty || store.snapshot.count(SiteCertificate.self) > 0 else { continue }
-                // Replaced in each round; the end of the loop cancels the last one.
-                timer = Task { [clock, proxies] in
-                    if (try? await clock.sleep(for: Limits.interval)) != nil { proxies.changes.wake() }
-                }
+        await ControlLoop(to: "store certificates", on: clock, wokenBy: proxies.changes).run {
+            guard let wanted = await proxies.wantedHosts() else { return nil }
+            for host in due(among: wanted).prefix(Limits.ordersAtOnce - jobs.count) {
+                jobs.start(host) { await self.attend(to: host) }
             }
+            try await keepRows(for: wanted)
+            return timeToRenewal(of: wanted)
         }
+        await jobs.stop()
+    }
+
+    /// Nil if there is no certificate, and none is wanted.
+    private func timeToRenewal(of wanted: [RouteHost]) -> Duration? {
+        let (snapshot, now) = (store.snapshot, clock.wall)
+        guard !wanted.isEmpty || snapshot.count(SiteCertificate.self) > 0 else { return nil }
+        let directory = snapshot.proxySettings.directoryURL
+        return wanted.map { host in
+            guard let issued = snapshot.get(SiteCertificate.self, host.text)?.issued,
+                !RenewalPolicy.isDue(issued, from: host.isLocal ? nil : directory, at: now)
+            else { return Limits.interval }
+            return issued.renewal - now
+        }.reduce(Limits.longestInterval, min)
     }
 
     /// Issues the certificates of local names, and deletes those that have no route and have expired.
@@ -92,7 +96,7 @@ actor CertificateLoop {
         let settings = snapshot.proxySettings
         pauses = pauses.filter { $0.value > clock.monotonic }
         var (toOrder, toLookUp) = ([RouteHost](), [RouteHost]())
-        for host in wanted where orders != nil && !host.isLocal && !busy.contains(host) {
+        for host in wanted where orders != nil && !host.isLocal && !jobs.contains(host) {
             let row = snapshot.get(SiteCertificate.self, host.text)
             guard RenewalPolicy.isDue(row?.issued, from: settings.directoryURL, at: now),
                 RenewalPolicy.obstacle(to: host, settings) == nil, pauses[host] == nil
@@ -108,8 +112,6 @@ actor CertificateLoop {
 
     private func attend(to host: RouteHost) async {
         let ordered = await orders?.attend(to: host) ?? false
-        pauses[host] = clock.monotonic + (ordered ? RenewalPolicy.temporaryPauses.first / 2 : Limits.lookupInterval)
-        busy.remove(host)
-        proxies.changes.wake()
+        pauses[host] = clock.monotonic + (ordered ? RenewalPolicy.temporaryPauses.present / 2 : Limits.lookupInterval)
     }
 }

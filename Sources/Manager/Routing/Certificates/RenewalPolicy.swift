@@ -6,8 +6,8 @@ internal import Proxy
 enum RenewalPolicy {
     /// The pauses after failures that count at the authority. Let's Encrypt allows five failed validations of a name in an hour.
     static let pauses: [Duration] = [300, 900, 3600, 4 * 3600, 12 * 3600].map { .seconds($0) }
-    /// After other failures, the pause doubles from the first of these to the second.
-    static let temporaryPauses = (first: Duration.seconds(5), longest: Duration.seconds(3600))
+    /// The pauses after other failures.
+    static let temporaryPauses = Backoff(from: .seconds(5), to: .seconds(3600))
 
     /// Whether the host needs a new certificate from this directory, or with nil from the cluster's own authority.
     static func isDue(_ issued: SiteCertificate.Issued?, from directory: String?, at now: Timestamp) -> Bool {
@@ -38,7 +38,7 @@ enum RenewalPolicy {
         let pause =
             isCounted
             ? pauses[min(count, pauses.count - 1)]
-            : min(temporaryPauses.first * (1 << min(count, 16)), temporaryPauses.longest)
+            : temporaryPauses.pause(after: count)
         return .init(message: error.description, count: count + 1, retryAt: now + max(pause, error.retryAfter ?? .zero))
     }
 

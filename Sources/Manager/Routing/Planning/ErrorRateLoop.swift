@@ -18,13 +18,15 @@ struct ErrorRateLoop: Sendable {
 
     /// Runs until the term ends.
     func run() async {
-        for await _ in traffic.taskReports.wakes {
-            await check()
-            try? await clock.pause(for: Limits.interval / 2)
+        let loop = ControlLoop(
+            to: "stop an update", on: clock, wokenBy: traffic.taskReports, rest: .fixed(Limits.interval / 2))
+        await loop.run {
+            try await check()
+            return nil
         }
     }
 
-    func check() async {
+    func check() async throws {
         let snapshot = store.snapshot
         var watched: Set<String> = []
         for service in snapshot.all(Service.self, where: \.watchesErrors) {
@@ -34,18 +36,13 @@ struct ErrorRateLoop: Sendable {
             guard let limit = service.spec.maxErrorShare, count.requests >= Limits.leastRequests,
                 Double(count.errors) > Double(count.requests) * limit / 100
             else { continue }
-            do {
-                try await store.update(through: proposer, at: clock.wall) { transaction in
-                    guard var current = transaction.get(Service.self, service.id), current.watchesErrors,
-                        current.specVersion == service.specVersion
-                    else { return }
-                    current.updateStatus?.errorRate =
-                        "the new tasks answered \(count.errors) of \(count.requests) requests with errors"
-                    try transaction.put(current)
-                }
-            } catch {
-                Logger("updates").warning(
-                    "cannot stop an update yet", ["service": service.name ?? "", "error": "\(error)"])
+            try await store.update(through: proposer, at: clock.wall) { transaction in
+                guard var current = transaction.get(Service.self, service.id), current.watchesErrors,
+                    current.specVersion == service.specVersion
+                else { return }
+                current.updateStatus?.errorRate =
+                    "the new tasks answered \(count.errors) of \(count.requests) requests with errors"
+                try transaction.put(current)
             }
         }
         traffic.forgetTasks(besides: watched)

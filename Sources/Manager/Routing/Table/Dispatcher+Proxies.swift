@@ -36,7 +36,7 @@ extension Dispatcher {
 
     /// The same, once it shows the state of this revision.
     func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? {
-        try await clock.poll(every: Limits.assignmentPause, within: Limits.longestPause) {
+        try await clock.poll(every: Limits.planPoll, within: Limits.planWait) {
             plan?.revision ?? 0 >= revision
         }
         return proxyStatus

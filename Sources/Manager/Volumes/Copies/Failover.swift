@@ -63,6 +63,12 @@ public struct Failover: Sendable {
 
     // MARK: Promotions
 
+    /// Whether `plan` may have work now, or later without a change of the state: a lease ends, or a copy is reported.
+    static func isNeeded(in snapshot: Snapshot) -> Bool {
+        snapshot.contains(VolumeCopies.self) { $0.primaryID.map(snapshot.isUp) == false }
+            || snapshot.contains(VolumeOperation.self) { $0.course.origin == .standbyCopy && $0.phase == .waiting }
+    }
+
     /// Begins the promotions of volumes whose node is down, and lets those go on whose leases have ended. No lease is granted from the
     /// moment that a promotion is in the state, so the two steps are different transactions.
     func plan(_ transaction: inout Transaction, at now: Duration) throws {

@@ -71,18 +71,16 @@ enum ResolverProtocol {
     }
 
     static func frame(_ message: some Encodable) throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        let body = try encoder.encode(message)
+        let body = try JSON.encode(message)
         guard body.count <= maximumFrame else {
             throw ResolverError(.protocolViolation, "a message of \(body.count) bytes is too long")
         }
-        return bytes(UInt32(body.count)) + Array(body)
+        return bytes(UInt32(body.count)) + body
     }
 
     static func decode<Message: Decodable>(_ type: Message.Type, from json: Data) throws -> Message {
         do {
-            return try JSONDecoder().decode(type, from: json)
+            return try JSON.decode(type, from: Array(json))
         } catch {
             throw ResolverError(.protocolViolation, "a malformed message", cause: error)
         }

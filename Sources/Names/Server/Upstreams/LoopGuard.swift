@@ -5,8 +5,6 @@ import Platform
 /// A query that comes while the same one is under way may be such a one. Then each server is asked for a name that nobody else
 /// can know: whoever asks us for it has it from that server.
 struct LoopGuard {
-    /// Between two checks: the first pause, and the longest, as pauses double.
-    private static let pauses = (first: Int64(5), longest: Int64(60))
     /// For how many seconds a server is left out. Its settings may have been put right by then.
     static let exclusion: Int64 = 300
 
@@ -26,7 +24,8 @@ struct LoopGuard {
     private var probes: [Probe] = []
     private var excluded: [Exclusion: Int64] = [:]
     private var nextCheck = Int64.min
-    private var pause = Self.pauses.first
+    /// Between two checks.
+    private var pauses = Backoff(from: .seconds(5), to: .seconds(60))
 
     /// Forgets what was found: the servers are others.
     mutating func reset() { self = LoopGuard() }
@@ -43,8 +42,7 @@ struct LoopGuard {
         _ servers: [SocketAddress], near name: DomainName, now: Int64, using random: inout some RandomNumberGenerator
     ) -> [Probe] {
         guard now >= nextCheck else { return [] }
-        nextCheck = now + pause
-        pause = min(pause * 2, Self.pauses.longest)
+        nextCheck = now + pauses.next().components.seconds
         probes = servers.compactMap { server in
             let label = String(random.next() as UInt64, radix: 16)
             return (try? name.name(of: DomainName(label))).map { Probe(server: server, name: $0) }

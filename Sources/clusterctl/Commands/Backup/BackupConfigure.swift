@@ -17,6 +17,10 @@ enum BackupConfigure: Command {
             .value("volumes", "all|labelled", "labelled saves only volumes with martlet.backup=true (default all)"),
             .value("bandwidth", "SIZE", "The most bytes a second that each node sends, 0 for no limit"),
             .value("drills", "weekly|off", "Whether each stack gets a 'backup drill' every week (default weekly)"),
+            .value(
+                "workers", "append|full",
+                "append lets workers only add backups, through the leader. full gives them the credentials (default append, if it works)"
+            ),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
             .flag(
                 "take-over", "Turn backups on although another cluster uses the target. That cluster stops its backups"),
@@ -53,10 +57,16 @@ enum BackupConfigure: Command {
             ["schedule", "\(settings.schedule ?? "") (\(settings.timeZone ?? ""))"],
             ["keep", kept.joined(separator: ", ")], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
             ["bandwidth", settings.target?.bandwidth.map { "\(ByteSize.decimal($0))/s" } ?? "no limit"],
-            ["drills", settings.drillText],
+            ["drills", settings.drillText], ["workers", workerText(settings)],
             ["next", listing.nextAt.map { "\($0)" } ?? "none, backups are off"],
         ]
         session.console.write(FieldList.text(rows))
+    }
+
+    private static func workerText(_ settings: BackupSettings) -> String {
+        guard settings.target?.isFolder == false else { return "full" }
+        return settings.isAppendOnly.map { $0 ? "append" : "full" }
+            ?? "full, so each can delete all backups. Run 'clusterctl backup configure --workers append'"
     }
 
     static func settings(from arguments: Arguments) throws -> BackupSettings {
@@ -80,6 +90,7 @@ enum BackupConfigure: Command {
         }
         settings.needsLabel = try arguments.choice("volumes", of: ["all", "labelled"]).map { $0 == "labelled" }
         settings.hasWeeklyDrills = try arguments.choice("drills", of: ["weekly", "off"]).map { $0 == "weekly" }
+        settings.isAppendOnly = try arguments.choice("workers", of: ["append", "full"]).map { $0 == "append" }
         settings.isEnabled = enables ? true : arguments.flag("disable") ? false : nil
         return settings
     }

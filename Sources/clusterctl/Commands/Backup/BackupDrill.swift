@@ -92,7 +92,7 @@ enum BackupDrill: Command {
                 Terminal.harmless(drill.reason ?? drill.notes.joined(separator: "; ")),
             ]
             return Listing.Row(
-                cells: cells, object: try HTTPJSON.decode(JSONValue.self, from: HTTPJSON.encode(drill)), id: drill.id)
+                cells: cells, object: try HTTPJSON.decode(JSONValue.self, from: JSON.encode(drill)), id: drill.id)
         }
         let columns: KeyValuePairs = [
             "STACK": "Stack", "LAST DRILL": "Time", "BACKUP": "BackupID", "RESULT": "Result",

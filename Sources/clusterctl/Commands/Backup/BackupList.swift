@@ -58,7 +58,7 @@ enum BackupList: Command {
             return Listing.Row(
                 cells: [backup.id, "\(Timestamp(seconds: backup.createdAt.seconds))", status] + counts
                     + [backup.only.map { "only " + Terminal.harmless($0) } ?? ""],
-                object: try HTTPJSON.decode(JSONValue.self, from: HTTPJSON.encode(backup)), id: backup.id)
+                object: try HTTPJSON.decode(JSONValue.self, from: JSON.encode(backup)), id: backup.id)
         }
         let columns: KeyValuePairs = [
             "BACKUP": "ID", "CREATED": "CreatedAt", "STATUS": "Status", "VOLUMES": "Volumes", "SIZE": "Size",

@@ -108,7 +108,7 @@ enum Build: Command {
             }
         }
         if secrets.isEmpty { return nil }
-        let text = try JSONEncoder().encode(secrets).base64EncodedString()
+        let text = try Data(JSON.encode(secrets)).base64EncodedString()
         guard text.utf8.count <= secretLimit else {
             throw Failure("the secrets are larger than \(secretLimit / 2 >> 10) KB")
         }

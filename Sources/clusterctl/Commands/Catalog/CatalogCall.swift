@@ -35,6 +35,6 @@ enum CatalogCall {
     static func change(_ verb: String, _ body: [String: JSONValue], _ session: Session) async throws {
         _ = try await session.engine.open(
             .put, ["catalog", verb], headers: ["Content-Type": "application/json"],
-            body: HTTPBody(try HTTPJSON.encode(JSONValue.object(body))), api: KeyValueStore.api)
+            body: HTTPBody(try JSON.encode(JSONValue.object(body))), api: KeyValueStore.api)
     }
 }

@@ -41,7 +41,7 @@ enum Init: Command {
             dataPathPort: try arguments.integer("data-path-port", in: 1024...49_151).map { UInt32($0) },
             availability: try arguments.choice("availability", of: NodeAvailability.words)
                 .flatMap(NodeAvailability.init),
-            defaultAddressPool: arguments.values["default-addr-pool"],
+            defaultAddressPool: arguments.given("default-addr-pool"),
             subnetSize: try arguments.integer("default-addr-pool-mask-length", in: 8...29).map { UInt32($0) },
             ingressSubnet: arguments.value("ingress-subnet"))
         let certificates = ClusterSpec.CAConfig(

@@ -52,7 +52,7 @@ enum FileCommands {
             filters[pair[0], default: []].append(pair[1])
         }
         var query: [(String, String?)] = []
-        if !filters.isEmpty { query.append(("filters", String(decoding: try HTTPJSON.encode(filters), as: UTF8.self))) }
+        if !filters.isEmpty { query.append(("filters", String(decoding: try JSON.encode(filters), as: UTF8.self))) }
         let files = try await session.engine.fetch([Fetched<StoredFile>].self, [kind.plural], query: query)
         let listing = listing(files, now: session.now)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }

@@ -45,7 +45,7 @@ enum ClusterCreate: Command {
             cluster: try arguments.integer("cluster-port", in: 1...65_535).map(UInt16.init),
             dataPath: try arguments.integer("data-path-port", in: 1024...49_151).map(UInt16.init))
         let founding = SwarmInitRequest(
-            listenAddress: "0.0.0.0:2377", defaultAddressPool: arguments.values["default-addr-pool"],
+            listenAddress: "0.0.0.0:2377", defaultAddressPool: arguments.given("default-addr-pool"),
             ingressSubnet: arguments.value("ingress-subnet"))
         let nodes = try await provisioner.create(on: hosts, managers: managers, founding: founding)
         session.console.line("The cluster is ready: \(HostArguments.summary(of: nodes)).")

@@ -5,9 +5,6 @@ import Platform
 
 /// Starts a run of a job.
 enum JobStart: Command {
-    private static let firstInterval: Duration = .milliseconds(50)
-    private static let longestInterval: Duration = .seconds(1)
-
     static let syntax = Syntax(
         path: ["job", "run"], summary: "Start a run of a job, with variables of its own",
         positionals: [
@@ -67,7 +64,7 @@ enum JobStart: Command {
         for number: UInt64, of name: String, _ limit: Duration?, _ session: Session
     ) async throws -> JobRun {
         let start = ContinuousClock.now
-        var interval = firstInterval
+        var intervals = Backoff(from: .milliseconds(50), to: .seconds(1))
         while true {
             do {
                 let job = try await session.engine.fetch(JobSummary.self, ["cluster", "jobs", name])
@@ -81,8 +78,7 @@ enum JobStart: Command {
                     "run \(number) of \(name) still goes on after \(DurationText.human(limit).firstLowercased)",
                     hint: "Run 'clusterctl job stop \(name) \(number)' to end it.")
             }
-            try await Task.sleep(for: interval)
-            interval = min(interval * 2, longestInterval)
+            try await Task.sleep(for: intervals.next())
         }
     }
 }

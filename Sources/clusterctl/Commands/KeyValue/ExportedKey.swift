@@ -66,11 +66,11 @@ struct ExportedKey: Sendable, Equatable {
 
     /// Indented as Consul does it.
     var text: String {
-        "\t{\n\t\t\"key\": \(JSONText.quoted(key)),\n\t\t\"flags\": \(flags),\n\t\t\"value\": \"\(value)\"\n\t}"
+        "\t{\n\t\t\"key\": \(JSON.quoted(key)),\n\t\t\"flags\": \(flags),\n\t\t\"value\": \"\(value)\"\n\t}"
     }
 
     /// An operation of a transaction that sets it.
     var operation: String {
-        "{\"KV\":{\"Verb\":\"set\",\"Key\":\(JSONText.quoted(key)),\"Flags\":\(flags),\"Value\":\"\(value)\"}}"
+        "{\"KV\":{\"Verb\":\"set\",\"Key\":\(JSON.quoted(key)),\"Flags\":\(flags),\"Value\":\"\(value)\"}}"
     }
 }

@@ -52,7 +52,7 @@ enum ProxyUpdate: Command {
     }
 
     static func settings(from arguments: Arguments) throws -> ProxySettings {
-        let list = { (name: String) in arguments.values[name]?.filter { !$0.isEmpty } }
+        let list = { (name: String) in arguments.given(name)?.filter { !$0.isEmpty } }
         let file = { (name: String) throws -> String? in
             try arguments.value(name).map { path in
                 path.isEmpty ? "" : try Upload.text(of: path, upTo: fileBytes).trimmed

@@ -142,7 +142,7 @@ extension ServiceSpec {
         container.labels = try arguments.pairs("container-label")
         container.command = arguments.value("entrypoint").map { $0.split(byte: " ").map(String.init) }
         container.args = arguments.trailing.isEmpty ? nil : arguments.trailing
-        container.env = arguments.values["env"]
+        container.env = arguments.given("env")
         container.hostname = arguments.value("hostname")
         container.user = arguments.value("user")
         container.dir = arguments.value("workdir")
@@ -150,8 +150,8 @@ extension ServiceSpec {
         container.stopSignal = arguments.value("stop-signal")
         container.stopGracePeriod = try arguments.nanoseconds("stop-grace-period")
         container.healthcheck = try HealthArguments.parse(arguments)
-        container.capabilityAdd = arguments.values["cap-add"]
-        container.capabilityDrop = arguments.values["cap-drop"]
+        container.capabilityAdd = arguments.given("cap-add")
+        container.capabilityDrop = arguments.given("cap-drop")
         if arguments.flag("mount") {
             var mounts: [Mount] = []
             for word in arguments.values("mount") { mounts.append(try MountArgument.parse(word)) }
@@ -245,9 +245,9 @@ extension ServiceSpec {
 
     private static func placement(_ arguments: Arguments) throws(UsageError) -> Placement? {
         var placement = Placement()
-        placement.constraints = arguments.values["constraint"]
+        placement.constraints = arguments.given("constraint")
         placement.maxReplicas = try arguments.integer("max-replicas-per-node", in: 0...1_000_000).map { UInt64($0) }
-        placement.preferences = arguments.values["spread"]?.map { .init(spread: .init(descriptor: $0)) }
+        placement.preferences = arguments.given("spread")?.map { .init(spread: .init(descriptor: $0)) }
         return placement == Placement() ? nil : placement
     }
 }

@@ -96,10 +96,10 @@ struct StackDeployment {
         return buildsAll ? outdated : outdated.union(await StackBuilds.leftBehind(stack, state, session))
     }
 
-    /// - Returns: nil if the managers cannot keep the release.
+    /// - Returns: nil if the managers have a version without releases.
     private func send(_ release: ReleaseSpec, _ state: StackState, _ session: Session) async throws -> ReleaseProgress?
     {
-        guard let former = state.releases else {
+        guard state.releases != nil else {
             guard stack.savesData != true else {
                 throw Failure(
                     "x-martlet.save_data needs managers that keep releases", hint: "Upgrade all managers first.")
@@ -109,22 +109,11 @@ struct StackDeployment {
             }
             return nil
         }
-        do {
-            return try await session.engine.fetch(
-                ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
-        } catch let error as EngineError
-            where [403, 413].contains(error.status) && !former.contains(where: \.isUnderWay) && release.source == nil
-            && stack.savesData != true
-        {
-            // Such a deployment was possible before there were releases.
-            session.console.warn(of: [
-                "no release is recorded, and an interruption stops this deployment: \(error.plainMessage)"
-            ])
-            return nil
-        }
+        return try await session.engine.fetch(
+            ReleaseProgress.self, EngineClient.releases(of: stack.name), method: .post, json: release)
     }
 
-    /// Does the leader's work.
+    /// Does the work of the leader, for managers before version 0.3.0.
     private func rollOut(_ release: ReleaseSpec, from state: StackState, _ session: Session) async throws {
         let (console, isQuiet) = (session.console, arguments.flag("quiet"))
         var rollout = StackRollout(release, session.engine, clock: SystemTime()) { console.print($0, isQuiet: isQuiet) }

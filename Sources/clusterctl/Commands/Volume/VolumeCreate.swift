@@ -51,7 +51,7 @@ enum VolumeCreate: Command {
         spec.accessMode = .init(
             scope: try arguments.choice("scope", of: CSIVolumeSpec.Scope.self),
             sharing: try arguments.choice("sharing", of: CSIVolumeSpec.Sharing.self),
-            fileSystem: .init(type: arguments.value("fs-type"), mountFlags: arguments.values["mount-flag"]))
+            fileSystem: .init(type: arguments.value("fs-type"), mountFlags: arguments.given("mount-flag")))
         spec.capacity = try arguments.bytes("size").map { .init(required: $0) }
         spec.secrets = try await VolumeSecrets.references(in: arguments, session)
         spec.accessibility = try arguments.pairs("topology").map { .init(requisite: [.init($0)], preferred: nil) }

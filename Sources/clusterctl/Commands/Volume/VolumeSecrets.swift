@@ -27,7 +27,7 @@ enum VolumeSecrets {
         for volume in list["Volumes"]?.array ?? [] {
             guard let volumeName = volume["Name"]?.text, let shown = volume["ClusterVolume"]?["Spec"] else { continue }
             var spec = CSIVolumeSpec()
-            spec.secrets = try HTTPJSON.decode(CSIVolumeSpec.self, from: HTTPJSON.encode(shown)).secrets?
+            spec.secrets = try HTTPJSON.decode(CSIVolumeSpec.self, from: JSON.encode(shown)).secrets?
                 .filter { reference in former.contains { [$0.id, $0.spec.name].contains(reference.secret) } }
                 .map { .init(key: $0.key, secret: name) }
             guard spec.secrets?.isEmpty == false else { continue }

@@ -164,13 +164,13 @@ import Testing
         let session = try await member.session()
         let id = try await Self.save(#"{"Session":"\#(session)","Service":{"Service":"web"}}"#, on: member)
         _ = try await Self.save(#"{"Name":"stays","Service":{"Service":"web"}}"#, on: member)
-        await member.sessions.tick()
+        try await member.sessions.endDue()
         #expect(member.store.snapshot.has(PreparedQuery.self, id))
         if isDestroyed {
             #expect(try await member.ask(.put, "/v1/session/destroy/\(session)").status == 200)
         } else {
             _ = try await member.lone.propose(SessionCommand.destroy([session]).encoded)
-            await member.sessions.tick()
+            try await member.sessions.endDue()
         }
         #expect(member.store.snapshot.all(PreparedQuery.self).map(\.queryName) == ["stays"])
     }

@@ -7,8 +7,7 @@ import Stacks
 /// Shows how the leader rolls a release out. It changes nothing, so the release goes on without it.
 struct ReleaseFollower: Sendable {
     private enum Limits {
-        static let firstInterval: Duration = .milliseconds(10)
-        static let longestInterval: Duration = .milliseconds(100)
+        static let intervals = Backoff(from: .milliseconds(10), to: .milliseconds(100))
         /// How long the managers may be out of reach, for example during an election or a restart.
         static let silence: Duration = .seconds(60)
     }
@@ -84,10 +83,9 @@ struct ReleaseFollower: Sendable {
     }
 
     private func poll(_ first: ReleaseProgress, while goesOn: (StackRelease) -> Bool) async throws -> ReleaseProgress {
-        var (last, interval) = (first, Limits.firstInterval)
+        var (last, intervals) = (first, Limits.intervals)
         while goesOn(last.release) {
-            try await Task.sleep(for: interval)
-            interval = min(interval * 2, Limits.longestInterval)
+            try await Task.sleep(for: intervals.next())
             last = try await progress(of: last.release.stack, last.release.number, after: last.position)
             for line in last.lines { session.console.print(line, isQuiet: isQuiet) }
         }
@@ -112,7 +110,7 @@ struct ReleaseFollower: Sendable {
                         hint: "The managers go on with it. Run 'clusterctl stack releases \(stack)' to see its state.",
                         exitStatus: Failure.Exit.unreachable)
                 }
-                try await Task.sleep(for: Limits.longestInterval)
+                try await Task.sleep(for: Limits.intervals.pauses.upperBound)
             }
         }
     }

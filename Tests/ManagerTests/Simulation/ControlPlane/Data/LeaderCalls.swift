@@ -85,6 +85,8 @@ struct LeaderCalls: BackupStorage, DrillNodes, @unchecked Sendable {
         target.prepare(cluster, nodeKey: nodeKey)
     }
     func hasLocks(_ repository: BackupRepository) -> Bool { false }
+    func checkGateway(to repository: BackupRepository) {}
+
     func removeStaleLocks(in repository: BackupRepository, on node: Node) {}
     func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) -> [String] { [] }
     func verify(_ snapshotID: String, in repository: BackupRepository) {}

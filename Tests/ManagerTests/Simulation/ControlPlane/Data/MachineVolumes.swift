@@ -37,6 +37,7 @@ final class MachineVolumes: NodeVolumes, VolumeWork, @unchecked Sendable {
     var abilities: [HostAbility] { [.rsync, .restic] }
     var needsLeases: Bool { false }
     func take(leases lineages: [String], from start: Duration) {}
+    func reportActivity(to listener: Signal) {}
     func activity() -> VolumeActivity { VolumeActivity() }
     func size(of name: String) -> Int64? { 0 }
     func notify(_ listener: Signal) { self.listener = listener }

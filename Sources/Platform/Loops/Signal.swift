@@ -9,7 +9,7 @@ public struct Signal: Sendable {
     }
 
     /// Wakes the loop, or has its next wait return at once.
-    public func wake() { continuation.yield() }
+    @Sendable public func wake() { continuation.yield() }
 
     /// The wakes, for one loop at a time. They end for good when the waiting task is cancelled.
     public var wakes: AsyncStream<Void> { stream }

@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// A value that never changes and that many texts repeat: `QuickJSON` encodes it once.
+/// A value that never changes and that many texts repeat: `JSON` encodes it once.
 public final class JSONMemo<Value: Encodable & Sendable>: Sendable {
     /// What it holds.
     public let value: Value
@@ -17,7 +17,7 @@ public final class JSONMemo<Value: Encodable & Sendable>: Sendable {
 
     private func json() throws -> [UInt8] {
         if let known = text.withLock({ $0 }) { return known }
-        let made = try QuickJSON.encode(value)
+        let made = try JSON.encode(value)
         text.withLock { $0 = made }
         return made
     }

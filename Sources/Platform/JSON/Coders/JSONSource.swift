@@ -18,12 +18,15 @@ final class JSONSource: Sendable {
         var end: Int32
         /// The token behind this one and all that is in it.
         var next: Int32
+        /// The object or array that a value is in, and its number there. Decoders that try several types ask for many paths.
+        var parent: Int32 = 0
+        var number: Int32 = 0
     }
 
     let bytes: [UInt8]
     let tokens: [Token]
     let userInfo: [CodingUserInfoKey: any Sendable]
-    /// Whether the rules of `QuickJSON.decodeLeniently` apply.
+    /// Whether the rules of `JSON.decodeLeniently` apply.
     let isLenient: Bool
 
     /// - Throws: `DecodingError` on what is not one JSON value.
@@ -31,7 +34,7 @@ final class JSONSource: Sendable {
         self.bytes = bytes
         self.userInfo = userInfo
         self.isLenient = isLenient
-        var scanner = JSONScanner()
+        var scanner = JSONScanner(allowsLastComma: !isLenient)
         do throws(JSONScanner.Failure) {
             tokens = try scanner.scan(bytes)
         } catch {
@@ -88,24 +91,14 @@ final class JSONSource: Sendable {
     /// The names and numbers that lead to a token, for errors.
     func path(to index: Int) -> [any CodingKey] {
         var path: [any CodingKey] = []
-        var place = 0
-        while place < index {
-            let container = tokens[place]
-            var (child, number) = (place + 1, 0)
-            while child < Int(container.next) {
-                let value = container.kind == .object ? child + 1 : child
-                if index < Int(tokens[value].next) {
-                    path.append(container.kind == .object ? JSONKey(text(of: tokens[child]) ?? "") : JSONKey(number))
-                    place = value
-                    break
-                }
-                child = Int(tokens[value].next)
-                number += 1
-            }
-            // An index that is no value's would go on for ever.
-            if child >= Int(container.next) || index < place { break }
+        var place = index
+        while place > 0 {
+            let token = tokens[place]
+            let isMember = tokens[Int(token.parent)].kind == .object
+            path.append(isMember ? JSONKey(text(of: tokens[place - 1]) ?? "") : JSONKey(Int(token.number)))
+            place = Int(token.parent)
         }
-        return path
+        return path.reversed()
     }
 }
 

@@ -1,11 +1,12 @@
 import Foundation
+import Platform
 import TestSupport
 import Testing
 
 @testable import Platform
 
-/// `QuickJSON` beside Foundation's coders: what one writes the other reads, and both refuse the same.
-@Suite struct QuickJSONTests {
+/// `JSON` beside Foundation's coders: what one writes the other reads, and both refuse the same.
+@Suite struct JSONTests {
     private enum Mode: String, Codable {
         case plain
         case odd = "o\"dd\\"
@@ -79,9 +80,9 @@ import Testing
     }
 
     private func compare<Value: Codable & Equatable>(_ value: Value) throws {
-        let bytes = try QuickJSON.encode(value)
+        let bytes = try JSON.encode(value)
         #expect(String(decoding: bytes, as: UTF8.self) == (try foundation(value)))
-        #expect(try QuickJSON.decode(Value.self, from: bytes) == value)
+        #expect(try JSON.decode(Value.self, from: bytes) == value)
         #expect(try JSONDecoder().decode(Value.self, from: Data(bytes)) == value)
     }
 
@@ -96,13 +97,30 @@ import Testing
     }
 
     @Test func aNumberThatJSONDoesNotKnowIsRefused() {
-        #expect(throws: EncodingError.self) { try QuickJSON.encode([Double.nan]) }
+        #expect(throws: EncodingError.self) { try JSON.encode([Double.nan]) }
+    }
+
+    @Test func byteOrderMarkAndLastCommaAreSkippedAsByFoundation() throws {
+        let text = Array("\u{feff}{\"a\": [1, 2, ],\n}".utf8)
+        #expect(
+            try JSON.decode([String: [Int]].self, from: text)
+                == JSONDecoder().decode([String: [Int]].self, from: Data(text)))
+        for wrong in ["[,]", "[1,,]", "{,}"] {
+            #expect(throws: DecodingError.self) { try JSON.decode(Tree.self, from: Array(wrong.utf8)) }
+        }
+        #expect(throws: DecodingError.self) { try JSON.decodeLeniently([Int].self, from: Array("[1,]".utf8)) }
+    }
+
+    @Test func indentedTextHasOneValueOnEachLineAndLeavesStringsAlone() throws {
+        let value = ["a": [#"[{",:\"#, "}"], "b": []]
+        let lines = ["{", #"  "a" : ["#, #"    "[{\",:\\","#, #"    "}""#, "  ],", #"  "b" : []"#, "}"]
+        #expect(String(decoding: try JSON.encodeIndented(value), as: UTF8.self) == lines.joined(separator: "\n"))
     }
 
     @Test func spacesAndEscapesAreRead() throws {
         let text = " { \"a\\u0062\" : [ \"\\ud83d\\ude00\\/\\b\\f\" , \"\" ] ,\n\t\"c\":[]}\r\n"
         #expect(
-            try QuickJSON.decode([String: [String]].self, from: Array(text.utf8)) == [
+            try JSON.decode([String: [String]].self, from: Array(text.utf8)) == [
                 "ab": ["😀/\u{8}\u{c}", ""], "c": [],
             ])
     }
@@ -124,7 +142,7 @@ import Testing
             }
         }
         do {
-            _ = try QuickJSON.decode(Sample.self, from: Array(text.utf8))
+            _ = try JSON.decode(Sample.self, from: Array(text.utf8))
             Issue.record("\(text) was read")
         } catch let error as DecodingError {
             let found: [any CodingKey] =
@@ -182,16 +200,16 @@ import Testing
                 default: bytes.insert(alphabet.randomElement(using: &random) ?? 0, at: place)
                 }
             }
-            guard let mine = try? QuickJSON.decode(Tree.self, from: bytes) else { continue }
+            guard let mine = try? JSON.decode(Tree.self, from: bytes) else { continue }
             let other = try? JSONDecoder().decode(Tree.self, from: Data(bytes))
             #expect(mine == other, "\(String(decoding: bytes, as: UTF8.self))")
         }
     }
 
     @Test func whatIsTooDeepIsRefused() {
-        for depth in [QuickJSON.depthLimit + 1, 1_000_000] {
+        for depth in [JSON.depthLimit + 1, 1_000_000] {
             let bytes = [UInt8](repeating: UInt8(ascii: "["), count: depth)
-            #expect(throws: DecodingError.self) { try QuickJSON.decode([Int].self, from: bytes) }
+            #expect(throws: DecodingError.self) { try JSON.decode([Int].self, from: bytes) }
         }
     }
 }

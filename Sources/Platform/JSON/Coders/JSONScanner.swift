@@ -7,10 +7,14 @@ struct JSONScanner {
 
     private var tokens: [JSONSource.Token] = []
     private var position = 0
+    private let allowsLastComma: Bool
+
+    init(allowsLastComma: Bool) { self.allowsLastComma = allowsLastComma }
 
     mutating func scan(_ text: [UInt8]) throws(Failure) -> [JSONSource.Token] {
         guard text.count < Int32.max else { throw Failure(reason: "the text is too long", position: 0) }
         tokens.reserveCapacity(text.count / 12 + 4)
+        if text.starts(with: [0xef, 0xbb, 0xbf]) { position = 3 }
         try value(text, depth: 0)
         skipSpace(text)
         guard position == text.count else { throw unexpected }
@@ -53,21 +57,27 @@ struct JSONScanner {
     private mutating func container(
         _ text: [UInt8], _ kind: JSONSource.Token.Kind, until end: UInt8, _ depth: Int
     ) throws(Failure) {
-        guard depth < QuickJSON.depthLimit else {
-            throw Failure(reason: "nested deeper than \(QuickJSON.depthLimit) levels", position: position)
+        guard depth < JSON.depthLimit else {
+            throw Failure(reason: "nested deeper than \(JSON.depthLimit) levels", position: position)
         }
         let index = tokens.count
         tokens.append(.init(kind: kind, start: Int32(position), end: 0, next: 0))
         position += 1
         if !skip(end, text) {
+            var number: Int32 = 0
             repeat {
+                skipSpace(text)
+                if allowsLastComma, position < text.count, text[position] == end { break }
                 if kind == .object {
-                    skipSpace(text)
                     guard position < text.count, text[position] == UInt8(ascii: "\"") else { throw unexpected }
                     try string(text)
                     guard skip(UInt8(ascii: ":"), text) else { throw unexpected }
                 }
+                let child = tokens.count
                 try value(text, depth: depth + 1)
+                tokens[child].parent = Int32(index)
+                tokens[child].number = number
+                number += 1
             } while skip(UInt8(ascii: ","), text)
             guard skip(end, text) else { throw unexpected }
         }

@@ -1,0 +1,69 @@
+internal import FoundationEssentials
+
+/// Reads and writes all JSON. The text is that of Foundation's coders, and takes a fraction of their time.
+///
+/// Of Foundation's own types, `Data` is coded as text in base64. Others are coded as they code themselves.
+public enum JSON {
+    /// The deepest nesting that is read.
+    public static let depthLimit = 128
+
+    /// UTF-8 with sorted members and without spaces, so that equal values have equal bytes. Slashes are not escaped.
+    public static func encode(_ value: some Encodable) throws -> [UInt8] {
+        let output = JSONOutput()
+        _ = try output.append(value)
+        return output.bytes
+    }
+
+    /// The same with one member or element on each line, for people to read.
+    public static func encodeIndented(_ value: some Encodable) throws -> [UInt8] {
+        let compact = try encode(value)
+        var text: [UInt8] = []
+        var (depth, isInString, isEscaped) = (0, false, false)
+        func breakLine() { text += [UInt8(ascii: "\n")] + repeatElement(UInt8(ascii: " "), count: 2 * depth) }
+        for (index, byte) in compact.enumerated() {
+            guard !isInString else {
+                text.append(byte)
+                isInString = isEscaped || byte != UInt8(ascii: "\"")
+                isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
+                continue
+            }
+            let isAfterOpening = index > 0 && "[{".utf8.contains(compact[index - 1])
+            let isClosing = "]}".utf8.contains(byte)
+            if isClosing { depth -= 1 }
+            if isAfterOpening != isClosing { breakLine() }
+            if byte == UInt8(ascii: ":") { text += " : ".utf8 } else { text.append(byte) }
+            if byte == UInt8(ascii: ",") { breakLine() }
+            if "[{".utf8.contains(byte) { depth += 1 }
+            isInString = byte == UInt8(ascii: "\"")
+        }
+        return text
+    }
+
+    /// The text as a JSON string, for documents that are written by hand.
+    public static func quoted(_ text: String) -> String {
+        var bytes: [UInt8] = []
+        text.write(to: &bytes)
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// Reads a value that `bytes` hold from the first to the last. A byte-order mark is skipped, and so is a comma after the last
+    /// member or element.
+    ///
+    /// - Throws: `DecodingError` with the path of what is wrong.
+    public static func decode<Value: Decodable>(
+        _ type: Value.Type, from bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable] = [:]
+    ) throws -> Value {
+        let source = try JSONSource(bytes, userInfo: userInfo)
+        return try JSONValue(source: source, index: 0).decode(type)
+    }
+
+    /// Reads a document of another program as Go's `encoding/json` does, which such programs are tested with.
+    ///
+    /// The names of members match in any letter case, and the last of several counts. The keys of dictionaries stay as they are. `null`
+    /// stands for an empty list, object or string.
+    ///
+    /// - Throws: `DecodingError` with the path of what is wrong.
+    public static func decodeLeniently<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
+        try JSONValue(source: try JSONSource(bytes, userInfo: [:], isLenient: true), index: 0).decode(type)
+    }
+}

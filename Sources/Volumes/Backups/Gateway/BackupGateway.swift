@@ -1,0 +1,100 @@
+import Engine
+package import HTTP
+package import Model
+import Platform
+import Synchronization
+
+/// A manager's service for workers that may only add backups. It checks their requests, and has rclone carry them out at the target.
+package final class BackupGateway: Sendable {
+    /// The requests that one worker's restic makes at once. The manager holds each upload in memory.
+    static let connections = 2
+
+    private enum Limits {
+        /// restic's packs have 16 MiB, and a few more if their last blob is large.
+        static let fileBytes = 64 << 20
+        /// rclone ends after this time without a request.
+        static let idle: Duration = .seconds(600)
+    }
+
+    private struct State {
+        var server: RcloneServer?
+        var idle: EventLoop.Timer?
+        /// By the ID of the node.
+        var uploads: [String: Gate] = [:]
+    }
+
+    private let host: VolumeHost
+    private let loop: EventLoop
+    private let state = Mutex(State())
+    private let starting = Gate(width: 1)
+
+    init(host: VolumeHost, loop: EventLoop) {
+        self.host = host
+        self.loop = loop
+    }
+
+    /// The password of restic at its node's port to the gateway. It keeps the node's other users out.
+    static func password(for repository: BackupRepository) -> String {
+        Digest.hex(Digest.sha256("gateway \(repository.key.password)"))
+    }
+
+    /// Checks that rclone can read the repository.
+    package func check(_ repository: BackupRepository) async throws {
+        guard try await server(for: repository).send(HTTPRequest(.head, "/config")).status == .ok else {
+            throw EngineError(.runtime, "rclone on the leader cannot read \(repository.url)")
+        }
+    }
+
+    /// Answers a worker that has proved who it is.
+    ///
+    /// - Parameter onlyLocks: true unless the worker has a backup to make or to fetch.
+    package func respond(to request: HTTPRequest, in repository: BackupRepository, onlyLocks: Bool) async throws
+        -> HTTPResponse
+    {
+        let login = RcloneServer.authorization(Self.password(for: repository))
+        guard Digest.constantTimeEqual(Array((request.headers["Authorization"] ?? "").utf8), Array(login.utf8)) else {
+            throw HTTPError(.unauthorized, "the node has the key of another target")
+        }
+        let call = try GatewayCall(request.method, request.target, onlyLocks: onlyLocks)
+        var passed = HTTPRequest(call.method, call.path)
+        for name in ["Accept", "Range"] { passed.headers[name] = request.headers[name] }
+        guard call.method == .post else { return try await forward(passed, in: repository) }
+        let turn = state.withLock { state in
+            let turn = state.uploads[request.peer.nodeID ?? ""] ?? Gate(width: Self.connections)
+            state.uploads[request.peer.nodeID ?? ""] = turn
+            return turn
+        }
+        await turn.enter()
+        defer { turn.leave() }
+        // rclone takes any error of the target for a missing file, and then overwrites. With the right digest, that changes nothing.
+        let content = try await request.body.collect(upTo: Limits.fileBytes)
+        guard try await runOnThread(named: "backup-digest", { Digest.hex(Digest.sha256(content)) }) == call.name else {
+            throw HTTPError(.badRequest, "the name of the file is not the digest of its content")
+        }
+        passed.body = HTTPBody(content)
+        return try await forward(passed, in: repository)
+    }
+
+    private func forward(_ request: HTTPRequest, in repository: BackupRepository) async throws -> HTTPResponse {
+        let answer = try await server(for: repository).send(request)
+        var response = HTTPResponse(answer.status, body: answer.body)
+        for name in ["Content-Type", "Content-Range", "Content-Length"] {
+            response.headers[name] = answer.headers[name]
+        }
+        return response
+    }
+
+    /// The running rclone, or a new one if it has ended or serves other settings.
+    private func server(for repository: BackupRepository) async throws -> RcloneServer {
+        await starting.enter()
+        defer { starting.leave() }
+        let running = state.withLock { $0.server }.flatMap { $0.serves(repository) ? $0 : nil }
+        let server = if let running { running } else { try await RcloneServer(repository, host: host, loop: loop) }
+        state.withLock { state in
+            state.server = server
+            state.idle?.cancel()
+            state.idle = loop.schedule(after: Limits.idle) { [weak self] in self?.state.withLock { $0 = State() } }
+        }
+        return server
+    }
+}

@@ -1,0 +1,51 @@
+import Engine
+import HTTP
+import Model
+import Platform
+import Synchronization
+
+/// A worker's way to the `BackupGateway`: a loopback port for one run of restic, whose connections go to the leader.
+final class GatewayPort: Sendable {
+    /// Opens a connection to the leader with the purpose `backups`.
+    typealias Dial = @Sendable () async throws -> any ByteStream
+
+    private let dial = Mutex<Dial?>(nil)
+
+    /// - Parameter dial: nil when the node leaves its cluster.
+    func connect(_ dial: Dial?) { self.dial.withLock { $0 = dial } }
+
+    /// Opens the port. restic would repeat a refused request for minutes and drop its reason, so this asks the gateway first.
+    ///
+    /// - Returns: the listener, and the repository's address for restic.
+    func open(to repository: BackupRepository, loop: EventLoop) async throws -> (listener: SocketListener, url: String)
+    {
+        guard let dial = dial.withLock({ $0 }) else { throw EngineError(.conflict, "this node is in no cluster") }
+        let password = BackupGateway.password(for: repository)
+        let client = HTTPClient(host: "gateway", name: "the leader", loop: loop, connect: dial)
+        defer { client.close() }
+        let answer = try await client.send(
+            HTTPRequest(.get, "/config", headers: ["Authorization": RcloneServer.authorization(password)]))
+        guard answer.status == .ok else {
+            let reason = (try? await answer.decode([String: String].self))?["message"] ?? "rclone cannot read it"
+            throw EngineError(
+                answer.status == .notImplemented ? .unsupported : .runtime,
+                "the leader cannot open \(repository.url): \(reason)")
+        }
+        let listener = try SocketListener(on: .ipv4(.loopback, 0), loop: loop) { local in
+            // Ends when restic or the leader closes the connection.
+            Task {
+                defer { local.close() }
+                guard let leader = try? await dial() else { return }
+                await withDiscardingTaskGroup { group in
+                    for (source, sink) in [(local, leader), (leader, local)] as [(any ByteStream, any ByteStream)] {
+                        group.addTask {
+                            _ = await source.pump(to: sink)
+                            sink.close()
+                        }
+                    }
+                }
+            }
+        }
+        return (listener, RcloneServer.url(port: listener.address.port ?? 0, password: password))
+    }
+}

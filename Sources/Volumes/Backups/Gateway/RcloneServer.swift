@@ -1,0 +1,133 @@
+import Engine
+import FoundationEssentials
+import Glibc
+import HTTP
+import Model
+import Platform
+
+/// `rclone serve restic` for one repository, on a loopback port with a password. The process ends with this object.
+final class RcloneServer: Sendable {
+    private static let startLimit: Duration = .seconds(45)
+    private static let user = "martlet"
+
+    private let repository: BackupRepository
+    private let password: String
+    /// Has the keys of the target and rclone's log.
+    private let folder: String
+    private let child: ChildProcess
+    private let client: HTTPClient
+
+    init(_ repository: BackupRepository, host: VolumeHost, loop: EventLoop) async throws {
+        let password = Identifier.randomHex(bytes: 32)
+        let folder = "\(host.resticDirectory)/\(Identifier.randomHex(bytes: 8))"
+        try Files.createDirectories(folder, mode: 0o700)
+        var child: ChildProcess?
+        do {
+            var command = try Self.command(for: repository, in: folder)
+            command.environment?.merge(["RCLONE_USER": Self.user, "RCLONE_PASS": password]) { $1 }
+            // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
+            let started = try await withTaskExecutorPreference(loop) { [command] in
+                try ChildProcess.spawn(command, loop: loop)
+            }
+            child = started
+            let port = try await Self.port(of: started, log: folder + "/log", time: loop.time)
+            client = HTTPClient(.ipv4(.loopback, port), loop: loop)
+            self.child = started
+        } catch {
+            child?.killSession()
+            try? Files.remove(folder)
+            throw error
+        }
+        self.repository = repository
+        self.password = password
+        self.folder = folder
+    }
+
+    deinit {
+        client.close()
+        child.killSession()
+        try? Files.remove(folder)
+    }
+
+    /// The value of `Authorization` for a password, here and at the gateway.
+    static func authorization(_ password: String) -> String {
+        "Basic " + Data("\(user):\(password)".utf8).base64EncodedString()
+    }
+
+    /// The repository as restic names it behind such a port.
+    static func url(port: UInt16, password: String) -> String { "rest:http://\(user):\(password)@127.0.0.1:\(port)/" }
+
+    func serves(_ other: BackupRepository) -> Bool { repository == other && child.status == nil }
+
+    func send(_ request: HTTPRequest) async throws -> HTTPResponse {
+        var request = request
+        request.headers["Authorization"] = Self.authorization(password)
+        return try await client.send(request)
+    }
+
+    private static func port(of child: ChildProcess, log path: String, time: any TimeSource) async throws -> UInt16 {
+        var log = ""
+        var port: UInt16?
+        try await time.poll(every: .milliseconds(20), within: startLimit) {
+            let hasEnded = child.status != nil
+            log = (try? Files.readText(path)) ?? ""
+            port = log.cut(bytes: "REST API on http://127.0.0.1:").after.flatMap { UInt16($0.cut(byte: "/").before) }
+            return port != nil || hasEnded
+        }
+        guard let port else {
+            throw EngineError(
+                .runtime,
+                "rclone on the leader cannot open the target: \(log.lines.last { !$0.isEmpty }?.suffix(300) ?? "no answer")"
+            )
+        }
+        return port
+    }
+
+    /// Translates restic's spelling of the target into rclone's. All secrets are in variables and files.
+    static func command(for repository: BackupRepository, in folder: String) throws -> ChildProcess.Command {
+        let target = repository.target
+        func file(_ name: String, _ text: String?) throws -> String? {
+            guard let text else { return nil }
+            try Files.write("\(folder)/\(name)", Array("\(text)\n".utf8), mode: 0o600)
+            return "\(folder)/\(name)"
+        }
+        var settings: [String: String?] = [
+            "CONFIG": "/dev/null", "LOG_FILE": folder + "/log", "CA_CERT": try file("ca", target.rootCertificate),
+        ]
+        let place = repository.url.cut(byte: ":").after ?? ""
+        let remote: String
+        switch try target.checkedPlace() {
+        case .folder: remote = repository.url
+        case .s3:
+            let (server, path) = (place.cut(bytes: "//").after ?? place).cut(byte: "/")
+            // Without an endpoint, rclone finds the region of a bucket at AWS by itself.
+            let isAWS = server.hasSuffix(".amazonaws.com")
+            remote = ":s3:\(path ?? "")"
+            settings.merge([
+                "S3_PROVIDER": isAWS ? "AWS" : "Other", "S3_ENV_AUTH": "true", "S3_NO_CHECK_BUCKET": "true",
+                "S3_ENDPOINT": isAWS ? nil : "\(place.hasPrefix(bytes: "http://") ? "http" : "https")://\(server)",
+                "S3_REGION": target.credentials?["AWS_DEFAULT_REGION"],
+            ]) { $1 }
+        case .sftp(let login, let port):
+            let (first, second) = login.cut(byte: "@")
+            let path = place.hasPrefix(bytes: "//") ? place.dropFirst(2).cut(byte: "/") : place.cut(byte: ":")
+            remote = ":sftp:\(path.after ?? "")"
+            settings.merge([
+                "SFTP_HOST": String(second ?? first), "SFTP_USER": second == nil ? "root" : String(first),
+                "SFTP_PORT": "\(port)",
+                "SFTP_KEY_FILE": try file("key", target.sshKey),
+                "SFTP_KNOWN_HOSTS_FILE": try file("hosts", target.knownHosts),
+                "SFTP_SHELL_TYPE": "none", "SFTP_DISABLE_HASHCHECK": "true", "SFTP_SET_MODTIME": "false",
+            ]) { $1 }
+        }
+        // The leader removes old backups beside it, so it must remember no files.
+        var command = try Program.rclone.command([
+            "serve", "restic", "--append-only", "--cache-objects=false", "--addr=127.0.0.1:0", "--", remote,
+        ])
+        command.environment?.merge(Restic.variables(for: target)) { $1 }
+        for case (let name, let value?) in settings { command.environment?["RCLONE_" + name] = value }
+        command.environment?["HOME"] = folder
+        command.deathSignal = SIGTERM
+        return command
+    }
+}
