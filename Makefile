@@ -61,7 +61,7 @@ build: deps
 	$(PROGRAMS)
 
 release: deps
-	@echo 'make release: about RELEASE_MINUTES minutes on two cores the first time'
+	@echo 'make release: about 10 minutes on two cores the first time'
 	$(PROGRAMS) $(RELEASE)
 
 # These take the programs from $(BUILT) and build nothing: BUILT=.build/debug packages a debug build.
@@ -89,7 +89,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: about TEST_MINUTES minutes on two cores'
+	@echo 'make test: about 25 minutes on two cores'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 test-long:

@@ -66,6 +66,7 @@ public actor NodeVolumeWork {
     private let log = Logger("volumes")
 
     public init(_ drivers: VolumeDrivers, engine: NodeEngine) {
+        drivers.host.removeLeftoverKeys()
         csi = drivers.csi
         gateway = BackupGateway(host: drivers.host, loop: drivers.loop)
         parts = VolumeParts(

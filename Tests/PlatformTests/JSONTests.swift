@@ -117,6 +117,14 @@ import Testing
         #expect(String(decoding: try JSON.encodeIndented(value), as: UTF8.self) == lines.joined(separator: "\n"))
     }
 
+    @Test(arguments: [
+        (Array("[1 2]".utf8), "unexpected text at byte 3"), (Array("[\n1\n2]".utf8), "unexpected text in line 3"),
+        ([0xff, 0xfe, 0x5b, 0, 0x5d, 0], "the file is UTF-16. Save it as UTF-8"),
+    ]) func syntaxErrorNamesItsPlaceOrTheEncoding(bytes: [UInt8], reason: String) {
+        let error = #expect(throws: DecodingError.self) { try JSON.decode([Int].self, from: bytes) }
+        #expect(error?.reason == reason)
+    }
+
     @Test func spacesAndEscapesAreRead() throws {
         let text = " { \"a\\u0062\" : [ \"\\ud83d\\ude00\\/\\b\\f\" , \"\" ] ,\n\t\"c\":[]}\r\n"
         #expect(

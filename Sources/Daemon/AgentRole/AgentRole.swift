@@ -120,18 +120,7 @@ actor AgentRole {
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
             proxy: proxy, search: search, whereabouts: whereabouts)
-        environment.images.connect(
-            dial: { try await links.stream(.images, to: $0) }, leader: { [weak role] in await role?.leader() })
-        await environment.volumes?.connect(
-            .init(
-                dial: { try await links.stream(.volumes, to: $0) },
-                dialGateway: { [weak role] in
-                    guard let leader = await role?.leader() else { throw ClusterForwarding.noLeader }
-                    return try await links.stream(.backups, to: leader.endpoint)
-                },
-                fetchImage: {
-                    if configuration.sharesImages { try await environment.images.provide($0, login: nil) { _ in } }
-                }))
+        await role.connectTransfers(of: environment, through: links)
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
             (way.reach, way.nodeID) = (reach, identity.nodeID)
@@ -142,6 +131,23 @@ actor AgentRole {
         }
         await role.start(reach, disk)
         return role
+    }
+
+    /// Gives the images and the volumes of this node their ways to other nodes.
+    private func connectTransfers(of environment: MembershipEnvironment, through links: ClusterLinks) async {
+        environment.images.connect(
+            dial: { try await links.stream(.images, to: $0) }, leader: { [weak self] in await self?.leader() })
+        await environment.volumes?.connect(
+            .init(
+                dial: { try await links.stream(.volumes, to: $0) },
+                dialGateway: { [weak self] in
+                    guard let leader = await self?.leader() else { throw ClusterForwarding.noLeader }
+                    return try await links.stream(.backups, to: leader.endpoint)
+                },
+                fetchImage: { image in
+                    guard environment.configuration.sharesImages else { return }
+                    try await environment.images.provide(image, login: nil) { _ in }
+                }))
     }
 
     private init(

@@ -222,6 +222,7 @@ actor ManagerRole {
         discovery?.watches.stop()
         discovery = nil
         manager.stopLeading()
+        environment.volumes?.gateway.stop()
         await raft.stop()
         raftLinks.close()
         do { try store.close() } catch { log.error("the state's database", ["error": "\(error)"]) }
@@ -249,6 +250,7 @@ actor ManagerRole {
             log.info("no longer leading", ["term": change.term])
             manager.stopLeading()
             servers.nodes.close()
+            environment.volumes?.gateway.stop()
             // Their nodes find the next leader.
             channels.close { $0.purpose == .discovery }
         }

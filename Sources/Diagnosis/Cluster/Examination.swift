@@ -7,6 +7,7 @@ package import Platform
 package struct Examination: Sendable {
     /// The command level of the first release that answers the steps of a diagnosis.
     private static let firstLevel = 13
+    private static let upgrade = "Run 'clusterctl cluster upgrade'."
 
     /// The nodes that have answered.
     package private(set) var examined: [(examiner: NodeExaminer, report: NodeReport)] = []
@@ -84,7 +85,7 @@ package struct Examination: Sendable {
     }
 
     private static func finding(about node: Node, whichFailedWith error: any Error) -> Finding {
-        let (name, upgrade) = (node.displayName, "Run 'clusterctl cluster upgrade'.")
+        let name = node.displayName
         guard node.status.state == .ready else {
             return Finding(
                 .error, .nodes, on: name, "the node is \(node.status.state.rawValue)",
@@ -105,11 +106,19 @@ package struct Examination: Sendable {
             advice: "Run 'systemctl status clusterd' and 'clusterctl doctor' on its host.")
     }
 
-    /// The findings that follow from the list of nodes: names that are used twice, and managers that the leader does not reach.
+    /// The findings that follow from the list of nodes: names that are used twice, older versions, and managers that the leader does not reach.
     static func comparing(_ nodes: [Node], among all: [Node]) -> [Finding] {
         let byName = Dictionary(grouping: all.filter { $0.status.state == .ready }, by: \.displayName)
+        let version = { (node: Node) in HelperProgram.version(in: node.description.engine.engineVersion) }
+        let newest = all.max { version($0).lexicographicallyPrecedes(version($1)) }
         return nodes.filter { $0.status.state == .ready }.flatMap { node in
             var findings: [Finding] = []
+            // A node below the first level has the finding that it cannot be examined.
+            if node.description.commandLevel ?? 0 >= firstLevel, let newest, version(node) != version(newest) {
+                let problem =
+                    "version \(node.description.engine.engineVersion) is older than that of \(newest.displayName)"
+                findings.append(Finding(.warning, .nodes, on: node.displayName, problem, advice: upgrade))
+            }
             if let first = byName[node.displayName]?.first, first.id != node.id {
                 findings.append(
                     Finding(

@@ -52,12 +52,8 @@ struct BackupRoutes: VolumeRecordRoutes {
         let view = try api.view(for: request)
         let ids = try request.query["backup"].map { Set(try backup($0).volumeBackups) }
         let name = request.query["name"]
-        let expired = Set(view.snapshot.backups.filter { $0.phase == .expired }.map(\.id))
-        let kept = Set(view.snapshot.backups.filter { $0.phase == .done }.flatMap(\.volumeBackups))
         let rows = view.all(VolumeBackup.self).filter { row in
-            guard ids?.contains(row.id) ?? (kept.contains(row.id) || !expired.contains(row.backupID)) else {
-                return false
-            }
+            guard ids?.contains(row.id) ?? view.snapshot.isListed(row) else { return false }
             return name.map(row.isCalled) ?? true && scope.includes(row)
         }
         return try .json(
@@ -97,12 +93,15 @@ struct BackupRoutes: VolumeRecordRoutes {
         next.settings = try next.settings.updated(by: changes)
         next.settings.hasWeeklyDrills = try DrillRoutes.setting(changes, after: former?.settings, api)
         let (old, new) = (former?.settings ?? BackupSettings(), next.settings)
+        let isNewTarget = old.target?.url != new.target?.url
+        var stored: [StoredSnapshot] = []
         if changes.target != nil || changes.passphrase != nil, let target = new.target, let passphrase = new.passphrase
         {
             let repository = BackupRepository(
                 .cluster, of: target, key: .init(password: passphrase),
                 clusterID: api.snapshot.all(Cluster.self).first?.id ?? "")
             next.nodeKey = try await loop().storage.prepare(repository, nodeKey: former?.nodeKey)
+            if isNewTarget, former != nil { stored = try await loop().storage.snapshots(in: repository) }
         }
         next.settings.isAppendOnly = try await isAppendOnly(next, asked: changes.isAppendOnly, changing: old)
         next.takeover = try await takeover(for: next, changing: old)
@@ -114,11 +113,13 @@ struct BackupRoutes: VolumeRecordRoutes {
             guard transaction.snapshot.backupConfiguration?.settings == former?.settings else {
                 throw HTTPError(.conflict, "the settings of backups were changed meanwhile. Try again")
             }
-            let isNewTarget = old.target?.url != new.target?.url
             if isNewTarget, transaction.snapshot.backups.contains(where: { $0.phase == .running }) {
                 throw Refusal(.invalid, "a backup is running. Change the target when it has ended")
             }
-            if isNewTarget { written.failedChecks = [] }
+            if isNewTarget {
+                written.failedChecks = []
+                try transaction.listBackups(in: stored)
+            }
             (written.settings, written.nodeKey, written.scheduledSince) = (
                 next.settings, next.nodeKey, next.scheduledSince
             )

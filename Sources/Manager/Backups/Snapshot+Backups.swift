@@ -46,9 +46,15 @@ extension Snapshot {
     /// Oldest first.
     var backups: [ClusterBackup] { all(ClusterBackup.self).sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) } }
 
+    /// False for the backup of a volume that only expired backups name.
+    func isListed(_ row: VolumeBackup) -> Bool {
+        get(ClusterBackup.self, row.backupID)?.phase != .expired
+            || contains(ClusterBackup.self) { $0.phase == .done && $0.volumeBackups.contains(row.id) }
+    }
+
     /// The backups of a volume, oldest first.
     func backups(of record: ClusterVolume) -> [VolumeBackup] {
-        indexed(VolumeBackup.self, by: VolumeIndex.name, record.volume.name).filter { $0.isOf(record) }
+        indexed(VolumeBackup.self, by: VolumeIndex.name, record.volume.name).filter { $0.isOf(record) && isListed($0) }
             .sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
     }
 
@@ -81,6 +87,18 @@ extension BackupSettings {
     func timetable() throws(Refusal) -> JobSchedule {
         do { return try JobSchedule(schedule ?? Self.defaultSchedule, in: .named(timeZone ?? "UTC")) } catch {
             throw Refusal(.invalid, "the schedule: \(error)")
+        }
+    }
+}
+
+extension Transaction {
+    /// After a change of the target, lists the backups whose state it has, and no others. A change back lists the former ones again,
+    /// until the next removal of old backups.
+    mutating func listBackups(in stored: [StoredSnapshot]) throws {
+        let present = Set(stored.filter { $0.has(BackupTag.state) }.compactMap(\.backupID))
+        for var backup in snapshot.backups where backup.phase == (present.contains(backup.id) ? .expired : .done) {
+            backup.phase = present.contains(backup.id) ? .done : .expired
+            try put(backup)
         }
     }
 }

@@ -284,6 +284,7 @@ package struct Restic: Sendable {
         if status == timedOut, !mentions("retrying after") {
             return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
         }
+        if mentions("Host key verification failed") { return unknownServerKey(of: url) }
         if mentions("ciphertext verification failed", "not found in repository") {
             return EngineError(
                 .invalid,
@@ -291,6 +292,14 @@ package struct Restic: Sendable {
         }
         let advice = mentions("is already locked") ? ". The lock of a host that is down ends after 30 minutes" : ""
         return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")
+    }
+
+    /// The error for an SFTP server that shows another key than the settings have.
+    static func unknownServerKey(of url: String) -> EngineError {
+        EngineError(
+            .invalid,
+            "the server of \(url) shows a key that --known-hosts does not have. If it has a new key, give the output of 'ssh-keyscan' to "
+                + "'clusterctl backup configure --known-hosts'")
     }
 
     /// The first message of ssh or about a file, which names the cause, and restic's conclusion.
@@ -312,4 +321,11 @@ extension VolumeHost {
     var resticDirectory: String { runDirectory + "/restic" }
     /// restic's cache, and images on their way to or from a backup.
     var backupDirectory: String { dataDirectory + "/backups" }
+
+    /// Removes the keys of the target that a killed daemon has left.
+    func removeLeftoverKeys() {
+        for name in (try? Files.list(resticDirectory)) ?? [] where name != Restic.root {
+            try? Files.remove("\(resticDirectory)/\(name)")
+        }
+    }
 }

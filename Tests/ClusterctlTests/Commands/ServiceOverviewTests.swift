@@ -32,6 +32,12 @@ struct ServiceOverviewTests {
         #expect(ServiceOverview(all).rows == [["services", "2, not fully running: db"], ["jobs", "3, none failed"]])
     }
 
+    @Test func stoppedServicesAreNamed() {
+        var all = [service("db", desired: 0), service("web", running: 1)]
+        all[0].spec.isStopped = true
+        #expect(ServiceOverview(all).rows == [["services", "2, stopped: db"]])
+    }
+
     @Test func failedAndStalledWorkIsNamed() {
         let all = [job("backup", .skipped, .failed), job("import", .running), service("migrate", restart: .none)]
         #expect(

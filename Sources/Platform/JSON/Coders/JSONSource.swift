@@ -38,8 +38,12 @@ final class JSONSource: Sendable {
         do throws(JSONScanner.Failure) {
             tokens = try scanner.scan(bytes)
         } catch {
-            throw DecodingError.dataCorrupted(
-                .init(codingPath: [], debugDescription: "\(error.reason) at byte \(error.position)"))
+            let line = bytes.prefix(error.position).count { $0 == UInt8(ascii: "\n") } + 1
+            let reason =
+                SavedText.isUTF16(bytes)
+                ? SavedText.Mistake.utf16.description
+                : "\(error.reason) \(line > 1 ? "in line \(line)" : "at byte \(error.position)")"
+            throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: reason))
         }
     }
 

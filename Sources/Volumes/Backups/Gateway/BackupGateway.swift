@@ -40,10 +40,13 @@ package final class BackupGateway: Sendable {
 
     /// Checks that rclone can read the repository.
     package func check(_ repository: BackupRepository) async throws {
-        guard try await server(for: repository).send(HTTPRequest(.head, "/config")).status == .ok else {
+        guard try await forward(HTTPRequest(.head, "/config"), in: repository).status == .ok else {
             throw EngineError(.runtime, "rclone on the leader cannot read \(repository.url)")
         }
     }
+
+    /// Ends rclone, which removes its keys. The next request starts it again.
+    package func stop() { state.withLock { $0 = State() } }
 
     /// Answers a worker that has proved who it is.
     ///
@@ -76,7 +79,12 @@ package final class BackupGateway: Sendable {
     }
 
     private func forward(_ request: HTTPRequest, in repository: BackupRepository) async throws -> HTTPResponse {
-        let answer = try await server(for: repository).send(request)
+        var answer = try await server(for: repository).send(request)
+        if request.path == "/config", !answer.status.isSuccess {
+            // A running rclone answers 404 for any error of the target. A new one fails with the cause.
+            state.withLock { $0.server = nil }
+            answer = try await server(for: repository).send(request)
+        }
         var response = HTTPResponse(answer.status, body: answer.body)
         for name in ["Content-Type", "Content-Range", "Content-Length"] {
             response.headers[name] = answer.headers[name]
@@ -93,7 +101,7 @@ package final class BackupGateway: Sendable {
         state.withLock { state in
             state.server = server
             state.idle?.cancel()
-            state.idle = loop.schedule(after: Limits.idle) { [weak self] in self?.state.withLock { $0 = State() } }
+            state.idle = loop.schedule(after: Limits.idle) { [weak self] in self?.stop() }
         }
         return server
     }

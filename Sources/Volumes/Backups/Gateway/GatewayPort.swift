@@ -9,6 +9,8 @@ final class GatewayPort: Sendable {
     /// Opens a connection to the leader with the purpose `backups`.
     typealias Dial = @Sendable () async throws -> any ByteStream
 
+    private static let firstAnswerSeconds = 60
+
     private let dial = Mutex<Dial?>(nil)
 
     /// - Parameter dial: nil when the node leaves its cluster.
@@ -23,13 +25,17 @@ final class GatewayPort: Sendable {
         let password = BackupGateway.password(for: repository)
         let client = HTTPClient(host: "gateway", name: "the leader", loop: loop, connect: dial)
         defer { client.close() }
-        let answer = try await client.send(
-            HTTPRequest(.get, "/config", headers: ["Authorization": RcloneServer.authorization(password)]))
+        let request = HTTPRequest(.get, "/config", headers: ["Authorization": RcloneServer.authorization(password)])
+        let late = EngineError(
+            .runtime, "\(repository.url) has not answered the leader for \(Self.firstAnswerSeconds) s")
+        let answer = try await withTimeLimit(.seconds(Self.firstAnswerSeconds), on: loop.time, orThrow: late) {
+            try await client.send(request)
+        }
         guard answer.status == .ok else {
             let reason = (try? await answer.decode([String: String].self))?["message"] ?? "rclone cannot read it"
             throw EngineError(
-                answer.status == .notImplemented ? .unsupported : .runtime,
-                "the leader cannot open \(repository.url): \(reason)")
+                [.notImplemented, .badRequest].contains(answer.status) ? .invalid : .runtime,
+                "the leading manager cannot open \(repository.url): \(reason)")
         }
         let listener = try SocketListener(on: .ipv4(.loopback, 0), loop: loop) { local in
             // Ends when restic or the leader closes the connection.

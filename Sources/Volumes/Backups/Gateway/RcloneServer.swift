@@ -30,7 +30,7 @@ final class RcloneServer: Sendable {
                 try ChildProcess.spawn(command, loop: loop)
             }
             child = started
-            let port = try await Self.port(of: started, log: folder + "/log", time: loop.time)
+            let port = try await Self.port(of: started, for: repository.url, log: folder + "/log", time: loop.time)
             client = HTTPClient(.ipv4(.loopback, port), loop: loop)
             self.child = started
         } catch {
@@ -65,7 +65,9 @@ final class RcloneServer: Sendable {
         return try await client.send(request)
     }
 
-    private static func port(of child: ChildProcess, log path: String, time: any TimeSource) async throws -> UInt16 {
+    private static func port(of child: ChildProcess, for url: String, log path: String, time: any TimeSource)
+        async throws -> UInt16
+    {
         var log = ""
         var port: UInt16?
         try await time.poll(every: .milliseconds(20), within: startLimit) {
@@ -75,6 +77,7 @@ final class RcloneServer: Sendable {
             return port != nil || hasEnded
         }
         guard let port else {
+            if log.cut(bytes: "knownhosts: key").after != nil { throw Restic.unknownServerKey(of: url) }
             throw EngineError(
                 .runtime,
                 "rclone on the leader cannot open the target: \(log.lines.last { !$0.isEmpty }?.suffix(300) ?? "no answer")"
@@ -120,9 +123,10 @@ final class RcloneServer: Sendable {
                 "SFTP_SHELL_TYPE": "none", "SFTP_DISABLE_HASHCHECK": "true", "SFTP_SET_MODTIME": "false",
             ]) { $1 }
         }
-        // The leader removes old backups beside it, so it must remember no files.
+        // The leader removes old backups beside it, so it must remember no files. restic repeats failed requests itself.
         var command = try Program.rclone.command([
-            "serve", "restic", "--append-only", "--cache-objects=false", "--addr=127.0.0.1:0", "--", remote,
+            "serve", "restic", "--append-only", "--cache-objects=false", "--addr=127.0.0.1:0", "--low-level-retries=2",
+            "--contimeout=15s", "--", remote,
         ])
         command.environment?.merge(Restic.variables(for: target)) { $1 }
         for case (let name, let value?) in settings { command.environment?["RCLONE_" + name] = value }

@@ -16,8 +16,12 @@ struct ServiceOverview {
 
     /// A label and a text each. Those about jobs and updates are left out if there are none.
     var rows: [[String]] {
-        let short = Self.names("not fully running", services.filter(\.lacksTasks))
-        var rows = [["services", services.isEmpty ? "none" : "\(services.count), \(short ?? "all running")"]]
+        let idle = [
+            Self.names("not fully running", services.filter(\.lacksTasks)),
+            Self.names("stopped", services.filter(\.spec.isStopped)),
+        ].compactMap(\.self)
+        let summary = idle.isEmpty ? "all running" : idle.joined(separator: "; ")
+        var rows = [["services", services.isEmpty ? "none" : "\(services.count), \(summary)"]]
         if !jobs.isEmpty {
             let troubles = [
                 Self.names("last run failed", jobs.filter { $0.lastResult?.state == .failed }),

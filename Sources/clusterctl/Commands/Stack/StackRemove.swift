@@ -14,7 +14,7 @@ enum StackRemove: Command {
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
             .flag(
                 "volumes", "Also remove the stack's volumes with their data, on all nodes. Lists them and asks first"),
-            .flag("yes", short: "y", "Remove the volumes without a question"),
+            .flag("yes", short: "y", "Do not ask about volumes, or after a rollback with data that has failed"),
         ],
         notes: [
             "Without --volumes, volumes stay, because they may hold data. Only those of a preview are removed.",
@@ -26,6 +26,10 @@ enum StackRemove: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
         try await session.forEach(arguments.positionals) { stack in
+            if !arguments.flag("volumes") {
+                try await arguments.confirmAfterPartialRestore(
+                    of: stack, "Remove the releases, and keep the data as it is?", in: session)
+            }
             let volumes = arguments.flag("volumes") ? try await agreedVolumes(of: stack, arguments, session) : []
             try await remove(stack, timeout, session, volumes: volumes)
         }

@@ -14,15 +14,22 @@ enum StackStart: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        if let rollback = try await session.engine.releases(of: arguments.positionals[0]).unfinishedDataRollback {
-            session.console.warn(of: [
-                "release \(rollback.number) may have restored only a part of the data. '\(rollback.dataRollbackCommand)' repeats it"
-            ])
-            try await arguments.confirm("Start the services with the data as it is?", in: session)
-        }
+        try await arguments.confirmAfterPartialRestore(
+            of: arguments.positionals[0], "Start the services with the data as it is?", in: session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "started") {
             $0.isStopped = false
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
+    }
+}
+
+extension Arguments {
+    /// Asks only if a rollback of the stack has failed while it replaced data.
+    func confirmAfterPartialRestore(of stack: String, _ question: String, in session: Session) async throws {
+        guard let rollback = try await session.engine.releasesIfKept(of: stack)?.unfinishedDataRollback else { return }
+        session.console.warn(of: [
+            "release \(rollback.number) may have restored only a part of the data. '\(rollback.dataRollbackCommand)' repeats it"
+        ])
+        try await confirm(question, in: session)
     }
 }
