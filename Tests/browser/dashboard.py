@@ -29,7 +29,8 @@ def ctl(*words, host="host1", stdin="", check=True):
 def chromium():
     playwright = sync_playwright().start()
     atexit.register(playwright.stop)
-    # Only the loopback address and the proxy of host1 can be reached. An animated scroll would race the next drawing of the page.
+    # Only the loopback address and the proxy of host1 can be reached.
+    # An animated scroll would race the next drawing of the page.
     flags = ["--disable-background-networking", "--no-proxy-server", "--disable-smooth-scrolling",
              f"--host-resolver-rules=MAP {TEAM_HOST} {os.environ['DEMO_SUBNET']}.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
     return playwright.chromium.launch(executable_path="/usr/bin/chromium", args=flags)
