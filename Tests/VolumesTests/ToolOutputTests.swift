@@ -22,10 +22,10 @@ import Testing
         let text =
             "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"
         #expect(Restic.reason(in: text) == "subprocess ssh: Host key verification failed.; unable to open repository")
-        let changed = "subprocess ssh: @@@@@@@@\n" + text
-        #expect(
-            Restic.failure(on: "sftp:x", errors: changed, status: .exited(1)).message.contains(
-                "shows a key that --known-hosts"))
+        for errors in [text, "subprocess ssh: @@@@@@@@\n", "subprocess ssh: No ED25519 host key is known for x\n"] {
+            let message = Restic.failure(on: "sftp:x", errors: errors, status: .exited(1)).message
+            #expect(message.contains("shows a key that --known-hosts"))
+        }
         let retry = "Stat(<config/>) returned error, retrying after 1.2s: Stat: Access Denied.\n"
         #expect(
             Restic.failure(on: "s3:x", errors: retry, status: .exited(124)).message.hasSuffix("x: Stat: Access Denied.")

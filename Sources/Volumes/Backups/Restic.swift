@@ -284,7 +284,10 @@ package struct Restic: Sendable {
         if status == timedOut, !mentions("retrying after") {
             return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
         }
-        if mentions("Host key verification failed") { return unknownServerKey(of: url) }
+        // restic may pass on only the first line of ssh: the frame of its warning, or that the key is unknown.
+        if mentions("Host key verification failed", "ssh: @@@@", "host key is known for") {
+            return unknownServerKey(of: url)
+        }
         if mentions("ciphertext verification failed", "not found in repository") {
             return EngineError(
                 .invalid,
