@@ -89,7 +89,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: about 25 minutes on two cores'
+	@echo 'make test: about 30 minutes on two cores'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 test-long:

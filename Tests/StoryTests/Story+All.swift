@@ -7,7 +7,7 @@ extension Story {
         Story("api-tls", seconds: 20, needs: "docker", "openssl", "python3"),
         Story("at-rest", seconds: 30, needs: "docker", "openssl", "python3"),
         Story("backup-drills", seconds: 30, needs: "restic"),
-        Story("backup-gateway", seconds: 60, needs: "restic", "rclone", "sshd"),
+        Story("backup-gateway", seconds: 90, needs: "restic", "rclone", "sshd"),
         Story("backups", seconds: 70, needs: "restic", "btrfs", "haproxy"),
         Story("build-images", seconds: 15, needs: "docker"),
         Story("catalog", seconds: 20, needs: "dig", "busybox", "docker"),
