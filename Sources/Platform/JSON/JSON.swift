@@ -2,7 +2,7 @@ internal import FoundationEssentials
 
 /// Reads and writes all JSON. The text is that of Foundation's coders, and takes a fraction of their time.
 ///
-/// Of Foundation's own types, `Data` is coded as text in base64. Others are coded as they code themselves.
+/// `Data` is encoded as a base64 string. Other types of Foundation use their own `Codable` conformance.
 public enum JSON {
     /// The deepest nesting that is read.
     public static let depthLimit = 128

@@ -20,7 +20,7 @@ struct RetrySchedule: Sendable {
     mutating func wait(atLeast wish: Duration? = nil) -> Duration? {
         guard tries < Limits.tries, wish ?? .zero <= Limits.longest else { return nil }
         tries += 1
-        // The pauses grow from the server's wish too: one that asks for 5 seconds again and again is overloaded.
+        // The pauses also grow from `Retry-After`, because a server that repeats this header is overloaded.
         if let wish, wish > pauses.present { pauses = Backoff(from: wish, to: Limits.longest) }
         return pauses.next()
     }

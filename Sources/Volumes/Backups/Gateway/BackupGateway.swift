@@ -19,7 +19,7 @@ package final class BackupGateway: Sendable {
     private struct State {
         var server: RcloneServer?
         var idle: EventLoop.Timer?
-        /// By the ID of the node.
+        /// The limit of concurrent uploads for each node ID.
         var uploads: [String: Gate] = [:]
     }
 
