@@ -109,7 +109,7 @@ public enum DaemonCommand {
             log.info("serving the discovery API", ["on": bound])
             return discovery
         }
-        // Ends by itself once all are there, or with the process.
+        // It ends with the process.
         let addresses = Task { await LateAddresses.report(configuration, time: loops.time) }
         defer { addresses.cancel() }
         // Likewise.

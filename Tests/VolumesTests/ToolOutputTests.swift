@@ -22,10 +22,8 @@ import Testing
         let text =
             "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"
         #expect(Restic.reason(in: text) == "subprocess ssh: Host key verification failed.; unable to open repository")
-        for errors in [text, "subprocess ssh: @@@@@@@@\n", "subprocess ssh: No ED25519 host key is known for x\n"] {
-            let message = Restic.failure(on: "sftp:x", errors: errors, status: .exited(1)).message
-            #expect(message.contains("shows a key that --known-hosts"))
-        }
+        let changedKey = Restic.failure(on: "sftp:x", errors: "ssh: @@@@@@@@\n" + text, status: .exited(1))
+        #expect(changedKey.message.contains("shows a key that --known-hosts"))
         let retry = "Stat(<config/>) returned error, retrying after 1.2s: Stat: Access Denied.\n"
         #expect(
             Restic.failure(on: "s3:x", errors: retry, status: .exited(124)).message.hasSuffix("x: Stat: Access Denied.")

@@ -6,11 +6,11 @@ public import Proxy
 /// An agent's talk with its managers: registers, takes assignments, reports statuses, sends logs; and does it again with
 /// another manager whenever one is lost. Tasks go on meanwhile.
 public actor DispatcherSession {
-    /// Waits between two attempts to find a manager. While another leader may be elected, shorter than a new leader waits for the
-    /// next agent before it places (docs/design/planning.md).
-    private static let retryDelays: [Duration] =
-        [.milliseconds(50), .milliseconds(100)] + Array(repeating: .milliseconds(250), count: 6)
-        + [.milliseconds(500), .milliseconds(500), .seconds(1)]
+    /// The pauses between attempts to find a manager. They stay short for `electionAttempts`, because a new leader waits
+    /// only a short time for the next agent before it places tasks (docs/design/planning.md).
+    private static let duringElection = Backoff(from: .milliseconds(50), to: .milliseconds(250))
+    private static let afterElection = Backoff(from: .milliseconds(500), to: .seconds(1))
+    private static let electionAttempts = 9
     /// Connections for managers' requests about containers. Their number is also bounded on the managers.
     private static let maximumContainerCalls = 256
 
@@ -121,7 +121,10 @@ public actor DispatcherSession {
             }
             isConnected = false
             await logs.endAll()
-            let delay = Self.retryDelays[min(attempt, Self.retryDelays.count - 1)]
+            let delay =
+                attempt < Self.electionAttempts
+                ? Self.duringElection.pause(after: attempt)
+                : Self.afterElection.pause(after: attempt - Self.electionAttempts)
             attempt += 1
             try? await time.pause(for: delay * jitter())
         }
@@ -136,14 +139,14 @@ public actor DispatcherSession {
         let (changes, moves) = (Signal(), Signal())
         (self.changes, self.moves) = (changes, moves)
         await onConnection(changes)
-        var words = await describe()
-        words.statuses = await worker.statuses()
+        var message = await describe()
+        message.statuses = await worker.statuses()
         let held = await worker.networkState
-        words.endpoints = held.endpointDigests
-        words.volumes = await volumes?.report()
+        message.endpoints = held.endpointDigests
+        message.volumes = await volumes?.report()
         let proxyReports = await ProxyReporter(of: proxy)
-        words.runsProxy = await proxy?.isInUse == true ? true : nil
-        try await connection.send(.register(words))
+        message.runsProxy = await proxy?.isInUse == true ? true : nil
+        try await connection.send(.register(message))
         lastHeard = time.monotonic
         (sequence, acknowledged, registeredNetworks) = (nil, nil, held)
         let session = try await register(connection)
@@ -151,7 +154,7 @@ public actor DispatcherSession {
         isConnected = true
         self.connection = connection
         features = session.features ?? []
-        if words.isStopping == true { confirmStop() }
+        if message.isStopping == true { confirmStop() }
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)
         log.info("connected to a manager", ["session": session.id])
@@ -165,7 +168,7 @@ public actor DispatcherSession {
             group.addTask { try await self.report(connection, reporter) }
             group.addTask { try await self.registerAgain(connection, changes) }
             if let images = worker.images, features.contains(.images) {
-                group.addTask { try await Self.report(images, connection) }
+                group.addTask { try await images.reportChanges(over: connection) }
             }
             if let reporter { group.addTask { try await reporter.run() } }
             if let work = volumes?.work, features.contains(.volumeOrders) {
@@ -345,19 +348,6 @@ public actor DispatcherSession {
         throw CancellationError()
     }
 
-    /// Says which images the node has, and what changes.
-    private static func report(_ images: any NodeImages, _ connection: any DispatcherConnection) async throws {
-        let changes = Signal()
-        images.report(to: changes)
-        changes.wake()
-        var reports = ImageReports()
-        for await _ in changes.wakes {
-            let held = await images.held()
-            for report in reports.next(held.images, coming: held.coming) { try await connection.send(.images(report)) }
-        }
-        throw CancellationError()
-    }
-
     /// Sends the statuses that have changed, and returns their number.
     private func sendStatuses(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws -> Int {
         isReporting = true
@@ -385,19 +375,19 @@ public actor DispatcherSession {
 
     /// The node's description of itself, without its tasks.
     private func describe() async -> Registration {
-        var words = await registration()
-        var features = words.features ?? .current
+        var message = await registration()
+        var features = message.features ?? .current
         if worker.images == nil { features.remove(.images) }
         if volumes == nil { features.remove(.volumes) }
         if volumes?.work == nil { features.remove(.volumeOrders) }
         let programs = volumes?.work?.abilities ?? []
         if programs.contains(.btrfs) { features.insert(.btrfs) }
         if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
-        words.features = features
-        words.level = DispatchLevel.current
-        words.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
-        ending?.add(to: &words)
-        return words
+        message.features = features
+        message.level = DispatchLevel.current
+        message.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
+        ending?.add(to: &message)
+        return message
     }
 }
 

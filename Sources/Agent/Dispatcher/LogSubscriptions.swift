@@ -1,31 +1,26 @@
+import Engine
 import Model
+import Platform
 
 /// The logs of this node's tasks that managers read at present.
 actor LogSubscriptions {
     private static let maximum = 256
 
     private let worker: Worker
-    private var running: [String: (task: Task<Void, Never>, window: LogWindow)] = [:]
+    private let jobs = KeyedJobs<String>()
+    private var windows: [String: LogWindow] = [:]
 
     init(worker: Worker) { self.worker = worker }
 
     /// - Parameter inBatches: whether the manager takes `LogBatch`.
     func begin(_ subscription: LogSubscription, over connection: any DispatcherConnection, inBatches: Bool) {
-        guard running[subscription.id] == nil else { return }
-        guard running.count < Self.maximum else {
-            // One message, and nothing waits for it.
-            Task {
-                try? await connection.send(
-                    .logEnd(subscription: subscription.id, error: "too many logs are being read at once"))
-            }
-            return
-        }
-        let worker = worker
-        let window = LogWindow(subscription.window)
-        // Ends with the logs, by the manager's word, or with the connection.
-        let task = Task {
+        guard !jobs.contains(subscription.id) else { return }
+        let window = jobs.count < Self.maximum ? LogWindow(subscription.window) : nil
+        windows[subscription.id] = window
+        jobs.start(subscription.id) { [worker] in
             var failure: String?
             do {
+                guard let window else { throw EngineError(.conflict, "too many logs are being read at once") }
                 try await worker.sendLogs(subscription) { batch in
                     guard inBatches else { return try await Self.send(batch, from: worker.nodeID, connection) }
                     try await window.take(batch.size)
@@ -36,19 +31,21 @@ actor LogSubscriptions {
             }
             if Task.isCancelled { return }
             try? await connection.send(.logEnd(subscription: subscription.id, error: failure))
-            running[subscription.id] = nil
+            await self.cancel(subscription.id)
         }
-        running[subscription.id] = (task, window)
     }
 
-    func cancel(_ id: String) { running.removeValue(forKey: id)?.task.cancel() }
+    func cancel(_ id: String) {
+        jobs.cancel(id)
+        windows[id] = nil
+    }
 
     /// The reader has room for so many more bytes.
-    func allow(_ bytes: Int, of id: String) { running[id]?.window.add(bytes) }
+    func allow(_ bytes: Int, of id: String) { windows[id]?.add(bytes) }
 
     func endAll() {
-        for subscription in running.values { subscription.task.cancel() }
-        running = [:]
+        jobs.cancelAll()
+        windows = [:]
     }
 
     /// As managers of earlier versions take it.

@@ -18,8 +18,7 @@ public actor UsageRecorder {
     public func run(_ worker: Worker, _ proxy: NodeProxy) async {
         let time = worker.loop.time
         archive = UsageArchive(nodeID: worker.nodeID)
-        var pause: Duration
-        repeat {
+        await ControlLoop(to: "record usage", on: time).run {
             let readings =
                 await ofTasks(worker) + ofRoutes(proxy, nodeID: worker.nodeID) + [
                     (worker.nodeID, ofHost(worker.nodeID))
@@ -27,8 +26,8 @@ public actor UsageRecorder {
             // The minute that has just ended, also if this wakes a little early or late.
             let minute = (time.wall.seconds - 30) / 60
             archive.add(Dictionary(readings) { first, _ in first }, minute: Int(minute), at: time.monotonic)
-            pause = Timestamp(seconds: (minute + 2) * 60) - time.wall
-        } while (try? await time.sleep(for: pause)) != nil
+            return Timestamp(seconds: (minute + 2) * 60) - time.wall
+        }
     }
 
     private func ofTasks(_ worker: Worker) async -> [(String, UsageArchive.Reading)] {

@@ -2,16 +2,17 @@ import Channels
 import FoundationEssentials
 import Model
 import Platform
+import Synchronization
 
-/// Has a node's certificate followed by another before it ends, as long as the node is a member.
-struct CertificateRenewal: Sendable {
+/// Renews a node's certificate before it expires, and when the managers ask for it.
+final class CertificateRenewal: Sendable {
     let credentials: CurrentCredentials
     let links: ClusterLinks
     /// Managers to ask, the leader first if it is known.
     let managers: @Sendable () async -> [ManagerEndpoint]
     /// Writes the next credentials down, then has them used.
     let keep: @Sendable (NodeCredentials) async throws -> Void
-    /// Has the node ask at once.
+    private let isRequested = Mutex(false)
     private let signal = Signal()
     private let log = Logger("certificate")
 
@@ -33,58 +34,42 @@ struct CertificateRenewal: Sendable {
         self.keep = keep
     }
 
-    /// The managers say that there is something else to be used.
-    func renewSoon() { signal.wake() }
-
-    /// Until the task is cancelled.
-    func run() async {
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { await keepFresh() }
-            group.addTask {
-                for await _ in signal.wakes {
-                    do {
-                        let next = try await renew()
-                        log.info("renewed, as the managers asked", ["until": next.certificate.notAfter])
-                    } catch {
-                        // They ask again.
-                        log.warning("not renewed, as the managers asked", ["error": "\(error)"])
-                    }
-                }
-            }
-            await group.waitForAll()
-        }
+    /// Renews at once, because the managers have another role or root certificate for this node.
+    func renewSoon() {
+        isRequested.withLock { $0 = true }
+        signal.wake()
     }
 
-    private func keepFresh() async {
+    /// Runs until the task is cancelled.
+    func run() async {
         let time = links.loop.time
-        var schedule = RenewalSchedule(for: credentials.value.certificate, jitter: .random(in: 0...1))
-        var known = credentials.value.certificate
+        let jitter = Double.random(in: 0...1)
         var failures = 0
-        while !Task.isCancelled {
-            if credentials.value.certificate != known {
-                known = credentials.value.certificate
-                schedule = RenewalSchedule(for: known, jitter: .random(in: 0...1))
+        await ControlLoop(to: "renew the certificate", on: time, wokenBy: signal).run {
+            let known = credentials.value.certificate
+            let schedule = RenewalSchedule(for: known, jitter: jitter)
+            let isDue = schedule.due <= time.wall
+            guard isRequested.withLock({ exchange(&$0, with: false) }) || isDue else {
+                return schedule.wait(at: time.wall, failures: 0)
             }
-            let wait = schedule.wait(at: time.wall, failures: failures)
-            if wait > .zero { try? await time.sleep(for: wait) }
-            guard !Task.isCancelled, failures > 0 || schedule.due <= time.wall else { continue }
             do {
                 let next = try await renew()
-                guard next.certificate != known else {
-                    // Asked for again as after a failure: at once would be without end.
+                guard !isDue || next.certificate != known else {
                     throw ChannelError.refused("all nodes have to trust the next root certificate first")
                 }
                 failures = 0
                 log.info("renewed", ["until": next.certificate.notAfter])
             } catch {
-                failures += 1
+                // The managers repeat a request of theirs.
+                if isDue { failures += 1 }
                 if let advice = credentials.value.adviceOnceEnded(at: time.wall) {
                     log.error("not renewed", ["next": advice, "error": "\(error)"])
                 } else {
-                    log.warning(
-                        "not renewed", ["until": credentials.value.certificate.notAfter, "error": "\(error)"])
+                    log.warning("not renewed", ["until": known.notAfter, "error": "\(error)"])
                 }
             }
+            return RenewalSchedule(for: credentials.value.certificate, jitter: jitter)
+                .wait(at: time.wall, failures: failures)
         }
     }
 

@@ -19,6 +19,7 @@ final class DiscoveryMember: DiscoveryCluster {
     let nodeName: String
     private let raft: RaftNode
     private let leading = Mutex<Term?>(nil)
+    private let cleaning = KeyedJobs<Term>()
     private let time: any TimeSource
     private let contacts: Mutex<Contacts>
     private let authority: @Sendable () async throws -> ClusterAuthority
@@ -51,13 +52,10 @@ final class DiscoveryMember: DiscoveryCluster {
     /// The term that this member leads and whose beginning it has applied; nil if there is none.
     func lead(in term: Term?) {
         leading.withLock { $0 = term }
-        if term == nil {
-            sessions.rest()
-            catalogWriter.rest()
-        } else {
-            sessions.lead()
-            catalogWriter.lead()
-        }
+        cleaning.cancelAll()
+        guard let term else { return sessions.rest() }
+        sessions.lead()
+        cleaning.start(term) { [catalogWriter, time] in await catalogWriter.removeLeftovers(on: time) }
     }
 
     var isLeading: Bool {

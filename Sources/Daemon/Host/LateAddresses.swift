@@ -3,26 +3,23 @@ import Platform
 
 /// Addresses that the configuration names and no interface of this host has yet, as DHCP or a VPN gives them later.
 enum LateAddresses {
-    /// Between two looks while one is missing.
+    /// The time between two checks while an address is missing.
     private static let interval: Duration = .seconds(2)
     private static let log = Logger("clusterd")
 
-    /// Says which are missing, and when the last one is there. Returns then.
+    /// Logs which addresses are missing, and when the last one has come, until the task is cancelled.
     static func report(_ configuration: DaemonConfiguration, time: any TimeSource) async {
         var known: [String] = []
-        while !Task.isCancelled {
+        await ControlLoop(to: "check the host's addresses", on: time).run {
             let missing = missing(in: configuration, among: NodeAddresses.interfaceAddresses().map(\.address))
-            if missing.isEmpty {
-                if !known.isEmpty { log.info("the host has all of its addresses now") }
-                return
-            }
-            if missing != known {
+            defer { known = missing }
+            if missing.isEmpty, !known.isEmpty { log.info("the host has all of its addresses now") }
+            if !missing.isEmpty, missing != known {
                 log.warning(
                     "no interface has this address yet, so nobody reaches clusterd there",
                     ["address": missing.joined(separator: ", ")])
             }
-            known = missing
-            try? await time.pause(for: interval)
+            return missing.isEmpty ? nil : interval
         }
     }
 

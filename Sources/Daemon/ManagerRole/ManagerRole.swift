@@ -162,7 +162,11 @@ actor ManagerRole {
             Task { [weak self] in await self?.callLostNodes() },
             // Compares the state in memory with what was written.
             Task { [weak self, time] in
-                while (try? await time.sleep(for: Limits.scrub)) != nil { await self?.scrub() }
+                guard (try? await time.sleep(for: Limits.scrub)) != nil else { return }
+                await ControlLoop(to: "check the state", on: time).run {
+                    await self?.scrub()
+                    return Limits.scrub
+                }
             },
         ]
         awaitedLoops = [

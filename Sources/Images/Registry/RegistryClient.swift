@@ -95,7 +95,7 @@ actor RegistryClient {
         var schedule = RetrySchedule()
         while true {
             let reason: String
-            var wish: Duration?
+            var requested: Duration?
             var last: Result<TransferResponse, any Error>
             do {
                 let response = try await follow(request, authorization, for: owner)
@@ -103,7 +103,7 @@ actor RegistryClient {
                 let isBusy = response.status == 429 || response.status == 503 && response["retry-after"] != nil
                 let isTried = request.isRepeatable && [408, 500, 502, 503, 504].contains(response.status)
                 guard isBusy || isTried else { return response }
-                wish = RetrySchedule.wish(response["retry-after"], now: time.wall)
+                requested = RetrySchedule.retryAfter(response["retry-after"], now: time.wall)
                 reason = "\(response.address.authority) answers \(response.failureText)"
                 last = .success(response)
             } catch let error as TransferError {
@@ -117,7 +117,7 @@ actor RegistryClient {
                 reason = "\(request.address.authority): \(error)"
                 last = .failure(failure(error, at: request.address))
             }
-            guard let wait = schedule.wait(atLeast: wish) else { return try last.get() }
+            guard let wait = schedule.wait(atLeast: requested) else { return try last.get() }
             try await pause(wait, because: reason)
         }
     }

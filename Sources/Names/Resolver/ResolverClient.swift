@@ -71,15 +71,15 @@ public actor ResolverClient {
                 try await ensureRunning()
                 let (stream, _, _) = try await connect()
                 defer { stream.close() }
-                let beginning = ContinuousClock.now
+                let beginning = loop.time.monotonic
                 _ = try await stream.read(upTo: 1)
-                if ContinuousClock.now - beginning > .seconds(10) { retry.reset() }
+                if loop.time.monotonic - beginning > .seconds(10) { retry.reset() }
                 log.warning("the resolver exited, starting it again")
             } catch {
                 if Task.isCancelled { return }
                 log.warning("the resolver is not running", ["reason": "\(error)"])
             }
-            try? await Task.sleep(for: retry.next())
+            try? await loop.time.pause(for: retry.next())
         }
     }
 
@@ -255,8 +255,8 @@ public actor ResolverClient {
         }
         guard let launch else { throw ResolverError(.notRunning, "no command to start it is known") }
         let child = try spawn(launch)
-        let deadline = ContinuousClock.now + ResolverClient.startTimeout
-        while ContinuousClock.now < deadline {
+        let deadline = loop.time.monotonic + ResolverClient.startTimeout
+        while loop.time.monotonic < deadline {
             if let (stream, _, peer) = try? await greet() {
                 stream.close()
                 if isFit(peer) { return }
@@ -264,7 +264,7 @@ public actor ResolverClient {
             if let status = child.status {
                 throw ResolverError(.notRunning, "it ended with \(status); see \(logPath)")
             }
-            try await Task.sleep(for: .milliseconds(5))
+            try await loop.time.pause(for: .milliseconds(5))
         }
         throw ResolverError(.notRunning, "it did not start within \(ResolverClient.startTimeout); see \(logPath)")
     }

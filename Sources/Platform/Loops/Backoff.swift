@@ -18,6 +18,9 @@ public struct Backoff: Sendable, Equatable {
         min(pauses.lowerBound * (1 << min(max(count, 0), 32)), pauses.upperBound)
     }
 
+    /// The pause that follows another, for callers that store the last one.
+    public func pause(following last: Duration) -> Duration { min(max(last * 2, pauses.lowerBound), pauses.upperBound) }
+
     /// Returns the pause before the next attempt, and doubles the one after it.
     public mutating func next() -> Duration {
         defer { count += 1 }

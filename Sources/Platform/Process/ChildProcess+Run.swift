@@ -10,7 +10,7 @@ extension ChildProcess {
     public struct Output: Sendable {
         public let status: ExitStatus
         public let stdout: [UInt8]
-        public let stderr: [UInt8]
+        public var stderr: [UInt8]
         /// Some of the output was beyond the bound and is lost.
         public let isTruncated: Bool
 

@@ -25,9 +25,12 @@ package struct Restic: Sendable {
     /// The exit status of a backup that could not read all files.
     private static let incomplete = ExitStatus.exited(3)
     /// The limit on the first call to a target, which restic would repeat for many minutes. `timeout` keeps restic's messages.
-    private static let firstAnswerSeconds = 45
+    static let firstAnswerSeconds = 45
     private static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
-    private static let timedOut = ExitStatus.exited(124)
+    /// The limit on the wait for the exclusive lock of another process, such as the leader's removal of old backups.
+    private static let lockWait: Duration = .seconds(120)
+    /// The file in the folder of secrets that takes the messages of ssh. restic loses them if it ends before it has copied them.
+    private static let sshLog = "ssh.log"
     private static let outputBytes = 4 << 30
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
@@ -59,7 +62,9 @@ package struct Restic: Sendable {
 
     /// Lets another password open the repository.
     package func addKey(_ password: String) async throws {
-        try await run(["key", "add", "--new-password-file=/dev/stdin"], input: Array(password.utf8))
+        let output = try await attemptWhenUnlocked(
+            ["key", "add", "--new-password-file=/dev/stdin"], input: Array(password.utf8))
+        guard output.status.isSuccess else { throw failure(output) }
     }
 
     /// The ID of the key that the password opens; nil if it opens none.
@@ -68,7 +73,8 @@ package struct Restic: Sendable {
             let id: String
             let current: Bool
         }
-        let output = try await attempt(["key", "list", "--json", "--no-lock"])
+        // restic 0.14 locks the repository in spite of `--no-lock`.
+        let output = try await attemptWhenUnlocked(["key", "list", "--json", "--no-lock"])
         if Self.isWrongPassword(output) { return nil }
         return try decode([Key].self, from: output).first(where: \.current)?.id
     }
@@ -161,6 +167,16 @@ package struct Restic: Sendable {
         return output
     }
 
+    private func attemptWhenUnlocked(_ arguments: [String], input: [UInt8] = []) async throws -> ChildProcess.Output {
+        let deadline = loop.time.monotonic + Self.lockWait
+        var pauses = Backoff(from: .milliseconds(500), to: .seconds(8))
+        while true {
+            let output = try await attempt(arguments, input: input)
+            guard Self.isLocked(output.stderrText), loop.time.monotonic < deadline else { return output }
+            try await loop.time.pause(for: pauses.next())
+        }
+    }
+
     /// - Parameter meter: with the field of `/proc/PID/io` that it gets.
     private func attempt(
         _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
@@ -175,7 +191,7 @@ package struct Restic: Sendable {
             command.executable = "/usr/bin/env"
         }
         // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
-        return try await withTaskExecutorPreference(loop) { [command] in
+        var output = try await withTaskExecutorPreference(loop) { [command] in
             var measuring: Task<Void, Never>?
             defer { measuring?.cancel() }
             return try await ChildProcess.run(
@@ -185,6 +201,10 @@ package struct Restic: Sendable {
                 measuring = meter.map { meter in Task { await measure(meter, of: child.pid) } }
             }
         }
+        if let log = try? Files.readText("\(host.resticDirectory)/\(secrets)/\(Self.sshLog)") {
+            output.stderr = log.lines.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
+        }
+        return output
     }
 
     private func measure(_ meter: (field: String, take: Meter), of pid: Int32) async {
@@ -228,7 +248,8 @@ package struct Restic: Sendable {
                 "ServerAliveInterval=15", "UserKnownHostsFile=\(try file("hosts", target.knownHosts))",
                 "IdentityFile=\(try file("key", target.sshKey))", "Port=\(port)",
             ].map { "-o \($0)" }.joined(separator: " ")
-            options.append("--option=sftp.command=ssh -F none \(settings) \(login) -s sftp")
+            options.append(
+                "--option=sftp.command=ssh -F none -E \(secrets)/\(Self.sshLog) \(settings) \(login) -s sftp")
         }
         var command = try Program.restic.command(options + arguments)
         var variables = Self.variables(for: target)
@@ -239,83 +260,6 @@ package struct Restic: Sendable {
         // restic removes its lock on this signal.
         (command.workingDirectory, command.deathSignal) = (work, SIGINT)
         return command
-    }
-
-    // MARK: Its output
-
-    /// Decodes the last line.
-    private func decode<Value: Decodable>(
-        _ type: Value.Type, from output: ChildProcess.Output, isAccepted: Bool = false
-    ) throws -> Value {
-        guard output.status.isSuccess || isAccepted else { throw failure(output) }
-        do { return try JSON.decode(type, from: Array(output.stdout.split(separator: 10).last ?? [])) } catch {
-            throw EngineError(.runtime, "restic has given an answer that this version cannot read", cause: error)
-        }
-    }
-
-    private static func isWrongPassword(_ output: ChildProcess.Output) -> Bool {
-        output.stderrText.cut(bytes: "wrong password or no key found").after != nil
-    }
-
-    /// Whether each file that a backup has reported as unreadable was gone.
-    static func lacksOnlyDeletedFiles(_ errors: String) -> Bool {
-        let reports = errors.lines.filter { $0.cut(bytes: #""message_type":"error""#).after != nil }
-        return !reports.isEmpty
-            && reports.allSatisfy { line in
-                [#""Err":2}"#, "no such file or directory"].contains { line.cut(bytes: $0).after != nil }
-            }
-    }
-
-    private func failure(_ output: ChildProcess.Output) -> EngineError {
-        guard !Self.isWrongPassword(output) else {
-            return EngineError(
-                .invalid,
-                "the passphrase does not open the backups in \(repository.url). Give the right one with --passphrase-file"
-            )
-        }
-        return Self.failure(
-            on: repository.url, errors: PrivateURL.hidingCredentials(in: output.stderrText), status: output.status)
-    }
-
-    /// An error for which another attempt is useless has the code `invalid`.
-    static func failure(on url: String, errors: String, status: ExitStatus) -> EngineError {
-        let reason = reason(in: errors) ?? "\(status)"
-        func mentions(_ texts: String...) -> Bool { texts.contains { errors.cut(bytes: $0).after != nil } }
-        if status == timedOut, !mentions("retrying after") {
-            return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
-        }
-        // restic may pass on only the first line of ssh: the frame of its warning, or that the key is unknown.
-        if mentions("Host key verification failed", "ssh: @@@@", "host key is known for") {
-            return unknownServerKey(of: url)
-        }
-        if mentions("ciphertext verification failed", "not found in repository") {
-            return EngineError(
-                .invalid,
-                "\(url) is damaged: \(reason). Later backups may reuse the damaged data, so choose a new target")
-        }
-        let advice = mentions("is already locked") ? ". The lock of a host that is down ends after 30 minutes" : ""
-        return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")
-    }
-
-    /// The error for an SFTP server that shows another key than the settings have.
-    static func unknownServerKey(of url: String) -> EngineError {
-        EngineError(
-            .invalid,
-            "the server of \(url) shows a key that --known-hosts does not have. If it has a new key, give the output of 'ssh-keyscan' to "
-                + "'clusterctl backup configure --known-hosts'")
-    }
-
-    /// The first message of ssh or about a file, which names the cause, and restic's conclusion.
-    static func reason(in errors: String) -> String? {
-        let lines = errors.lines.map { line in
-            let message = line.cut(bytes: #""message":""#).after?.cut(bytes: #""}"#).before.cut(bytes: #"\n"#).before
-            return String(message ?? line.cut(bytes: "retrying after ").after?.cut(bytes: ": ").after ?? line[...])
-                .trimmed
-        }.filter { !$0.isEmpty }
-        guard let first = lines.first else { return nil }
-        let fatal = lines.first { $0.hasPrefix(bytes: "Fatal: ") }
-        let parts = fatal == nil || fatal == first ? [first] : [first, fatal ?? ""]
-        return parts.map { ($0.after(bytes: "Fatal: ") ?? $0[...]).prefix(240) }.joined(separator: "; ")
     }
 }
 

@@ -104,7 +104,7 @@ import Testing
             try await member.store.update(through: member, at: .init(seconds: 9)) { $0.delete(Node.self, "id1") }
             try await keeper.reach(revision: member.store.revision)
             #expect(keeper.current.instances(of: "web").map(\.service.node) == ["ext"])
-            await writer.clean()
+            try await writer.clean()
             #expect(member.store.snapshot.part(CatalogState.self).nodeKeys.map(\.text) == ["ext"])
         }
     }

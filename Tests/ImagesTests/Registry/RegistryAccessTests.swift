@@ -128,9 +128,10 @@ import Transfers
         #expect(patient.wait(atLeast: .seconds(5)) == .seconds(5) && patient.wait(atLeast: .seconds(5)) == .seconds(10))
         #expect(patient.wait(atLeast: .seconds(3_600)) == nil, "an hour is for the user to decide")
         let now = Timestamp(seconds: 784_111_777)
-        #expect(RetrySchedule.wish("Sun, 06 Nov 1994 08:50:07 GMT", now: now) == .seconds(30))
-        #expect(RetrySchedule.wish("7", now: now) == .seconds(7) && RetrySchedule.wish("-1", now: now) == nil)
-        #expect(RetrySchedule.wish("soon", now: now) == nil && RetrySchedule.wish(nil, now: now) == nil)
+        #expect(RetrySchedule.retryAfter("Sun, 06 Nov 1994 08:50:07 GMT", now: now) == .seconds(30))
+        #expect(
+            RetrySchedule.retryAfter("7", now: now) == .seconds(7) && RetrySchedule.retryAfter("-1", now: now) == nil)
+        #expect(RetrySchedule.retryAfter("soon", now: now) == nil && RetrySchedule.retryAfter(nil, now: now) == nil)
     }
 
     @Test func registriesHaveSettingsOfTheirOwn() async throws {

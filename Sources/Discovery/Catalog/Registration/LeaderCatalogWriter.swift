@@ -1,8 +1,7 @@
 internal import HTTP
 internal import Model
-internal import Platform
+public import Platform
 public import Store
-internal import Synchronization
 
 /// Has registrations replicated, on the leader.
 ///
@@ -12,14 +11,13 @@ public final class LeaderCatalogWriter: CatalogWriter {
         /// Changes of one command, and their bytes: further ones are in the next.
         static let changes = 1_000
         static let bytes = 1 << 20
-        /// How often what is registered under nodes that are gone is looked for.
+        /// The least time between two searches for registrations under nodes that are gone.
         static let cleaning = Duration.seconds(60)
     }
 
     private let store: Store
     private let proposer: any Proposer
     private let keeper: CatalogKeeper
-    private let loop = Mutex<Task<Void, Never>?>(nil)
     private let log = Logger("catalog")
 
     /// - Parameter keeper: follows the same store.
@@ -124,44 +122,28 @@ public final class LeaderCatalogWriter: CatalogWriter {
         return true
     }
 
-    // MARK: Of nodes that are gone
+    // MARK: Nodes that are gone
 
-    /// This member leads: from time to time it removes what was registered under nodes that have left the cluster.
-    public func lead() {
-        // Ended by `rest`: a term has no scope of its own.
-        let task = Task { [weak self] in
-            while !Task.isCancelled {
-                try? await Task.sleep(for: Limits.cleaning)
-                await self?.clean()
-            }
-        }
-        loop.withLock { loop in
-            loop?.cancel()
-            loop = task
+    /// Removes what was registered under nodes that have left the cluster, until the task is cancelled. The leader runs it.
+    public func removeLeftovers(on time: any TimeSource) async {
+        let loop = ControlLoop(to: "remove services of nodes that are gone", on: time, rest: .fixed(Limits.cleaning))
+        await loop.run(watching: [Node.self], in: store) {
+            try await clean()
+            return nil
         }
     }
 
-    /// This member leads no longer.
-    public func rest() {
-        loop.withLock { loop in
-            loop?.cancel()
-            loop = nil
-        }
-    }
-
-    func clean() async {
+    func clean() async throws {
         let snapshot = store.snapshot
-        do {
-            // What is newer than the catalog may be on a node that is, too.
-            try await keeper.reach(revision: snapshot.revision)
-            guard keeper.hasReached(snapshot.revision) else { return }
-            let catalog = keeper.current
-            let gone = snapshot.part(CatalogState.self).nodeKeys.filter { catalog.node(named: $0.text) == nil }
-            guard !gone.isEmpty, !Task.isCancelled else { return }
-            log.info("removing services of nodes that are gone", ["nodes": gone.map(\.text).joined(separator: ",")])
-            try await write(gone.map { .removeNode($0.text) })
-        } catch {
-            log.debug("cannot remove services of nodes that are gone yet", ["reason": "\(error)"])
+        // An entry that is newer than the catalog may be on a node that the catalog lacks too.
+        try await keeper.reach(revision: snapshot.revision)
+        guard keeper.hasReached(snapshot.revision) else {
+            throw HTTPError(.conflict, "the catalog is behind the state")
         }
+        let catalog = keeper.current
+        let gone = snapshot.part(CatalogState.self).nodeKeys.filter { catalog.node(named: $0.text) == nil }
+        guard !gone.isEmpty, !Task.isCancelled else { return }
+        log.info("removing services of nodes that are gone", ["nodes": gone.map(\.text).joined(separator: ",")])
+        try await write(gone.map { .removeNode($0.text) })
     }
 }

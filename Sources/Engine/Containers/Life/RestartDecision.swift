@@ -22,7 +22,7 @@ struct RestartDecision: Equatable {
     func delay(afterExit code: Int32, ran: Duration) -> Duration? {
         guard !wasStoppedByUser, isAllowed(afterExit: code) else { return nil }
         guard let formerDelay, ran < Self.steadyRun else { return Self.firstDelay }
-        return min(max(formerDelay, Self.firstDelay / 2) * 2, Self.longestDelay)
+        return Backoff(from: Self.firstDelay, to: Self.longestDelay).pause(following: formerDelay)
     }
 
     private func isAllowed(afterExit code: Int32) -> Bool {

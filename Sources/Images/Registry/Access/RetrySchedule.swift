@@ -17,16 +17,16 @@ struct RetrySchedule: Sendable {
     /// How long to wait before the next try; nil: give up.
     ///
     /// - Parameter atLeast: what the server asks for (`Retry-After`).
-    mutating func wait(atLeast wish: Duration? = nil) -> Duration? {
-        guard tries < Limits.tries, wish ?? .zero <= Limits.longest else { return nil }
+    mutating func wait(atLeast requested: Duration? = nil) -> Duration? {
+        guard tries < Limits.tries, requested ?? .zero <= Limits.longest else { return nil }
         tries += 1
         // The pauses also grow from `Retry-After`, because a server that repeats this header is overloaded.
-        if let wish, wish > pauses.present { pauses = Backoff(from: wish, to: Limits.longest) }
+        if let requested, requested > pauses.present { pauses = Backoff(from: requested, to: Limits.longest) }
         return pauses.next()
     }
 
     /// Reads a `Retry-After` field: seconds, or a date (RFC 9110, 10.2.3).
-    static func wish(_ field: String?, now: Timestamp) -> Duration? {
+    static func retryAfter(_ field: String?, now: Timestamp) -> Duration? {
         guard let field else { return nil }
         if let seconds = Int64(field) { return seconds >= 0 ? .seconds(min(seconds, 1 << 32)) : nil }
         let date = curl_getdate(field, nil)
