@@ -102,7 +102,9 @@ let package = Package(
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
         floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux"]),
-        floor("Stacks", on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "Platform"]),
+        floor(
+            "Stacks",
+            on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "DockerAPI", "Transfers", "Platform"]),
 
         // From empty hosts to a cluster, and its upgrades; the checks of `clusterctl doctor`; commands through the user's ssh.
         floor("Provisioning", on: ["Diagnosis", "SSH", "APIClient", "HTTP", "Model", "Platform"]),
@@ -116,7 +118,7 @@ let package = Package(
         floor(
             "Engine",
             on: [
-                "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Channels", "DockerAPI",
+                "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Transfers", "Channels", "DockerAPI",
                 "YAML", "Platform", "CLinux",
             ]),
         floor("APIClient", on: ["Routes", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),

@@ -61,6 +61,7 @@ package struct BuildRequest: Sendable {
     /// Refuses a build that would reach the node or a network that the caller may not read, and gives its steps the isolation that the caller's token requires.
     mutating func confine(within limit: ReachLimit) throws {
         try limit.check(reach)
+        if let caller = limit.limitedCaller { options.cacheScope = "\(caller)\0\(options.cacheScope)" }
         try limit.check(network: settings.configuration.networkMode)
         // A user namespace cannot have the host's network, and builds have no option to leave it.
         settings.options.apply(options.allowsHostNetwork ? Isolation(userNamespace: "host") : limit.isolation)

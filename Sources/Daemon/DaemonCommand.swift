@@ -63,7 +63,7 @@ public enum DaemonCommand {
         // What is not sent by then is sent after the next start.
         defer { forwarding?.cancel() }
         let gate = EngineAPIRoutes.gate(of: node, audit: audit)
-        let dashboard = TeamDashboard(gate: gate, time: loops.time)
+        let dashboard = TeamDashboard(gate: gate, time: loops.time) { try await node.git.respond(toWebhook: $0) }
         let server = HTTPServer(loop: loops.api) { request in
             if configuration.servesDashboard, let response = await dashboard.respond(onAPI: request) { return response }
             return try await GitLogin.respond(to: request, by: gate)

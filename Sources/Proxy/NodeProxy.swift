@@ -156,6 +156,7 @@ public actor NodeProxy {
             next.problem = "\(error)"
         }
         next.isRunning = driver.isRunning
+        if next.problem != nil { next.ports = driver.process?.ports }
         hasFailed = next.problem != nil
         if let problem = next.problem, problem != report?.problem {
             log.warning("the proxy has a problem", ["reason": problem])

@@ -62,6 +62,8 @@ public struct TransferRequest: Sendable {
     public var onSent: (@Sendable (Int64) -> Void)?
     /// The host and port to connect to, `HOST:PORT`, where it is not that of the address.
     public var route: String?
+    /// The network namespace from which it is sent; nil for that of this process. It needs `sharesConnections` off.
+    public var namespace: NetworkNamespace?
     /// Whether HTTP/2 is spoken, also without TLS.
     public var usesHTTP2 = false
     /// Only connects, with TLS for an https address, and sends nothing. The response has no status.

@@ -17,15 +17,17 @@ public final class TransferPool: Sendable {
     public func send(_ request: TransferRequest, _ settings: TransferSettings) async throws -> TransferResponse {
         try Task.checkCancellation()
         let exchange = Exchange(request)
-        return try await withTaskCancellationHandler {
-            try await runOnThread(named: "transfer") { [self] in
-                guard let handle = request.sharesConnections ? take(settings) : CurlHandle() else {
-                    throw TransferError(reason: .unreachable, description: "libcurl has no memory")
-                }
-                // Connections were made with these settings: no other server's transfer may use them.
-                defer { if request.sharesConnections { keep(handle, settings) } }
-                return try exchange.run(on: handle, settings)
+        let transfer: @Sendable () throws -> TransferResponse = { [self] in
+            guard let handle = request.sharesConnections ? take(settings) : CurlHandle() else {
+                throw TransferError(reason: .unreachable, description: "libcurl has no memory")
             }
+            // Connections were made with these settings: no other server's transfer may use them.
+            defer { if request.sharesConnections { keep(handle, settings) } }
+            return try exchange.run(on: handle, settings)
+        }
+        return try await withTaskCancellationHandler {
+            guard let namespace = request.namespace else { return try await runOnThread(named: "transfer", transfer) }
+            return try await namespace.perform(transfer)
         } onCancel: {
             exchange.cancel()
         }

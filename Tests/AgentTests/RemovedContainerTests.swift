@@ -42,6 +42,9 @@ private struct VanishingContainers: TaskEngine {
     func logReader(_ id: String) -> ContainerLog { engine.logReader(id) }
     func consumption(of ids: [String]) async -> [String: Consumption] { await engine.consumption(of: ids) }
     func hostConsumption() async -> Consumption? { await engine.hostConsumption() }
+    func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int? {
+        await engine.answer(of: id, to: check, at: address, within: limit)
+    }
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8] {
         try await engine.page(of: id, port: port, path: path)
     }

@@ -28,7 +28,7 @@ import Testing
             let bytes = try checkout.read(checkout.root + "/a/b/link", limit: 10)
             #expect(
                 bytes == Array("x\n".utf8)
-                    && !checkout.has("dangling"))
+                    && !ProjectTree(checkout: checkout, path: checkout.root).has("dangling"))
         }
     }
 

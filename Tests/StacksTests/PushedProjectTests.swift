@@ -7,27 +7,7 @@ import Testing
 @testable import APIClient
 @testable import Stacks
 
-@Suite struct PushedProjectTests {
-    private func project(
-        _ files: [String: String], variables: [String: StackSettings.Variable] = [:], domain: String? = "apps.test",
-        isPreview: Bool = false
-    ) throws -> PushedProject {
-        let folder = try TemporaryDirectory("push")
-        for (name, text) in files {
-            try Files.createDirectories(Files.parent(of: folder.file(name)))
-            try Files.write(folder.file(name), Array(text.utf8))
-        }
-        var (stack, cluster) = (StackSettings(of: isPreview ? "pr" : "shop", at: .zero), GitSettings(at: .zero))
-        (stack.labels, cluster.domain) = (["team": "red"], domain)
-        if isPreview { stack.preview = .init(parent: "shop", branch: "x", expiresAt: .zero) }
-        return try PushedProject(
-            Checkout(root: folder.path), settings: PushSettings(stack: stack, cluster: cluster), variables: variables)
-    }
-
-    private func refusal(_ files: [String: String], isPreview: Bool = false) -> String {
-        do { return "accepted \(try project(files, isPreview: isPreview).stack.name)" } catch { return "\(error)" }
-    }
-
+@Suite struct PushedProjectTests: PushedFiles {
     @Test(arguments: [
         (["index.php", "package.json"], Language.php), (["public/index.php"], .php), (["go.mod", "package.json"], .go),
         (["Gemfile", "config.ru"], .ruby),
@@ -114,9 +94,48 @@ import Testing
         #expect(stack.oneImage && container.image == "pr-web" && stack.services[0].build?.names == ["pr-web:latest"])
         #expect(
             web.labels?.filter { $0.key.hasPrefix("martlet.route") } == [
-                "martlet.route": "pr.apps.test:80", "martlet.routes.admin": "pr.apps.test/admin:80",
+                "martlet.route": "pr.apps.test:80,pr-other.apps.test:81",
+                "martlet.routes.admin": "pr.apps.test/admin:80",
                 "martlet.routes.admin.allow": "192.0.2.0/24",
             ])
+    }
+
+    @Test func firstServiceOfTheFileHasThePreviewsHostAndEachTaskKnowsItsURL() throws {
+        let text = """
+            services:
+              web: {image: a, depends_on: [api], labels: {martlet.route: "shop.test:80"}}
+              api: {image: a, labels: {martlet.route: "api.shop.test:80, api.shop.example:80"}}
+              worker: {image: a}
+            """
+        let specs = try project(["compose.yaml": text], isPreview: true).stack.services.sorted { $0.key < $1.key }.map(
+            \.spec)
+        #expect(
+            specs.map { $0.labels?["martlet.route"]?.prefix(23) } == [
+                "pr-api.apps.test:80,pr-", "pr.apps.test:80", nil,
+            ])
+        #expect(
+            specs.map(\.taskTemplate.containerSpec?.env)
+                == ["pr-api", "pr", "pr"].map { ["MARTLET_URL=https://\($0).apps.test"] })
+    }
+
+    @Test func previewServesTraefiksRoutersUnlessItWouldLoseTheirProtection() throws {
+        let text = """
+            services:
+              web:
+                image: a
+                labels:
+                  traefik.http.routers.w.rule: Host(`wiki.test`)
+                  traefik.http.routers.w.middlewares: office
+                  traefik.http.middlewares.office.ipallowlist.sourcerange: 192.0.2.0/24
+                  traefik.http.routers.a.rule: Host(`admin.test`)
+                  traefik.http.routers.a.middlewares: login
+                  traefik.http.middlewares.login.basicauth.users: "a:$$apr1$$H6uskkkW$$IgXLP6ewTrSuBkTrqE8wj/"
+                  traefik.http.services.w.loadbalancer.server.port: "80"
+            """
+        let stack = try project(["compose.yaml": text], isPreview: true) { $0.readsTraefikLabels = true }.stack
+        let labels = stack.services[0].spec.labels?.filter { $0.key.hasPrefix("martlet.route") } ?? [:]
+        #expect(labels.values.sorted() == ["192.0.2.0/24", "pr.apps.test:80"])
+        #expect(stack.notices.contains { "\($0)".contains("does not serve admin.test") })
     }
 
     @Test(arguments: [

@@ -3,6 +3,7 @@ extension Story {
     static let all = [
         Story("acme", seconds: 35, needs: "haproxy", "python3", "openssl", "pebble", "knotd", "nsupdate"),
         Story("alerts", seconds: 50, needs: "python3"),
+        Story("answers", seconds: 50, needs: "haproxy", "python3", "rsync", "openssl"),
         Story("anywhere", seconds: 25, needs: "docker", "python3"),
         Story("api-tls", seconds: 20, needs: "docker", "openssl", "python3"),
         Story("at-rest", seconds: 30, needs: "docker", "openssl", "python3"),

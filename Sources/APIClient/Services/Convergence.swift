@@ -50,6 +50,10 @@ package struct Convergence: Equatable {
     package var isGlobal: Bool
     /// The managers' message about an update that does not go on as asked.
     package var note: String?
+    /// The warning about tasks that run although they answer with errors; nil if there are none.
+    package var errorWarning: String?
+    /// The longest time from creation to failure among the tasks that have failed since the wait began.
+    var longestFailedRun: Duration?
 
     /// Failures or exits of one place after which waiting any longer would only hide them.
     package static let patience = 3
@@ -104,6 +108,15 @@ package struct Convergence: Equatable {
         if let status = service.updateStatus, ["updating", "rollback_started"].contains(status.state) {
             note = status.isRoutine ? nil : status.message
         }
+        let failing = tasks.first {
+            $0.status.state == .running && $0.routing?.acceptsErrors == true && $0.answersWithError
+                && service.spec.labels?["martlet.update.max-errors"] == nil
+        }
+        errorWarning = failing?.status.containerStatus?.answer.map {
+            "\(service.name ?? "") answers with status \($0). It runs, because the former version answered with an error too"
+        }
+        longestFailedRun = tasks.filter { $0.status.state == .failed && !former.contains($0.id) }
+            .map { $0.status.timestamp - $0.createdAt }.max()
         verdict = .converging
         verdict = judge(service, condition)
     }
@@ -127,6 +140,9 @@ package struct Convergence: Equatable {
             case "updating", "rollback_started": return .converging
             default: break
             }
+        }
+        if let status = service.jobStatus, status.timedOutRun == status.iteration.index {
+            return .stuck("its run has reached the time limit")
         }
         if done >= desired, !(isGlobal && lines.isEmpty) { return .converged }
         let limit = service.spec.taskTemplate.restartPolicy?.maxAttempts ?? 0

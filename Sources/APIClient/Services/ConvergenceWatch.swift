@@ -37,6 +37,8 @@ package struct ConvergenceWatch: Sendable {
     /// How long the tasks are watched once all run: many a command fails after some seconds. As Docker's client does it
     /// (`service/progress` in docker/cli), unless the service has a monitor time of its own.
     private static let watchTime: Duration = .seconds(5)
+    /// The most that a failure adds to that time. The next task is watched until it is older than the failed one became.
+    private static let longestProbation: Duration = .seconds(60)
     /// How long tasks that fit on no node are waited for. An update has made room for them by then.
     private static let placementPatience: Duration = .seconds(30)
 
@@ -67,6 +69,7 @@ package struct ConvergenceWatch: Sendable {
     {
         let start = clock.monotonic
         var (waiting, failures, intervals) = (ids.map { Subject(id: $0) }, [Failure](), Self.intervals)
+        var settled: [Subject] = []
         while !waiting.isEmpty {
             let asked = clock.monotonic
             let readings: [String: ServiceReading]
@@ -97,7 +100,9 @@ package struct ConvergenceWatch: Sendable {
                     reading.service, convergence, since: subject.last?.since ?? start, start: start, isFirstReading)
                 {
                 case .waiting: rest.append(subject)
-                case .ended(let event): await observe(reading, event)
+                case .ended(let event):
+                    await observe(reading, event)
+                    if case .converged = event { settled.append(subject) }
                 case .failed(let what):
                     failures.append(
                         await ConvergenceFailure.make(
@@ -106,9 +111,25 @@ package struct ConvergenceWatch: Sendable {
                 }
             }
             waiting = rest
+            if waiting.isEmpty, failures.isEmpty, !isOver(since: start) {
+                waiting = await relapsed(among: settled.filter { readings[$0.id] == nil })
+                settled.removeAll { subject in waiting.contains { $0.id == subject.id } }
+            }
             if !waiting.isEmpty { try await clock.pause(for: Self.pause(after: readingTime, intervals.next())) }
         }
         return failures
+    }
+
+    /// The services that had converged, and in which a task has failed while others were waited for.
+    private func relapsed(among settled: [Subject]) async -> [Subject] {
+        guard !settled.isEmpty, let readings = try? await ServiceReading.load(settled.map(\.id), of: stack, engine)
+        else {
+            return []
+        }
+        let failures = { (convergence: Convergence?) in convergence?.lines.reduce(0) { $0 + $1.failures } ?? 0 }
+        return settled.filter {
+            failures(readings[$0.id]?.convergence(former: $0.former ?? [])) > failures($0.last?.convergence)
+        }
     }
 
     private func isOver(since start: Duration) -> Bool { clock.monotonic - start >= timeout ?? Self.defaultTimeout }
@@ -123,9 +144,9 @@ package struct ConvergenceWatch: Sendable {
             return .failed("was rolled back: new tasks failed, and the previous settings are in use again")
         case .converged:
             // With a timeout below the watch time, the state at its end counts.
-            guard convergence.isOver || unchanged >= Self.watchTime(for: service) || isOver(since: start) else {
-                return .waiting
-            }
+            let probation = min(max(convergence.longestFailedRun ?? .zero, .zero), Self.longestProbation)
+            guard convergence.isOver || unchanged >= Self.watchTime(for: service) + probation || isOver(since: start)
+            else { return .waiting }
             return .ended(.converged(convergence, after: since - start, isFirstReading: isFirstReading))
         case .promotable(let text):
             if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }

@@ -35,6 +35,9 @@ public struct ReachLimit: Sendable {
         networks = request.headers[Self.networksField].map { Set($0.words.dropFirst().map(String.init)) }
     }
 
+    /// A text that differs between the tokens that are limited; nil for a caller who may reach the node.
+    public var limitedCaller: String? { lack }
+
     /// Refuses a network that the caller may not read. `check` decides about the node's own and those of containers.
     ///
     /// - Throws: `HTTPError` 404, as for a network that does not exist.

@@ -100,5 +100,6 @@ extension ContainerFile {
             contentID: reference.id ?? "", name: reference.name ?? "a file", path: reference.path,
             userID: number(reference.file?.uid), groupID: number(reference.file?.gid),
             mode: reference.file?.mode ?? 0o444, mayExecute: reference.secretID == nil)
+        variable = reference.file?.variable
     }
 }

@@ -1,4 +1,5 @@
 public import Engine
+public import Model
 
 /// What a worker needs of its node's containers. `ContainerEngine` runs them; simulations have one without processes.
 public protocol TaskEngine: Sendable {
@@ -34,6 +35,8 @@ public protocol TaskEngine: Sendable {
     func consumption(of ids: [String]) async -> [String: Consumption]
     /// What the whole machine consumes.
     func hostConsumption() async -> Consumption?
+    /// The HTTP status with which the container answers a route's request; nil if it does not answer in time.
+    func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int?
     /// A page that the container serves.
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8]
 }

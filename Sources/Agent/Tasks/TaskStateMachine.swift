@@ -21,6 +21,8 @@ struct TaskStateMachine: Sendable, Equatable {
         case started(pid: Int32, isChecked: Bool = false, exposedPorts: [UInt16] = [])
         /// The ports of its routes on which a task that runs does not listen.
         case closedPorts([UInt16])
+        /// The highest status of its answers to the checks of its routes.
+        case answered(Int)
         /// `prime` is done; the reason where a command has failed.
         case primed(String?)
         /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
@@ -57,10 +59,12 @@ struct TaskStateMachine: Sendable, Equatable {
         case start
         /// Run the commands that follow the start.
         case prime
-        /// Say `.health` of a container without a health check, by whether the ports of its routes are open.
+        /// Say `.health` of a container without a health check, by the ports of its routes and its answers there.
         case awaitPorts
         /// Say `.closedPorts` of a task that got other routes while it runs, until there are none.
         case watchPorts
+        /// Say `.answered` of a task that runs.
+        case ask
         /// Give the nodes time to hear that it takes no more requests.
         case drain
         /// Ask the container to stop, then kill it.
@@ -161,6 +165,7 @@ struct TaskStateMachine: Sendable, Equatable {
             // What is wanted never goes back.
             let wanted = max(task.desiredState, newer.desiredState)
             if status.state == .running, newer.routing?.ports != task.routing?.ports { actions.append(.watchPorts) }
+            if status.state == .running, newer.routing?.askedAt != task.routing?.askedAt { actions.append(.ask) }
             task = newer
             task.desiredState = wanted
             isAssigned = true
@@ -195,6 +200,10 @@ struct TaskStateMachine: Sendable, Equatable {
         case .closedPorts(let ports):
             guard status.state == .running, ports != status.containerStatus?.closedPorts ?? [] else { break }
             status.containerStatus?.closedPorts = ports.isEmpty ? nil : ports
+            actions.append(.report)
+        case .answered(let code):
+            guard code != status.containerStatus?.answer else { break }
+            status.containerStatus?.answer = code
             actions.append(.report)
         case .drained:
             isDraining = false

@@ -2,7 +2,8 @@ import Engine
 import Model
 import Platform
 
-/// A task with routes and without a health check counts as healthy once the ports of its routes accept connections.
+/// A task with routes and without a health check counts as healthy once the ports of its routes accept connections, and it
+/// has answered the requests of `TaskRouting.checks`.
 extension Worker {
     private enum PortLimits {
         static let polls = Backoff(from: .milliseconds(10), to: .milliseconds(250))
@@ -10,29 +11,79 @@ extension Worker {
         static let patience: Duration = .seconds(2)
     }
 
+    enum AnswerLimits {
+        /// The pauses after a bad answer. Each request is a line in the program's log.
+        static let pauses = Backoff(from: .milliseconds(100), to: .seconds(2))
+        /// The time limits of the requests. The first page of a program may be slow.
+        static let times = Backoff(from: .seconds(2), to: .seconds(30))
+        /// How long a task of an update may answer with status 500. 502 and 503 have no limit: they mean that it is still starting.
+        static let errors: Duration = .seconds(60)
+    }
+
     /// Returns once the task runs for the managers, or has ended. Its routes may change meanwhile.
     func awaitPorts(of taskID: String) async {
         let time = loop.time
         let start = time.monotonic
         var polls = PortLimits.polls
+        var attempts = 0
+        var errorsBegan: Duration?
         while let machine = machines[taskID], machine.status.state < .running {
-            guard let closed = await closedPorts(of: machine).first else {
+            let (problem, pause): (String, Duration)
+            if let closed = await closedPorts(of: machine).first {
+                problem = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
+                pause = polls.next()
+            } else if let failure = await ask(machine.task, within: AnswerLimits.times.pause(after: attempts)) {
+                problem = failure
+                pause = AnswerLimits.pauses.pause(after: attempts)
+                attempts += 1
+                let hasError = machines[taskID]?.status.containerStatus?.answer == TaskRouting.serverError
+                errorsBegan =
+                    hasError && machine.task.routing?.failsAtErrors == true ? errorsBegan ?? time.monotonic : nil
+                if let errorsBegan, time.monotonic - errorsBegan >= AnswerLimits.errors {
+                    return handle(.health(.unhealthy, failedCheck: failure), of: taskID)
+                }
+            } else {
                 return handle(.health(.healthy), of: taskID)
             }
             if time.monotonic - start >= PortLimits.patience {
-                let reason = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
-                handle(.health(.starting, failedCheck: reason), of: taskID)
+                handle(.health(.starting, failedCheck: problem), of: taskID)
             }
-            guard (try? await time.pause(for: polls.next())) != nil else { return }
+            guard (try? await time.pause(for: pause)) != nil else { return }
         }
+    }
+
+    /// Sends the requests of a task's checks, and reports the highest status.
+    ///
+    /// - Returns: what is wrong with the answers; nil if they pass.
+    func ask(_ task: ClusterTask, within limit: Duration) async -> String? {
+        guard let routing = task.routing, let checks = routing.checks,
+            let address = task.networksAttachments?.first(where: { $0.network.id == routing.networkID })?.addresses
+                .first
+        else { return nil }
+        let advice = "The label martlet.update.check names another path, or is off"
+        var worst: (code: Int, url: String)?
+        for check in checks {
+            guard let port = machines[task.id]?.status.resolve(port: check.port) else { continue }
+            let url = "\(check.host):\(port)\(check.path)"
+            guard
+                let code = await engine.answer(
+                    of: Self.containerID(task.id), to: check, at: "\(address.cut(byte: "/").before):\(port)",
+                    within: limit)
+            else { return "its port is open, but \(url) does not answer by \(check.upstream.rawValue). \(advice)" }
+            if code > worst?.code ?? 0 { worst = (code, url) }
+        }
+        guard let (code, url) = worst else { return nil }
+        handle(.answered(code), of: task.id)
+        return code < TaskRouting.serverError || routing.acceptsErrors == true
+            ? nil : "\(url) answers with status \(code). \(advice)"
     }
 
     /// Reports the closed ports of a task that got other routes while it runs, so that `route ls` can name them.
     func watchPorts(of taskID: String) async {
-        let routing = machines[taskID]?.task.routing
-        while let machine = machines[taskID], machine.status.state == .running, machine.task.routing == routing {
+        let ports = machines[taskID]?.task.routing?.ports
+        while let machine = machines[taskID], machine.status.state == .running, machine.task.routing?.ports == ports {
             let closed = await closedPorts(of: machine)
-            guard machines[taskID]?.task.routing == routing else { return }
+            guard machines[taskID]?.task.routing?.ports == ports else { return }
             handle(.closedPorts(closed), of: taskID)
             guard !closed.isEmpty, (try? await loop.time.pause(for: PortLimits.patience)) != nil else { return }
         }

@@ -236,6 +236,8 @@ public actor Worker {
             case .awaitPorts: Task { await awaitPorts(of: taskID) }
             // Ends when the ports are open, the routes change or the task has ended.
             case .watchPorts: Task { await watchPorts(of: taskID) }
+            // Ends with the answer, or at its time limit.
+            case .ask: Task { _ = await ask(task, within: AnswerLimits.times.pauses.upperBound) }
             case .drain: drain(taskID)
             case .stop:
                 begin(taskID) { worker in

@@ -50,7 +50,11 @@ package struct BuildRoutes: Sendable {
             }
             let id = result.image.id
             for warning in result.warnings { try await writer.write(json: ["stream": "[Warning] \(warning)\n"]) }
-            try await writer.write(json: ["aux": ["ID": id.description]])
+            let ports = (result.image.configuration.execution?.exposedPorts ?? [:]).keys.sorted()
+            let summary: [String: String?] = [
+                "ID": id.description, "ExposedPorts": ports.isEmpty ? nil : ports.joined(separator: " "),
+            ]
+            try await writer.write(json: ["aux": summary.compactMapValues(\.self)])
             if request.isQuiet { return try await writer.write(json: ["stream": "\(id)\n"]) }
             try await writer.write(json: ["stream": "Successfully built \(id.hex.prefix(12))\n"])
             for name in request.names { try await writer.write(json: ["stream": "Successfully tagged \(name)\n"]) }

@@ -27,7 +27,11 @@ extension BuildKey {
     private static func fields(of run: RunAction) -> [String] {
         [
             list(run.arguments), list(run.environment), run.workingDirectory, run.user, run.network ?? "",
-            list(run.volumes), list(run.mounts.map { list([$0.target, flag($0.isReadOnly)] + fields(of: $0.kind)) }),
+            list(run.volumes),
+            list(
+                run.mounts.map {
+                    list([$0.target, flag($0.isReadOnly)] + fields(of: $0.kind) + [$0.variable].compactMap(\.self))
+                }),
         ]
     }
 

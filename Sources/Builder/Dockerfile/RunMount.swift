@@ -11,6 +11,7 @@ struct RunMount: Equatable, Sendable {
     /// Options that only some types have.
     private static let restricted: [String: [Kind]] = [
         "from": [.bind, .cache, .tmpfs], "required": [.secret, .ssh], "sharing": [.cache], "size": [.tmpfs],
+        "env": [.secret],
         "mode": [.cache, .secret, .ssh], "uid": [.cache, .secret, .ssh], "gid": [.cache, .secret, .ssh],
     ]
 
@@ -20,6 +21,8 @@ struct RunMount: Equatable, Sendable {
     /// A stage or an image.
     var from: String?
     var id: String?
+    /// The variable that has a secret as its value.
+    var variable: String?
     var isReadOnly: Bool?
     var isRequired = false
     /// False for `sharing=private` and `sharing=locked`.
@@ -82,9 +85,7 @@ struct RunMount: Equatable, Sendable {
         case "uid": user = try valid(Self.number(value, radix: 10, atMost: .max - 1), "a number") as UInt32
         case "gid": group = try valid(Self.number(value, radix: 10, atMost: .max - 1), "a number") as UInt32
         case "size": size = try valid(Self.bytes(value), "a size such as 64m") as Int64
-        case "env":
-            throw Problem(
-                "RUN --mount=type=secret,env=\(value.prefix(40)) is not supported yet: read the file in /run/secrets")
+        case "env": variable = value
         default: throw Problem("unexpected key '\(name.prefix(80))' in --mount")
         }
     }

@@ -81,8 +81,10 @@ struct RunAction: Sendable, Equatable {
         }
 
         var kind: Kind
-        /// Absolute.
+        /// Absolute; empty for a secret that is only a variable.
         var target: String
+        /// The variable that has a secret as its value.
+        var variable: String?
         var isReadOnly = false
         var files: BuildGraph.Files?
     }

@@ -18,7 +18,8 @@ extension BuildPlanner {
             return .init(
                 kind: .secret(
                     id: id, isRequired: mount.isRequired, mode: mount.mode ?? 0o400, user: user, group: group),
-                target: target ?? "/run/secrets/\(Self.lastName(id))")
+                target: target ?? (mount.variable == nil ? "/run/secrets/\(Self.lastName(id))" : ""),
+                variable: mount.variable)
         case (.ssh, _):
             return .init(
                 kind: .agent(
@@ -35,7 +36,8 @@ extension BuildPlanner {
             let suffix = (mode, user, group) == (0o755, 0, 0) ? "" : "\0\(user):\(group):\(mode)"
             return .init(
                 kind: .cache(
-                    name: (mount.id ?? target) + suffix, isShared: mount.isShared, mode: mode, user: user, group: group),
+                    name: options.cacheScope + (mount.id ?? target) + suffix, isShared: mount.isShared, mode: mode,
+                    user: user, group: group),
                 target: target, isReadOnly: mount.isReadOnly ?? false)
         case (.tmpfs, let target?):
             return .init(kind: .temporary(bytes: mount.size), target: target, isReadOnly: mount.isReadOnly ?? false)

@@ -14,6 +14,8 @@ struct BuildPlanner {
         var labels: [String: String] = [:]
         /// Whether the client lets single steps use the network of the host: a Dockerfile may be of somebody else.
         var allowsHostNetwork = false
+        /// Begins the names of cache mounts. Builds with another scope can neither read nor fill these folders.
+        var cacheScope = ""
 
         init() {}
     }

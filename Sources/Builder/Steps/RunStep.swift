@@ -137,8 +137,11 @@ struct RunStep: Sendable {
                 }
                 continue
             }
-            result.files.append(
-                ContainerFile(contentID: id, name: id, path: mount.target, userID: user, groupID: group, mode: mode))
+            var file = ContainerFile(
+                contentID: id, name: id, path: mount.target.isEmpty ? nil : mount.target, userID: user, groupID: group,
+                mode: mode)
+            file.variable = mount.variable
+            result.files.append(file)
         }
         return result
     }

@@ -1,4 +1,5 @@
 internal import COpenSSL
+import FoundationEssentials
 import Platform
 
 /// A private key and its public half. Nodes' own are of P-256 (FIPS 186-5); an operator's root may have others.
@@ -45,6 +46,16 @@ public final class PrivateKey: Sendable {
         OpenSSLBytes.written(limit: Self.sizeLimit) {
             PEM_write_bio_PKCS8PrivateKey($0, pointer, nil, nil, 0, nil, nil)
         }
+    }
+
+    /// The public half of a key from `generate`, as a line of `authorized_keys` (RFC 5656, 3.1).
+    public var authorizedKey: String {
+        // The DER of a public key ends with its point, of 65 bytes.
+        let point = OpenSSLBytes.written(limit: Self.sizeLimit) { i2d_PUBKEY_bio($0, pointer) }.suffix(65)
+        let type = "ecdsa-sha2-nistp256"
+        let parts: [[UInt8]] = [Array(type.utf8), Array("nistp256".utf8), Array(point)]
+        let fields = parts.reduce(into: [UInt8]()) { $0 += [0, 0, 0, UInt8($1.count)] + $1 }
+        return "\(type) \(Data(fields).base64EncodedString())"
     }
 
     /// The bits of security of a public key (`EVP_PKEY_get_security_bits`); nil if it is not taken.

@@ -218,3 +218,16 @@ struct EnvironmentFile {
 
     private func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
 }
+
+extension Project {
+    /// The variables of a file such as `.env`, as Compose reads them. Names without a value are left out.
+    ///
+    /// - Throws: `ComposeError` that names the line.
+    public static func variables(in bytes: [UInt8], file: String) throws(ComposeError) -> [(
+        name: String, value: String
+    )] {
+        try EnvironmentFile(bytes, file: file) { _ in nil }.entries.compactMap { entry in
+            entry.value.map { (entry.name, $0) }
+        }
+    }
+}

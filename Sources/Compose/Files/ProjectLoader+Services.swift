@@ -134,6 +134,11 @@ extension ProjectLoader {
         try countFile()
         guard let bytes = try sources.find(path, limit: EnvironmentFile.limit, at: file.place) else {
             if file["required"]?.text == "false" { return [] }
+            if let variables = sources.variablesInPlaceOf(path) {
+                return variables.sorted { $0.key < $1.key }.map {
+                    .init(name: $0.key, value: $0.value, place: file.place)
+                }
+            }
             throw ComposeError("the file \(sources.shown(path)) does not exist", at: file.place, missing: .file)
         }
         let parsed = try EnvironmentFile(

@@ -7,6 +7,10 @@ public struct ProjectSources {
     public var variable: (String) -> String?
     /// Where relative paths begin that users type. Absolute.
     public var folder: String
+    /// The values that no service may show. A variable that contains one becomes a secret.
+    public var hiddenValues: [String] = []
+    /// Returns the variables that replace a required `env_file` which does not exist; nil makes that an error.
+    public var variablesInPlaceOf: (_ path: String) -> [String: String]? = { _ in nil }
 
     public init(
         folder: String, variable: @escaping (String) -> String?,

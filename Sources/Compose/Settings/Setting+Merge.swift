@@ -81,6 +81,7 @@ extension Setting {
         case .volumes: return plain(field("target") ?? "")
         case .devices: return field("target") ?? field("source") ?? ""
         case .files(let folder):
+            if field("target") == nil, let variable = field("env") { return "$" + variable }
             let target = field("target") ?? field("source") ?? ""
             return plain(target.hasPrefix(bytes: "/") ? target : "\(folder)/\(target)")
         case .environmentFiles: return field("path") ?? ""

@@ -51,7 +51,8 @@ extension Shape {
     private static func references(in folder: String) -> Shape {
         .list(
             .mapping(
-                ["source": .value, "target": .value, "uid": .value, "gid": .value, "mode": .value], short: ["source"]),
+                ["source": .value, "target": .value, "env": .value, "uid": .value, "gid": .value, "mode": .value],
+                short: ["source"]),
             .files(folder))
     }
 

@@ -82,7 +82,7 @@ extension ServiceConversion {
             let (name, address) = (entry.text ?? "").cut(byte: "=")
             var target = String(address ?? "")
             if target.hasPrefix(bytes: "["), target.hasSuffix("]") { target = String(target.dropFirst().dropLast()) }
-            guard IPv4Address(target) != nil || IPv6Address(target) != nil else {
+            guard target == "host-gateway" || IPv4Address(target) != nil || IPv6Address(target) != nil else {
                 note("'\(target)' is no address that all nodes know", "extra_hosts", at: entry.place)
                 continue
             }

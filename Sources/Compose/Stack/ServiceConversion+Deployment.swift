@@ -118,9 +118,10 @@ extension ServiceConversion {
         var taker = deploy.below("restart_policy")
         let restart = settings.take("restart")
         guard taker.isEmpty else {
-            let condition = try taker.choice("condition", of: ["none", "on-failure", "any"])
+            let condition = try taker.choice(
+                "condition", of: ["none", "on-failure", "any", "no", "always", "unless-stopped"])
             return RestartPolicy(
-                condition: condition.flatMap(RestartPolicy.Condition.init) ?? .any,
+                condition: condition == "no" ? .some(.none) : condition.flatMap(RestartPolicy.Condition.init) ?? .any,
                 delay: try taker.nanoseconds("delay"),
                 maxAttempts: try taker.integer("max_attempts").map { UInt64($0) } ?? 0,
                 window: try taker.nanoseconds("window"))

@@ -86,13 +86,12 @@ struct ServiceConversion {
     private mutating func reportRest() {
         for (key, value) in settings.rest.entries where !value.isNull {
             // All ports of a service can be reached on its networks, and all its services by their names.
-            if key == "expose" || key == "profiles" { continue }
+            if ["expose", "profiles", "container_name", "links"].contains(key) { continue }
             if let usual = Self.usual[key], usual == value.text?.lowercased() { continue }
             if key == "pull_policy" {
                 if let reason = Self.reason(ofPulling: value.text ?? "") { note(reason, key, at: value.place) }
                 continue
             }
-            if key == "links", value.list?.allSatisfy({ $0.text?.contains(byte: ":") == false }) == true { continue }
             note(Self.reasons[key] ?? "not supported by clusters", key, at: value.place)
         }
     }
@@ -114,9 +113,6 @@ struct ServiceConversion {
         "a tag is looked up again if the file names another one, or with 'stack deploy --resolve-image always'"
 
     private static let reasons = [
-        "container_name":
-            "tasks have names of their own, such as STACK_SERVICE.1. Other services reach it by this name",
-        "links": "aliases of links are not supported. Use 'aliases' under the other service's networks",
         "network_mode":
             "not supported by clusters. The service is on its 'networks', or else on the stack's default network",
         "ports": "a service has all ports that it opens on the network of its node, and none without a network",
@@ -216,7 +212,7 @@ struct ServiceConversion {
         }
         build.sharedMemory = taker.text("shm_size")
         for entry in taker.take("secrets")?.list ?? [] {
-            build.secrets.append(try buildSecret(entry))
+            build.secrets[entry["target"]?.text ?? entry["source"]?.text ?? ""] = try buildSecret(entry)
             for key in ["uid", "gid", "mode"] where entry[key] != nil {
                 note("builds choose the owner and mode of a secret", "build.secrets.\(key)", at: entry.place)
             }
@@ -225,12 +221,11 @@ struct ServiceConversion {
         return build
     }
 
-    private func buildSecret(_ entry: Setting) throws(ComposeError) -> String {
+    private func buildSecret(_ entry: Setting) throws(ComposeError) -> StackBuild.Secret {
         let source = entry["source"]?.text ?? ""
         let secret = project["secrets"]?.fields?[source]
-        let id = "id=\(entry["target"]?.text ?? source)"
-        if let file = secret?["file"]?.text { return "\(id),src=\(file)" }
-        if let variable = secret?["environment"]?.text { return "\(id),env=\(variable)" }
+        if let file = secret?["file"]?.text { return .file(file) }
+        if let variable = secret?["environment"]?.text { return .variable(variable) }
         throw ComposeError(
             "\(settings.path).build.secrets: \(source) must be defined under 'secrets' with a file or an environment",
             at: entry.place)

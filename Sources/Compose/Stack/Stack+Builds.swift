@@ -1,4 +1,5 @@
 import Model
+import Platform
 
 extension Stack {
     /// Labels the services that name an image which the stack builds, with or without a `build` of their own. The managers then
@@ -13,6 +14,9 @@ extension Stack {
 }
 
 extension StackBuild {
+    /// The path of the Dockerfile; nil if the files name none.
+    public var dockerfilePath: String? { dockerfile.map { $0.hasPrefix(bytes: "/") ? $0 : "\(context)/\($0)" } }
+
     /// All names that the image gets, as nodes list them.
     public var names: [String] { ([image] + tags).map { PinnedImage($0).familiarName } }
 }

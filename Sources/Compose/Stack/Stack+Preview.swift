@@ -1,5 +1,5 @@
 import DockerAPI
-import Model
+public import Model
 import Platform
 import Routes
 
@@ -37,9 +37,10 @@ extension Stack {
     /// Makes the stack a preview, which shares nothing with other stacks: it has its own images, networks and empty volumes, no external
     /// secrets and configs, and no published ports. It keeps only the settings that `SettingTable` allows.
     ///
-    /// - Parameter host: takes the place of the first host of its routes. Other routes are left out.
+    /// - Parameter host: its main host; nil leaves out all routes.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
-    public mutating func isolate(on host: String?) throws(ComposeError) {
+    public mutating func isolate(on host: String?, _ proxy: ProxySettings) throws(ComposeError) {
+        convertTraefikRoutes(proxy)
         if let host { addRoute(on: host) }
         let external = Set(files.filter(\.isExternal).map(\.spec.name))
         let shared = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }
@@ -59,7 +60,6 @@ extension Stack {
                 (service.build?.names ?? []).map { ($0, "\(name)-\(service.key)".lowercased()) }
             }
         ) { first, _ in first }
-        var firstHost: String?
         for index in services.indices {
             var service = services[index]
             if let obstacle = obstacle(in: service, external: external) {
@@ -67,9 +67,9 @@ extension Stack {
             }
             limitReplicas(of: &service)
             separate(&service, from: external, images: images)
-            service.spec.labels = RouteLabels.moving(service.spec.labels ?? [:], from: &firstHost, to: host)
             services[index] = service
         }
+        moveRoutes(to: host, proxy.listeners)
         Self.groupByVolumes(&services)
         savesData = nil
     }

@@ -35,6 +35,11 @@ extension Stack {
             usedNetworks.formUnion(conversion.networks)
             notices += conversion.notices
         }
+        for index in found.indices {
+            found[index].position = index
+            try files.hide(sources.hiddenValues, in: &found[index])
+        }
+        Self.addAliases(ofLinksAmong: &found, settings)
         try Self.checkNames(of: found)
         Self.order(membersAmong: &found)
         Self.order(linksAmong: &found, settings)
@@ -86,6 +91,23 @@ extension Stack {
                 else { continue }
                 services[index].dependencies[other] = .started
                 dependencies[key]?.insert(other)
+            }
+        }
+    }
+
+    /// Gives a service the names under which others link to it, on the networks that it shares with them.
+    private static func addAliases(ofLinksAmong services: inout [StackService], _ settings: Setting) {
+        for service in services {
+            let own = Set((service.spec.taskTemplate.networks ?? []).map(\.target))
+            for link in settings["services"]?.fields?[service.key]?["links"]?.list ?? [] {
+                guard case (let key, let alias?) = (link.text ?? "").cut(byte: ":"),
+                    let index = services.firstIndex(where: { $0.key == key })
+                else { continue }
+                let networks = services[index].spec.taskTemplate.networks ?? []
+                for (place, network) in networks.enumerated()
+                where own.contains(network.target) && network.aliases?.contains(String(alias)) == false {
+                    services[index].spec.taskTemplate.networks?[place].aliases?.append(String(alias))
+                }
             }
         }
     }

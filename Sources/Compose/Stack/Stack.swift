@@ -126,6 +126,8 @@ public struct StackService: Codable, Sendable {
     public var build: StackBuild?
     /// Published ports that are still to be chosen. They are not in `spec`.
     public var portRanges: [StackPortRange] = []
+    /// Its place among the services of the files, from 0.
+    var position = 0
     /// Of the settings that managers may refuse.
     var places: [SpecField: Place] = [:]
 
@@ -162,6 +164,13 @@ public struct StackPortRange: Codable, Sendable, Equatable {
 
 /// How the image of a service is built.
 public struct StackBuild: Sendable, Equatable {
+    /// The source of a secret.
+    public enum Secret: Sendable, Equatable {
+        case file(String)
+        case variable(String)
+        case value([UInt8])
+    }
+
     public var image: String
     /// A folder, or an address.
     public var context: String
@@ -178,8 +187,8 @@ public struct StackBuild: Sendable, Equatable {
     /// `NAME:ADDRESS`, for the steps that run commands.
     public var hosts: [String] = []
     public var sharedMemory: String?
-    /// `id=NAME,src=FILE` or `id=NAME,env=VARIABLE`.
-    public var secrets: [String] = []
+    /// The sources of the secrets that steps can mount, by their IDs.
+    public var secrets: [String: Secret] = [:]
     public var isWithoutCache = false
     /// The images of `cache_from`.
     public var cacheImages: [String] = []

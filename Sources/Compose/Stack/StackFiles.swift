@@ -31,12 +31,36 @@ struct StackFiles {
         var taker = SettingTaker(entry, "services.\(service).\(kind.rawValue)s", at: entry.place)
         let source = taker.text("source") ?? ""
         let name = try file(kind, source, at: entry.place).spec.name
-        let file = FileReference.File(
-            name: taker.text("target") ?? source, uid: taker.text("uid") ?? "0", gid: taker.text("gid") ?? "0",
-            mode: try taker.mode("mode") ?? 0o444)
+        let variable = taker.text("env")
+        var file = FileReference.File(
+            name: taker.text("target") ?? (variable == nil ? source : ""), uid: taker.text("uid") ?? "0",
+            gid: taker.text("gid") ?? "0", mode: try taker.mode("mode") ?? 0o444)
+        file.variable = variable
         return kind == .secret
             ? FileReference(secretID: nil, secretName: name, file: file)
             : FileReference(configID: nil, configName: name, file: file)
+    }
+
+    /// Replaces each variable of a service that contains one of these values by a secret, which the node gives as that variable.
+    mutating func hide(_ values: [String], in service: inout StackService) throws(ComposeError) {
+        guard !values.isEmpty, var container = service.spec.taskTemplate.containerSpec else { return }
+        for entry in container.env ?? [] {
+            guard case (let name, let value?) = entry.cut(byte: "="),
+                values.contains(where: { value.cut(bytes: $0).after != nil })
+            else { continue }
+            var fields = Fields()
+            fields["content"] = Setting(String(value), at: service.place)
+            let key = "\(service.key)-\(name)"
+            let secret = try made(.secret, key, Setting(.fields(fields), at: service.place))
+            found["variable \(key)"] = secret
+            var target = FileReference.File(name: "", uid: "0", gid: "0", mode: 0o444)
+            target.variable = String(name)
+            let others = (container.secrets ?? []).filter { $0.file?.variable != target.variable }
+            container.secrets = others + [FileReference(secretID: nil, secretName: secret.spec.name, file: target)]
+            container.env?.removeAll { $0 == entry }
+        }
+        if container.env?.isEmpty == true { container.env = nil }
+        service.spec.taskTemplate.containerSpec = container
     }
 
     /// The secret or config of a key under `secrets` or `configs`. It counts as used from then on.

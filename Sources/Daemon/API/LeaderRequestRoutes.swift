@@ -8,13 +8,14 @@ import Platform
 import Policies
 import Proxy
 import Registry
+import Stacks
 import Volumes
 
 /// The requests that the leader sends to a node. The leader has checked the caller's rights, so these routes state none.
 enum LeaderRequestRoutes {
     static func handler(
         for agent: NodeAgent, _ builder: ImageBuilder, _ volumes: NodeVolumeWork?, _ doctor: NodeDoctor,
-        _ configuration: DaemonConfiguration, time: any TimeSource
+        _ git: GitHost, _ configuration: DaemonConfiguration, time: any TimeSource
     ) -> HTTPHandler {
         var router = Router(prefixes: APIRoute.prefixes)
         let builds = APIRoutes { BuildRoutes(builder: builder).register(in: &$0) }.node.all.filter {
@@ -24,6 +25,7 @@ enum LeaderRequestRoutes {
             router.on(route.method, route.pattern, route.handler)
         }
         if let volumes { NodeVolumeRoutes(volumes).register(in: &router) }
+        git.register(forLeaderIn: &router)
         router.post(NodeDoctor.prefix + "{step}") { try await doctor.respond(to: $0) }
         router.get(UnlistedConnection.nodePath) { _ in try .json(await doctor.unlistedConnections()) }
         router.post(AccessLog.Query.path) { try await configuration.proxyPlaces.accessLog.respond(to: $0, time: time) }

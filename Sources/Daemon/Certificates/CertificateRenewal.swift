@@ -45,12 +45,13 @@ final class CertificateRenewal: Sendable {
         let time = links.loop.time
         let jitter = Double.random(in: 0...1)
         var failures = 0
+        var pauseEnd = Duration.zero
         await ControlLoop(to: "renew the certificate", on: time, wokenBy: signal).run {
             let known = credentials.value.certificate
             let schedule = RenewalSchedule(for: known, jitter: jitter)
             let isDue = schedule.due <= time.wall
-            guard isRequested.withLock({ exchange(&$0, with: false) }) || isDue else {
-                return schedule.wait(at: time.wall, failures: 0)
+            guard isRequested.withLock({ exchange(&$0, with: false) }) || isDue && time.monotonic >= pauseEnd else {
+                return isDue ? pauseEnd - time.monotonic : schedule.wait(at: time.wall, failures: 0)
             }
             do {
                 let next = try await renew()
@@ -68,8 +69,10 @@ final class CertificateRenewal: Sendable {
                     log.warning("not renewed", ["until": known.notAfter, "error": "\(error)"])
                 }
             }
-            return RenewalSchedule(for: credentials.value.certificate, jitter: jitter)
+            let wait = RenewalSchedule(for: credentials.value.certificate, jitter: jitter)
                 .wait(at: time.wall, failures: failures)
+            pauseEnd = time.monotonic + (failures > 0 ? wait : .zero)
+            return wait
         }
     }
 

@@ -1,5 +1,6 @@
 import Dashboard
 import HTTP
+import Model
 import Platform
 
 /// The dashboard for users with a token: at `/dashboard/` of the API (`--dashboard`), and under its own host name behind the proxies.
@@ -8,7 +9,11 @@ struct TeamDashboard: Sendable {
 
     private let site: DashboardSite
 
-    init(gate: AccessGate, time: any TimeSource) {
+    private let webhook: HTTPHandler
+
+    /// - Parameter webhook: answers the requests of git hosts.
+    init(gate: AccessGate, time: any TimeSource, webhook: @escaping HTTPHandler = { _ in HTTPResponse(.notFound) }) {
+        self.webhook = webhook
         site = DashboardSite(sessions: TokenSessions(gate: gate, time: time), time: time)
     }
 
@@ -20,6 +25,13 @@ struct TeamDashboard: Sendable {
 
     /// Answers a request that a proxy has passed on. The proxy names the visitor's address.
     func respond(behindProxy request: HTTPRequest) async -> HTTPResponse {
+        guard request.headers[ProxyRoute.webhookField] == nil else {
+            do { return try await webhook(request) } catch {
+                let refusal = HTTPError(describing: error)
+                return HTTPResponse(
+                    refusal.status, headers: ["Content-Type": "text/plain"], body: HTTPBody(refusal.message + "\n"))
+            }
+        }
         var request = request
         let visitor = request.headers["X-Real-IP"] ?? ""
         request.peer = HTTPPeer(

@@ -89,7 +89,7 @@ actor LocalNode {
         containers = HTTPServer(
             loop: loops.cluster,
             handler: LeaderRequestRoutes.handler(
-                for: agent, builder, volumes, doctor, configuration, time: loops.time))
+                for: agent, builder, volumes, doctor, git, configuration, time: loops.time))
         images = ClusterImages(engine: agent.engine, loop: loops.cluster, shrinkCache: builder.shrinkCache)
         identityFile = IdentityFile(dataDirectory: configuration.dataDirectory)
         discovery = DiscoveryNode(

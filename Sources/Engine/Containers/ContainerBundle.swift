@@ -68,7 +68,9 @@ struct ContainerBundle: Sendable {
             try SharedMemory(path: paths.sharedMemory).mount(bytes: builder.sharedMemoryBytes)
         }
 
-        let hosts = Self.hosts(specification.network, specification.hosts)
+        let hosts = Self.hosts(
+            specification.network,
+            ContainerEngine.hosts(specification.hosts, gateway: specification.network.gateway ?? .loopback))
         for (path, text) in [
             (paths.hostname, builder.hostname + "\n"), (paths.hosts, hosts),
             (paths.resolver, specification.network.resolverConfiguration),
@@ -79,7 +81,9 @@ struct ContainerBundle: Sendable {
         }
         // The runtime and `exec` trust this file, so the container's root must not own it.
         if specification.users != nil { try UserRange(root: 0).ownNewFiles() }
-        try Files.write(paths.bundle + "/config.json", try JSON.encode(builder.build()), mode: 0o600)
+        // The last run may have left a link to its secrets.
+        try? Files.unlink(paths.configuration)
+        try Files.write(paths.configuration, try JSON.encode(builder.build()), mode: 0o600)
     }
 
     /// The network's lines and those that users give (`IP name [alias...]`).

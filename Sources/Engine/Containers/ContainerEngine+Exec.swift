@@ -109,7 +109,7 @@ extension ContainerEngine {
         }
         let process = try await runOnThread(named: "exec") { [specification] in
             try specification.process(
-                configuration: Files.read(paths.bundle + "/config.json"), size: size,
+                configuration: Files.read(paths.configuration), size: size,
                 user: specification.user.map { try Self.resolve($0, record, paths) })
         }
         await execStarts.enter()

@@ -81,10 +81,11 @@ extension ContainerEngine {
         // A failed start or the last run may have left these.
         unlink(paths.exitFile)
         unlink(paths.outOfMemoryFile)
-        let wanted = record.specification.files
-        if !wanted.isEmpty {
-            let files = ContainerFiles(path: paths.files)
-            try await runOnThread(named: "files") { try files.write(wanted, contents, for: record.specification.users) }
+        if !record.specification.files.isEmpty {
+            try await runOnThread(named: "files") {
+                try ContainerFiles(path: paths.files).write(
+                    for: record.specification, contents, configuration: paths.configuration)
+            }
         }
         if let users = record.specification.users {
             let setup = UserNamespaceSetup(container: record.specification, users: users, paths: paths)

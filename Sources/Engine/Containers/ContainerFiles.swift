@@ -33,6 +33,23 @@ struct ContainerFiles: Sendable {
         }
     }
 
+    /// Writes the files, and gives the variables among them to the runtime. The bundle is on a disk, so its `config.json` becomes
+    /// a link to a copy in the tmpfs that has the values.
+    func write(for specification: ContainerSpecification, _ contents: [String: [UInt8]], configuration: String) throws {
+        let variables = specification.files.compactMap { file in
+            file.variable.map { "\($0)=" + String(decoding: contents[file.contentID] ?? [], as: UTF8.self) }
+        }
+        guard !variables.isEmpty else { return try write(specification.files, contents, for: specification.users) }
+        var whole = try JSON.decode(RuntimeConfiguration.self, from: Files.read(configuration))
+        whole.process.env = ProcessEnvironment.merged(whole.process.env + variables)
+        let copy = ContainerFile(contentID: "config.json", name: "the configuration", path: nil, mode: 0o400)
+        try write(
+            specification.files + [copy], contents.merging([copy.contentID: try JSON.encode(whole)]) { $1 },
+            for: specification.users)
+        try Files.unlink(configuration)
+        try checked(symlink(source(of: specification.files.count), configuration), "symlink", configuration)
+    }
+
     /// As large as it must be.
     private func mount(_ sizes: [Int]) throws {
         // Each file takes whole pages, which have up to 64 KiB on arm64.

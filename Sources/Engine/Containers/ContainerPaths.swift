@@ -31,6 +31,9 @@ struct ContainerPaths: Sendable {
     /// An empty file in every container's root directory, by which programs know that they are in one.
     static let mark = "/.dockerenv"
 
+    /// The runtime's configuration.
+    var configuration: String { bundle + "/config.json" }
+
     /// The monitor makes it when the kernel kills a process for want of memory.
     var outOfMemoryFile: String { persistDirectory + "/oom" }
 

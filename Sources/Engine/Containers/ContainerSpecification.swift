@@ -128,6 +128,8 @@ public struct ContainerFile: Codable, Sendable, Equatable {
     /// Permission bits.
     public var mode: UInt32
     public var mayExecute: Bool
+    /// The variable of the container's processes that has the data as its value.
+    public var variable: String?
 
     public init(
         contentID: String, name: String, path: String?, userID: UInt32 = 0, groupID: UInt32 = 0, mode: UInt32 = 0o444,

@@ -1,7 +1,7 @@
 /// `config.json` of a bundle: what the OCI runtime is told of a container.
 ///
 /// Source: OCI runtime specification 1.0, config.md and config-linux.md; only the fields that are written here.
-struct RuntimeConfiguration: Encodable {
+struct RuntimeConfiguration: Codable {
     struct Process: Codable {
         struct User: Codable, Equatable {
             var uid: UInt32
@@ -41,12 +41,12 @@ struct RuntimeConfiguration: Encodable {
         var apparmorProfile: String?
     }
 
-    struct Root: Encodable {
+    struct Root: Codable {
         var path: String
         var readonly: Bool
     }
 
-    struct Mount: Encodable, Equatable {
+    struct Mount: Codable, Equatable {
         var destination: String
         var type: String
         var source: String
@@ -54,7 +54,7 @@ struct RuntimeConfiguration: Encodable {
     }
 
     /// A program that the runtime calls at some moment of the container's life.
-    struct Hook: Encodable, Equatable {
+    struct Hook: Codable, Equatable {
         var path: String
         /// With its name as the first.
         var args: [String]?
@@ -63,13 +63,13 @@ struct RuntimeConfiguration: Encodable {
         var timeout: Int64?
     }
 
-    struct Linux: Encodable {
-        struct Namespace: Encodable, Equatable {
+    struct Linux: Codable {
+        struct Namespace: Codable, Equatable {
             var type: String
             var path: String?
         }
 
-        struct IDMapping: Encodable {
+        struct IDMapping: Codable {
             var containerID: UInt32
             var hostID: UInt32
             var size: UInt32

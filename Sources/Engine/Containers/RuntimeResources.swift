@@ -2,8 +2,8 @@ import DockerAPI
 import Platform
 
 /// A container's limits as the OCI runtime takes them, in `config.json` and with its `update` (config-linux.md, "Control groups").
-struct RuntimeResources: Encodable, Equatable {
-    struct Device: Encodable, Equatable {
+struct RuntimeResources: Codable, Equatable {
+    struct Device: Codable, Equatable {
         var allow: Bool
         var type: String?
         var major: Int64?
@@ -11,7 +11,7 @@ struct RuntimeResources: Encodable, Equatable {
         var access: String
     }
 
-    struct Memory: Encodable, Equatable {
+    struct Memory: Codable, Equatable {
         var limit: Int64?
         var reservation: Int64?
         /// Memory and swap together; -1 is without limit.
@@ -20,7 +20,7 @@ struct RuntimeResources: Encodable, Equatable {
         var disableOOMKiller: Bool?
     }
 
-    struct CPU: Encodable, Equatable {
+    struct CPU: Codable, Equatable {
         var shares: UInt64?
         /// Microseconds of CPU time in each period.
         var quota: Int64?
@@ -31,18 +31,18 @@ struct RuntimeResources: Encodable, Equatable {
         var mems: String?
     }
 
-    struct Pids: Encodable, Equatable {
+    struct Pids: Codable, Equatable {
         var limit: Int64
     }
 
-    struct BlockIO: Encodable, Equatable {
-        struct Weight: Encodable, Equatable {
+    struct BlockIO: Codable, Equatable {
+        struct Weight: Codable, Equatable {
             var major: Int64
             var minor: Int64
             var weight: UInt16
         }
 
-        struct Rate: Encodable, Equatable {
+        struct Rate: Codable, Equatable {
             var major: Int64
             var minor: Int64
             var rate: UInt64

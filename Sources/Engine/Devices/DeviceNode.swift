@@ -3,7 +3,7 @@ import Glibc
 import Platform
 
 /// A device file as the OCI runtime makes it in a container (config-linux.md, "Devices").
-struct DeviceNode: Encodable, Equatable {
+struct DeviceNode: Codable, Equatable {
     /// Files that one mapping may bring: a folder may hold many.
     static let limit = 4_096
 

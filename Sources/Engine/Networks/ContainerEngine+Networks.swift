@@ -46,7 +46,8 @@ extension ContainerEngine {
         return record
     }
 
-    private static func hosts(_ lines: [String], gateway: IPv4Address) -> [String] {
+    /// The lines of /etc/hosts with the address of the host in place of `host-gateway`.
+    static func hosts(_ lines: [String], gateway: IPv4Address) -> [String] {
         lines.map { line in
             line.hasPrefix(HostConfiguration.hostGateway + " ")
                 ? "\(gateway)" + line.dropFirst(HostConfiguration.hostGateway.count) : line

@@ -23,7 +23,9 @@ struct MountPlan {
             }
             result.append(named(mount))
         }
-        for mount in inherited where !result.contains(where: { $0.target.hasSameBytes(as: mount.target) }) {
+        // Of several containers with a mount at one path, the last one wins, as in Docker.
+        for (place, mount) in inherited.enumerated()
+        where !(result + inherited[(place + 1)...]).contains(where: { $0.target.hasSameBytes(as: mount.target) }) {
             result.append(mount)
         }
         var anonymous = asked.filter { $0.origin == .anonymous }

@@ -60,6 +60,7 @@ public struct ClusterAPI: Sendable {
         ProxyRoutes.register(in: &leader)
         ReleaseRoutes.register(in: &leader)
         StackSettingsRoutes.register(in: &leader)
+        GitRelayRoutes.register(in: &leader)
         BuilderRoutes.register(in: &leader)
         AlertRoutes.register(in: &leader)
         leader.get("/cluster/images", .read(.image, .all)) { api, request in

@@ -128,8 +128,13 @@ struct ServiceRoutes: Sendable {
     static func status(
         of service: Service, _ snapshot: Snapshot, nodesWithTakenPorts nodes: [Node]
     ) -> ServiceStatus {
+        // A job that has only been run by users shows the latest of their runs.
+        let hasBegun = service.jobStatus?.lastExecution != nil
+        let shownRun =
+            (hasBegun ? nil : service.jobRuns?.first { $0.state != .skipped }?.number)
+            ?? service.jobStatus?.iteration.index
         let tasks = snapshot.tasks(ofService: service.id)
-            .filter { !service.spec.isJob || $0.jobIteration == service.jobStatus?.iteration }
+            .filter { !service.spec.isJob || $0.jobIteration?.index == shownRun }
             .filter(service.serves)
         let isUp: (ClusterTask) -> Bool = { task in
             guard let nodeID = task.nodeID else { return false }
@@ -274,6 +279,8 @@ struct ServiceRoutes: Sendable {
             ),
             (!spec.taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
             (spec.taskTemplate.hasSeeds, CommandLevel.folders, "volumes for relative paths"),
+            (spec.labels?[JobTimeLimit.label] != nil, CommandLevel.gitHosts, "time limits of jobs"),
+            (spec.taskTemplate.hasSecretVariables, CommandLevel.gitHosts, "secrets as variables"),
             (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
             (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
             (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),

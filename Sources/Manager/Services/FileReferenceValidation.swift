@@ -9,6 +9,8 @@ struct FileReferenceValidation: Sendable {
     private enum Limits {
         static let pathBytes = 4_096
         static let componentBytes = 255
+        /// The kernel allows 128 KiB for a name with its value (execve(2)).
+        static let variableBytes = 127 << 10
     }
 
     init(_ snapshot: Snapshot) { self.snapshot = snapshot }
@@ -37,6 +39,14 @@ struct FileReferenceValidation: Sendable {
         guard let id, let name, !id.isEmpty, !name.isEmpty, other == nil else {
             throw ServiceValidation.invalid("malformed \(kind) reference")
         }
+        if let variable = reference.file?.variable {
+            try check(variable: variable, of: reference)
+            if let other = taken.updateValue(name, forKey: Array(variable.utf8)) {
+                throw ServiceValidation.invalid(
+                    "the secrets '\(other)' and '\(name)' are both the variable \(variable)")
+            }
+            if reference.path == nil { return }
+        }
         guard let file = reference.file, let path = reference.path else {
             throw ServiceValidation.invalid("malformed \(kind) reference, no target provided")
         }
@@ -57,6 +67,20 @@ struct FileReferenceValidation: Sendable {
         if let other = taken.updateValue(name, forKey: Array(path.utf8)) {
             throw ServiceValidation.invalid(
                 "\(kind) references '\(other)' and '\(name)' have a conflicting target: '\(file.name)'")
+        }
+    }
+
+    private func check(variable: String, of reference: FileReference) throws {
+        guard let id = reference.secretID else { throw ServiceValidation.invalid("only a secret can be a variable") }
+        guard (1...Limits.componentBytes).contains(variable.utf8.count),
+            variable.utf8.allSatisfy({ $0.isAlphanumeric || "_.-".utf8.contains($0) })
+        else { throw ServiceValidation.invalid("'\(variable.prefix(60))' is no name of a variable") }
+        guard let data = snapshot.get(Secret.self, id)?.spec.data?.bytes else { return }
+        guard data.count <= Limits.variableBytes, !data.contains(0), String(validating: data, as: UTF8.self) != nil
+        else {
+            throw ServiceValidation.invalid(
+                "the secret \(reference.name ?? "") can be the variable \(variable) only if it is text in UTF-8, of up to "
+                    + "\(Limits.variableBytes >> 10) KiB")
         }
     }
 

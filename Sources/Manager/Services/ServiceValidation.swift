@@ -36,6 +36,7 @@ struct ServiceValidation: Sendable {
         }
         try spec.checkUpdateLabels()
         try spec.checkPluginLabels()
+        try JobTimeLimit.check(spec)
         do {
             _ = try spec.schedule()
             _ = try spec.jobParameters()

@@ -35,7 +35,10 @@ enum BuilderRoutes {
         let workers = common.filter {
             $0.spec.role != .manager && $0.features?.isSuperset(of: [.builds, .images]) == true
         }
-        let ranked = workers.map { (rank: Digest.sha256(stack + $0.id), node: $0) }.sorted {
+        // Generated Dockerfiles give secrets to steps as variables.
+        let current = workers.filter { $0.reaches(dispatchLevel: DispatchLevel.secretVariables) }
+        let ranked = (current.isEmpty ? workers : current).map { (rank: Digest.sha256(stack + $0.id), node: $0) }.sorted
+        {
             $0.rank.lexicographicallyPrecedes($1.rank)
         }
         return ranked.map { BuildNode(id: $0.node.id, name: $0.node.description.hostname) }

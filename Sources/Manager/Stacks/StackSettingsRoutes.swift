@@ -22,6 +22,7 @@ enum StackSettingsRoutes {
             guard given.id == (try request.capture("name")) else {
                 throw Refusal(.invalid, "the settings are those of another stack")
             }
+            if given.needsCurrentManagers { try checkLevel(api) }
             try await api.update { try store(given, request, api, in: &$0) }
             return HTTPResponse(.noContent)
         }
@@ -31,14 +32,22 @@ enum StackSettingsRoutes {
             try await api.requireReleases()
             let given = try await request.decode(GitSettings.self, upTo: 64 << 10)
             try validate(given)
+            if given.submoduleHosts != nil { try checkLevel(api) }
             try await api.update { transaction in
                 var settings = transaction.snapshot.gitSettings(at: transaction.now)
                 try api.check(settings, isAt: given.version.index)
                 (settings.domain, settings.baseImages) = (given.domain, given.baseImages)
+                settings.submoduleHosts = given.submoduleHosts
                 try transaction.put(settings)
             }
             return HTTPResponse(.noContent)
         }
+    }
+
+    private static func checkLevel(_ api: ClusterAPI) throws(HTTPError) {
+        guard !api.proposer.reaches(level: CommandLevel.gitHosts) else { return }
+        throw HTTPError(
+            .serviceUnavailable, "not all managers support this setting yet. Upgrade clusterd on all managers first")
     }
 
     private static func show(_ stack: String, to view: AccessView, _ request: HTTPRequest, at now: Timestamp) throws
@@ -46,10 +55,7 @@ enum StackSettingsRoutes {
     {
         try view.checkOwner(of: stack, request)
         var settings = view.snapshot.get(StackSettings.self, stack) ?? StackSettings(of: stack, at: now)
-        if var upstream = settings.upstream {
-            (upstream.url, upstream.token) = (upstream.shownURL, nil)
-            settings.upstream = upstream
-        }
+        settings.upstream = settings.upstream?.shown
         var cluster = view.snapshot.gitSettings(at: now)
         let host = cluster.host(of: stack).flatMap(RouteHost.init)
         if host.map({ view.policy?.allows(routeOn: $0, labels: settings.accessLabels(in: view.snapshot)) ?? true })
@@ -57,7 +63,14 @@ enum StackSettingsRoutes {
         {
             cluster.domain = nil
         }
-        return PushSettings(stack: settings, cluster: cluster)
+        var answer = PushSettings(stack: settings, cluster: cluster)
+        let proxy = view.snapshot.proxySettings
+        answer.listeners = proxy.listeners
+        answer.readsTraefikLabels = proxy.readsTraefikLabels
+        if settings.upstream?.webhookSecret != nil, let host = proxy.dashboardHost {
+            answer.webhookURL = proxy.listeners.origin(of: host, isSecure: true) + "\(ProxyRoute.webhookPath)/\(stack)"
+        }
+        return answer
     }
 
     private static func store(
@@ -92,20 +105,20 @@ enum StackSettingsRoutes {
             given[keyPath: variables].filter { $0.value.isSecret && former[keyPath: variables][$0.key] != $0.value }
         }
         if !secrets.isEmpty { try view.checkClaim(of: settings) }
-        if let upstream = given.upstream, upstream.token == nil {
-            // The client has sent back what it was shown.
-            guard let known = former.upstream, known.shownURL == upstream.url else {
-                throw Refusal(.invalid, "a stack needs a token to follow a repository")
-            }
-            settings.upstream?.url = known.url
-            settings.upstream?.token = known.token
-        }
+        settings.upstream = try given.upstream?.completed(
+            from: former.upstream, mayHaveWebhook: api.proposer.reaches(level: CommandLevel.gitHosts))
         // The leader sends requests to the address, and deploys with other rights than the caller's.
         if settings.upstream != nil, settings != former {
             try view.check(
                 .admin, .service, with: given.accessLabels(in: view.snapshot), for: "a stack that follows a repository")
         }
         try transaction.put(settings)
+        if settings.upstream?.webhookSecret != nil, case var proxy = transaction.proxyConfiguration,
+            proxy.takesWebhooks != true
+        {
+            proxy.takesWebhooks = true
+            try transaction.put(proxy)
+        }
     }
 
     private static func validate(_ settings: GitSettings) throws {
@@ -134,5 +147,13 @@ extension StackSettings: LabelledObject {
 extension Snapshot {
     fileprivate func gitSettings(at now: Timestamp) -> GitSettings {
         get(GitSettings.self, GitSettings.onlyID) ?? GitSettings(at: now)
+    }
+}
+
+extension StackSettings {
+    /// Whether it has a member that managers before level 14 would drop.
+    fileprivate var needsCurrentManagers: Bool {
+        [variables, previewVariables].joined().contains { $0.value.isHidden } || folder != nil || logins != nil
+            || upstream.map { $0.isSSH || $0.tags != nil || $0.apiURL != nil } == true
     }
 }

@@ -8,6 +8,10 @@ public enum DispatchLevel {
     public static let folders = 1
     /// An agent understands `BackupRepository.isThroughLeader`. A manager serves channels with the purpose `backups`.
     public static let backupGateway = 1
+    /// An agent gives secrets to containers as variables.
+    public static let secretVariables = 1
+    /// A manager's node hands out commits, and takes the request to look at a followed repository.
+    public static let gitRelay = 1
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

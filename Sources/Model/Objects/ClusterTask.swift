@@ -191,6 +191,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var exposedPorts: [UInt16]?
         /// The ports of routes that were added while it runs, on which it does not listen. An extra field.
         public var closedPorts: [UInt16]?
+        /// The highest HTTP status of its last answers to `TaskRouting.checks`. An extra field.
+        public var answer: Int?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -204,6 +206,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case exitCode = "ExitCode"
             case exposedPorts = "ExposedPorts"
             case closedPorts = "ClosedPorts"
+            case answer = "Answer"
         }
     }
 

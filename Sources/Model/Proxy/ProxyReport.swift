@@ -8,6 +8,8 @@ public struct ProxyReport: Codable, Sendable, Equatable {
     public var isRunning: Bool
     /// Why it does not run, or does not serve all routes.
     public var problem: String?
+    /// The ports on which it listens; nil if they are those of its table.
+    public var ports: [UInt16]?
 
     public init(revision: UInt64, busyTasks: [String] = [], isRunning: Bool = true, problem: String? = nil) {
         self.revision = revision

@@ -105,6 +105,8 @@ public struct ProxyConfiguration: ClusterObject {
     public var account: Account?
     /// The root and the key of the authority for local names, in PEM; nil until it is needed.
     public var localAuthority: Base64Bytes?
+    /// True once a stack has got a webhook. The dashboard's host has a route for them from then on.
+    public var takesWebhooks: Bool?
 
     public var name: String? { nil }
 
@@ -121,5 +123,6 @@ public struct ProxyConfiguration: ClusterObject {
         case settings = "Settings"
         case account = "Account"
         case localAuthority = "LocalAuthority"
+        case takesWebhooks = "TakesWebhooks"
     }
 }

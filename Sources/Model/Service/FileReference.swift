@@ -39,6 +39,8 @@ public struct FileReference: Codable, Sendable, Equatable {
         public var gid: String?
         /// Permission bits; none means 0444.
         public var mode: UInt32?
+        /// The variable that has the secret as its value. With an empty `name` there is no file. An extra field.
+        public var variable: String?
 
         public init(name: String, uid: String? = nil, gid: String? = nil, mode: UInt32? = nil) {
             self.name = name
@@ -52,12 +54,13 @@ public struct FileReference: Codable, Sendable, Equatable {
             case uid = "UID"
             case gid = "GID"
             case mode = "Mode"
+            case variable = "Env"
         }
     }
 
     /// Where the file is in the container; nil without one.
     public var path: String? {
-        guard let name = file?.name else { return nil }
+        guard let name = file?.name, !name.isEmpty || file?.variable == nil else { return nil }
         if name.hasPrefix("/") { return name }
         return (secretID != nil || secretName != nil ? "/run/secrets/" : "/") + name
     }
@@ -66,4 +69,9 @@ public struct FileReference: Codable, Sendable, Equatable {
 extension ContainerSpec {
     /// Its secrets, then its configs.
     public var files: [FileReference] { (secrets ?? []) + (configs ?? []) }
+}
+
+extension TaskSpec {
+    /// Whether its container gets a secret as a variable.
+    public var hasSecretVariables: Bool { containerSpec?.secrets?.contains { $0.file?.variable != nil } == true }
 }

@@ -95,6 +95,8 @@ public struct JobStatus: Codable, Sendable, Equatable {
     public var skippedAt: Timestamp?
     /// The highest number of a run that was started beside the present one; nil if there was none.
     public var lastNumber: UInt64?
+    /// The last value of `iteration` whose run was ended at its time limit. An extra field.
+    public var timedOutRun: UInt64?
 
     public init(iteration: ObjectVersion = ObjectVersion(), lastExecution: Timestamp? = nil) {
         self.iteration = iteration
@@ -119,6 +121,7 @@ public struct JobStatus: Codable, Sendable, Equatable {
         case dueUntil = "DueUntil"
         case skippedAt = "SkippedAt"
         case lastNumber = "LastNumber"
+        case timedOutRun = "TimedOutRun"
     }
 }
 

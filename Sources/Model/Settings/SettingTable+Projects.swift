@@ -56,9 +56,10 @@ extension SettingTable {
         """: .init(.runsCommand),
         """
         services.build.additional_contexts services.build.cache_from services.build.cache_to services.build.ssh
+        services.build.secrets
         """: .init(.namesObject),
         "services.build.entitlements services.build.privileged": .init(.reachesNode),
-        "services.build.network services.build.secrets": .init(.reachesNode, .namesObject, preview: .refuse),
+        "services.build.network": .init(.reachesNode, .namesObject, preview: .refuse),
         "services.build.tags": .init(.claims, preview: .drop),
         """
         networks.enable_ipv4 networks.enable_ipv6 networks.internal secrets.content secrets.driver
@@ -95,7 +96,8 @@ extension SettingTable {
         "StackSettings.id StackSettings.preview": .init(.claims, preview: .adapt),
         "StackSettings.labels": .init(.claims),
         "StackSettings.variables": .init(.runsCommand, preview: .drop),
-        "StackSettings.previewVariables": .init(.runsCommand),
+        "StackSettings.previewVariables StackSettings.folder": .init(.runsCommand),
+        "StackSettings.logins": .init(.namesObject),
         "StackSettings.branch StackSettings.previewSeconds": .init(preview: .drop),
         "StackSettings.upstream": .init(.runsCommand, .reachesNode, preview: .drop),
     ])

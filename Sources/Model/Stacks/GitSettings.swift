@@ -14,6 +14,8 @@ public struct GitSettings: ClusterObject {
     public var domain: String?
     /// The base images that replace the defaults, by language.
     public var baseImages: [String: String] = [:]
+    /// The hosts from which managers fetch submodules, beside that of the repository which a stack follows.
+    public var submoduleHosts: [String]?
 
     public var name: String? { nil }
 
@@ -34,5 +36,6 @@ public struct GitSettings: ClusterObject {
         case updatedAt = "UpdatedAt"
         case domain = "Domain"
         case baseImages = "BaseImages"
+        case submoduleHosts = "SubmoduleHosts"
     }
 }

@@ -7,6 +7,11 @@ public struct StackSettings: ClusterObject {
         public var value: String
         /// Whether lists hide it, and a stack without Compose files gets it as a secret.
         public var isSecret: Bool
+        /// True for a secret that processes get as a variable, which no service shows. An extra field.
+        public var asVariable: Bool?
+
+        /// Whether the node fills its value in when a container starts.
+        public var isHidden: Bool { isSecret && asVariable == true }
 
         public init(_ value: String, isSecret: Bool) {
             self.value = value
@@ -16,44 +21,7 @@ public struct StackSettings: ClusterObject {
         enum CodingKeys: String, CodingKey {
             case value = "Value"
             case isSecret = "Secret"
-        }
-    }
-
-    /// A repository elsewhere, whose branch the leader deploys whenever it changes.
-    public struct Upstream: Codable, Sendable, Equatable {
-        /// With the password for the repository, if it needs one. The API hides that.
-        public var url: String
-        public var intervalSeconds: Int
-        /// The access token with whose rights the branch is deployed. The API never shows it.
-        public var token: String?
-        /// The last commit that was tried.
-        public var commit: String?
-        /// Why the last look at the repository, or the deployment of `commit`, has failed.
-        public var problem: String? { didSet { statedFailedCommit = nil } }
-        private var statedFailedCommit: Bool?
-
-        /// Whether `problem` is that of `commit`, and not of reading the repository. Setting `problem` clears it.
-        public var hasCommitFailed: Bool {
-            get { statedFailedCommit ?? ReleasedSentences.isFailedCommit(problem) }
-            set { statedFailedCommit = newValue ? true : nil }
-        }
-
-        public init(url: String, intervalSeconds: Int, token: String) {
-            self.url = url
-            self.intervalSeconds = intervalSeconds
-            self.token = token
-        }
-
-        /// The URL without its user and password.
-        public var shownURL: String { PrivateURL(url).description }
-
-        enum CodingKeys: String, CodingKey {
-            case url = "URL"
-            case intervalSeconds = "IntervalSeconds"
-            case token = "Token"
-            case commit = "Commit"
-            case problem = "Problem"
-            case statedFailedCommit = "CommitFailed"
+            case asVariable = "AsVariable"
         }
     }
 
@@ -93,6 +61,10 @@ public struct StackSettings: ClusterObject {
     public var previewVariables: [String: Variable] = [:]
     /// How long the preview of another branch stays after its last push; nil refuses other branches.
     public var previewSeconds: Int?
+    /// The folder of the repository that has the project; nil for its top.
+    public var folder: String?
+    /// `X-Registry-Auth` by registry or git host, for base images, the images of services and submodules.
+    public var logins: [String: String]?
     public var upstream: Upstream?
     public var preview: Preview?
     /// The team's token that has chosen `labels`; nil if an administrator has chosen or confirmed them. An administrator's request
@@ -117,6 +89,8 @@ public struct StackSettings: ClusterObject {
         case variables = "Variables"
         case previewVariables = "PreviewVariables"
         case previewSeconds = "PreviewSeconds"
+        case folder = "Folder"
+        case logins = "Logins"
         case upstream = "Upstream"
         case preview = "Preview"
         case claimant = "Claimant"

@@ -44,7 +44,7 @@ struct HAProxyProcess: Sendable {
 
     var isAlive: Bool { RunningProcess(pid: pid)?.value(of: "-f") == "\(directory)/\(ProxyFiles.configuration)" }
 
-    /// The ports that it was started with.
+    /// The ports that it was started with, with `PublicSockets.taken` for one that another program had.
     var ports: [UInt16]? {
         try? JSON.decode([UInt16].self, from: Files.read("\(directory)/\(ProxyFiles.ports)"))
     }
@@ -58,8 +58,10 @@ struct HAProxyProcess: Sendable {
     ) async throws -> HAProxyProcess {
         guard let program else { throw ProxyError("HAProxy is not installed. Run 'apt install haproxy'") }
         let directory = places.directory
-        let sockets = try await PublicSockets.open(ports, in: places.hostNamespace)
-        try Files.write("\(directory)/\(ProxyFiles.ports)", try JSON.encode(ports))
+        let (sockets, problems) = try await PublicSockets.open(ports, in: places.hostNamespace)
+        let held = ports.map { problems[$0] == nil ? $0 : PublicSockets.taken }
+        if problems.count == ports.count, let problem = problems[ports[0]] { throw ProxyError(problem) }
+        try Files.write("\(directory)/\(ProxyFiles.ports)", try JSON.encode(held))
         let appending = O_WRONLY | O_CREAT | O_APPEND
         let messages = try Files.open("\(directory)/\(ProxyFiles.messages)", appending | O_TRUNC, mode: 0o600)
         // A full disk must not keep the proxy from starting.

@@ -74,6 +74,7 @@ struct ProxyDriver: Sendable {
             await beforeReload(former, worker)
         }
         try await load(table)
+        if process?.ports?.contains(PublicSockets.taken) == true { try await followPorts(of: &table) }
         return true
     }
 
@@ -113,17 +114,17 @@ struct ProxyDriver: Sendable {
         return table
     }
 
-    /// Other ports need another master. The present one stays while they are taken.
+    /// Other ports need another master, as does a port that has become free. The present one stays while they are taken.
     private mutating func followPorts(of table: inout ProxyTable) async throws {
-        guard let held = process?.ports, held.count == 2, held != table.listeners.ports else { return }
-        do {
-            _ = try await PublicSockets.open(
-                table.listeners.ports.filter { !held.contains($0) }, in: places.hostNamespace)
-            await stop()
-        } catch let error as ProxyError {
-            problem = "it keeps the ports \(held[0]) and \(held[1]), because \(error)"
-            (table.listeners.httpPort, table.listeners.httpsPort) = (held[0], held[1])
-        }
+        let wanted = table.listeners.ports
+        guard let held = process?.ports, held.count == 2, held != wanted else { return }
+        let problems = try await PublicSockets.open(wanted.filter { !held.contains($0) }, in: places.hostNamespace)
+            .problems
+        guard let reason = wanted.lazy.compactMap({ problems[$0] }).first else { return await stop() }
+        let kept = zip(held, wanted).map { $0 == PublicSockets.taken ? $1 : $0 }
+        problem = kept == wanted ? reason : "it keeps the ports \(kept[0]) and \(kept[1]), because \(reason)"
+        table.listeners.httpPort = kept[0]
+        table.listeners.httpsPort = kept[1]
     }
 
     private mutating func presentWorker() async throws -> Int32? {

@@ -15,23 +15,34 @@ enum PublicSockets {
     /// Whether the kernel has IPv6.
     static var hasIPv6: Bool { Files.isDirectory("/proc/sys/net/ipv6") }
 
-    /// A socket for each port on all IPv4 addresses, then the same for IPv6.
+    /// Stands in a list of ports for one that another program has.
+    static let taken: UInt16 = 0
+
+    /// A socket for each port on all IPv4 addresses, then the same for IPv6. A port that is in use gets sockets on the loopback
+    /// interface instead, so that HAProxy serves the other one with the same configuration.
     ///
     /// - Parameter host: nil for the namespace of this process.
-    /// - Throws: `ProxyError` that names the program which has a port.
-    static func open(_ ports: [UInt16], in host: NetworkNamespace?) async throws -> [Listener] {
-        let work: @Sendable () throws -> [Listener] = {
-            let addresses = ports.map { "0.0.0.0:\($0)" } + (hasIPv6 ? ports.map { "[::]:\($0)" } : [])
-            return try addresses.compactMap(SocketAddress.parse).map { address in
-                do { return Listener(try listen(on: address)) } catch let error as SystemError
+    /// - Returns: the sockets, and for each port that is in use a text that names the program which has it.
+    static func open(_ ports: [UInt16], in host: NetworkNamespace?) async throws -> (
+        sockets: [Listener], problems: [UInt16: String]
+    ) {
+        let work: @Sendable () throws -> ([Listener], [UInt16: String]) = {
+            var problems: [UInt16: String] = [:]
+            let families = hasIPv6 ? ["0.0.0.0", "[::]"] : ["0.0.0.0"]
+            func open(_ texts: [String]) throws -> [Listener] {
+                try texts.compactMap(SocketAddress.parse).map { Listener(try listen(on: $0)) }
+            }
+            let sockets = try ports.map { port in
+                do { return try open(families.map { "\($0):\(port)" }) } catch let error as SystemError
                     where error.errno == EADDRINUSE
                 {
-                    let port = address.port ?? 0
-                    throw ProxyError(
+                    problems[port] =
                         "port \(port) is in use by \(holder(of: port) ?? "another program"). Stop it, or choose other ports "
-                            + "with 'clusterctl proxy update'")
+                        + "with 'clusterctl proxy update'"
+                    return try families.map { _ in Listener(try listen(on: .ipv4(.loopback, 0))) }
                 }
             }
+            return (families.indices.flatMap { family in sockets.map { $0[family] } }, problems)
         }
         guard let host else { return try await runOnThread(named: "proxy-ports", work) }
         return try await host.perform(work)

@@ -34,17 +34,11 @@ public enum RouteLabels {
             port: try tail.map(\.before).map(RouteValue.port))
     }
 
-    /// The labels with the routes of one host moved to another, and without all other routes. Options that belong to the former host
-    /// are left out.
+    /// The labels with their routes moved to other hosts. Options that belong to the former hosts are left out.
     ///
-    /// - Parameters:
-    ///   - former: the host whose routes stay. If it is nil, it becomes the first one that the labels name.
-    ///   - host: nil leaves out all routes.
-    public static func moving(_ labels: [String: String], from former: inout String?, to host: String?) -> [String:
-        String]
-    {
+    /// - Parameter newHost: returns the host that takes the place of one, or nil to leave its routes out.
+    public static func moving(_ labels: [String: String], to newHost: (String) -> String?) -> [String: String] {
         var result = labels.filter { !isLabel($0.key) }
-        guard let host else { return result }
         for (label, value) in labels.filter({ isLabel($0.key) }).sorted(by: { $0.key < $1.key }) {
             guard let (list, option) = parts(of: label) else { continue }
             if let option {
@@ -53,8 +47,7 @@ public enum RouteLabels {
             }
             let moved = value.split(byte: ",").map { String($0).trimmed }.compactMap { route -> String? in
                 let name = route.prefix { $0 != "/" && $0 != ":" }
-                former = former ?? String(name)
-                return former == String(name) ? host + route.dropFirst(name.count) : nil
+                return newHost(name.lowercased()).map { $0 + route.dropFirst(name.count) }
             }
             if !moved.isEmpty { result[label] = moved.joined(separator: ",") }
         }

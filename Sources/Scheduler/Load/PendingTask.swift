@@ -57,6 +57,7 @@ public struct PendingTask: Sendable, Equatable {
         if !task.spec.mountedImages.isEmpty { features.insert(.imageMounts) }
         dispatchLevel = task.spec.dispatchLevel
         if task.spec.hasNoNetwork { features.insert(.noNetwork) }
+        if task.spec.hasSecretVariables { dispatchLevel = max(dispatchLevel, DispatchLevel.secretVariables) }
         if task.spec.requestsDevices { features.insert(.devices) }
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
     }

@@ -7,7 +7,7 @@ package struct Git: Sendable {
     var directory: String?
     /// Nil for that of this process.
     var environment: [String: String]?
-    let loop: EventLoop
+    package let loop: EventLoop
 
     /// Git as this process finds it: in a user's folder, or in a hook.
     package init(loop: EventLoop) { self.loop = loop }

@@ -104,7 +104,15 @@ extension GitHost {
         let options =
             ["--running", "--reason", request.query["reason"] == "env" ? "env" : "rebuild"]
             + ["no-cache", "pull"].filter { request.query.flag($0) }.map { "--" + $0 }
-        let output = start(Self.clusterctl(["git", "deploy"] + options + ["--", stack]), for: stack, as: caller) { _ in
+        let releases = try await engine(as: caller).releases(of: stack)
+        let commit = (releases.current ?? releases.last)?.source?.commit
+        // The child says so if no manager has the commit.
+        if let commit { try? await exclusively(stack) { try await obtain(commit, of: stack) } }
+        // Only a commit of the followed repository may use its credentials for submodules.
+        let upstream = await clusterState?.settings.first { $0.id == stack && $0.upstream?.commit == commit }?.upstream
+        let output = start(
+            Self.clusterctl(["git", "deploy"] + options + ["--", stack]), for: stack, as: caller, upstream: upstream
+        ) { _ in
         } onEnd: {
             $0 == .exited(0) ? Array(Self.successMark.utf8) : []
         }
@@ -120,7 +128,7 @@ extension GitHost {
     ///
     /// - Parameter onEnd: gets its status, or nil if it did not run, and returns the last bytes of the output.
     private func start(
-        _ words: [String], for stack: String, as caller: Caller,
+        _ words: [String], for stack: String, as caller: Caller, upstream: StackSettings.Upstream? = nil,
         input: @escaping @Sendable (SocketStream) async throws -> Void,
         onEnd: @escaping @Sendable (ExitStatus?) -> [UInt8]
     ) -> AsyncThrowingStream<[UInt8], any Error> {
@@ -130,7 +138,7 @@ extension GitHost {
         Task {
             do {
                 let status = try await exclusively(stack) {
-                    try await runChild(words, for: stack, as: caller, input: input) { piece in
+                    try await runChild(words, for: stack, as: caller, upstream: upstream, input: input) { piece in
                         if case .dropped = continuation.yield(piece) {
                             continuation.finish(throwing: Failure("the client is too slow"))
                         }

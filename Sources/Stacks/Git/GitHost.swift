@@ -50,6 +50,9 @@ package final class GitHost: Sendable {
     let loop: EventLoop
     private let runDirectory: String
     private let api = Mutex<HTTPHandler?>(nil)
+    private let stateSource = Mutex<(@Sendable () async -> ClusterState?)?>(nil)
+    /// The stacks whose repositories are to be looked at before their interval is over.
+    private let requestedLooks = Mutex<Set<String>>([])
     private let locks = NameLocks()
     /// The number of deployments that run or wait, by stack.
     private let busy = Mutex<[String: Int]>([:])
@@ -66,10 +69,31 @@ package final class GitHost: Sendable {
     ///   - api: the node's API, with its checks of rights.
     ///   - state: nil while the node is no manager.
     package func run(api: @escaping HTTPHandler, state: @escaping @Sendable () async -> ClusterState?) async {
-        // A daemon that was killed has left its checkouts.
-        try? await runOnThread(named: "git") { [directory] in try Files.remove(directory + "/work") }
+        // A daemon that was killed has left its keys and checkouts.
+        try? await runOnThread(named: "git") { [directory, runDirectory] in
+            try Files.remove(runDirectory + "/git")
+            try Files.remove(directory + "/work")
+        }
         self.api.withLock { $0 = api }
-        await GitUpkeep(host: self).run(state)
+        stateSource.withLock { $0 = state }
+        await GitUpkeep(host: self).run()
+    }
+
+    /// Nil while the node is no manager.
+    var clusterState: ClusterState? {
+        get async { await stateSource.withLock(\.self)?() }
+    }
+
+    func requestLook(at stack: String) {
+        requestedLooks.withLock { _ = $0.insert(stack) }
+        stackChanges.wake()
+    }
+
+    func takeRequestedLooks() -> Set<String> { requestedLooks.withLock { exchange(&$0, with: []) } }
+
+    /// The credentials of a followed repository, for as long as the result is kept.
+    func remote(_ upstream: StackSettings.Upstream) throws -> GitRemote {
+        try GitRemote(upstream, in: "\(runDirectory)/git/\(Identifier.randomHex(bytes: 6))")
     }
 
     func repository(of stack: String) -> GitRepository {
@@ -118,10 +142,11 @@ package final class GitHost: Sendable {
     /// Runs git or `clusterctl` for a stack. The program goes on if `input` or `output` fails.
     ///
     /// - Parameters:
+    ///   - upstream: the repository whose credentials it gets, for submodules.
     ///   - input: writes to its standard input, which is closed afterwards.
     ///   - output: gets its standard output.
     func runChild(
-        _ words: [String], for stack: String, as caller: Caller,
+        _ words: [String], for stack: String, as caller: Caller, upstream: StackSettings.Upstream? = nil,
         input: @escaping @Sendable (SocketStream) async throws -> Void = { _ in },
         output: ([UInt8]) -> Void
     ) async throws -> ExitStatus {
@@ -149,6 +174,9 @@ package final class GitHost: Sendable {
             "TMPDIR": work, "HOME": work,
             "GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "core.hooksPath", "GIT_CONFIG_VALUE_0": work,
         ]) { $1 }
+        let remote = try upstream.map(remote)
+        defer { withExtendedLifetime(remote) {} }
+        command.environment?.merge(remote?.variables ?? [:]) { $1 }
         command.isSessionLeader = true
         let result: Result<ExitStatus, any Error>
         do {

@@ -66,39 +66,75 @@ struct GitRepository: Sendable {
         text.utf8.count == 40 && text.utf8.allSatisfy(\.isLowercaseHexDigit)
     }
 
+    /// Adds a commit without its history, from a pack that has all its files.
+    func add(_ commit: String, fromPackAt file: String) async throws {
+        try await git.run(["index-pack", "--stdin"], through: ["sh", "-c", #"exec "$@" <"$0""#, file])
+        try Files.append(path + "/shallow", Array("\(commit)\n".utf8))
+        try await git.run(["update-ref", "refs/releases/\(commit)", commit])
+    }
+
     /// The commit of a branch in another repository.
-    func head(of branch: String, at url: String) async throws -> String {
-        let lines = try await remote(url).lines(
-            ["ls-remote", "upstream", "refs/heads/\(branch)"], timeout: .seconds(60))
-        guard
-            let commit = lines.map({ $0.cut(byte: "\t") }).first(where: { $0.after == "refs/heads/\(branch)"[...] })
-                .map({ String($0.before) }), Self.isCommit(commit)
-        else {
+    func head(of branch: String, at remote: GitRemote) async throws -> String {
+        let name = "refs/heads/\(branch)"
+        guard let commit = try await refs(name, at: remote).first(where: { $0.name == name })?.id else {
             throw Failure("it has no branch \(branch)")
         }
         return commit
     }
 
-    /// Fetches the last commit of a branch from another repository, and returns its ID.
-    func fetch(_ branch: String, from url: String) async throws -> String {
-        // The data stays in one file, whose size is limited.
-        let settings = ["-c", "fetch.unpackLimit=1", "-c", "fetch.fsckObjects=true", "-c", "gc.autoDetach=false"]
-        try await remote(url).run(
-            settings + [
-                "fetch", "--quiet", "--depth=1", "--no-tags", "upstream", "+refs/heads/\(branch):refs/upstream",
-            ],
-            through: ["prlimit", "--fsize=\(Self.packLimit)"], timeout: .seconds(600))
-        guard let commit = await git.commit("refs/upstream") else { throw Failure("it has no branch \(branch)") }
-        return commit
+    /// The tag with the highest version that matches a pattern, and its commit. `v2-rc1` is lower than `v2`.
+    func newestTag(matching pattern: String, at remote: GitRemote) async throws -> (name: String, commit: String) {
+        let all = try await refs("refs/tags/\(pattern)", "refs/tags/\(pattern)^{}", at: remote)
+        guard let tag = all.last(where: { $0.name.hasPrefix(bytes: "refs/tags/") && StackSettings.isBranch($0.name) })
+        else {
+            throw Failure("it has no tag that matches \(pattern)")
+        }
+        return (tag.name, all.first { $0.name == tag.name + "^{}" }?.id ?? tag.id)
     }
 
+    /// The refs of another repository that match, in the order of their versions.
+    private func refs(_ patterns: String..., at remote: GitRemote) async throws -> [(name: String, id: String)] {
+        let lines = try await git.reaching(remote.url, with: remote.variables).lines(
+            ["-c", "versionsort.suffix=-", "ls-remote", "--sort=version:refname", "upstream"] + patterns,
+            timeout: .seconds(60))
+        return lines.map { $0.cut(byte: "\t") }.map { (String($0.after ?? ""), String($0.before)) }.filter {
+            Self.isCommit($0.id)
+        }
+    }
+
+    /// Fetches the commit of a ref from another repository, and returns its ID.
+    func fetch(_ ref: String, from remote: GitRemote) async throws -> String {
+        try await git.reaching(remote.url, with: remote.variables).fetchOneCommit("+\(ref):refs/upstream")
+        guard let commit = await git.commit("refs/upstream") else { throw Failure("\(ref) is no commit") }
+        return commit
+    }
+}
+
+extension Git {
     /// Git with the remote `upstream`. Its address is in the environment, where other users cannot read its password.
-    private func remote(_ url: String) -> Git {
-        var git = git
-        git.environment?.merge([
-            "GIT_CONFIG_COUNT": "1", "GIT_CONFIG_KEY_0": "remote.upstream.url", "GIT_CONFIG_VALUE_0": url,
-            "GIT_ALLOW_PROTOCOL": "https:http", "GIT_TERMINAL_PROMPT": "0",
-        ]) { $1 }
+    ///
+    /// - Parameter settings: further settings of git, by their names.
+    func reaching(_ url: String, with variables: [String: String], settings: [String: String] = [:]) -> Git {
+        var variables = variables
+        let all = settings.merging(["remote.upstream.url": url]) { $1 }
+        for (index, setting) in all.enumerated() {
+            variables["GIT_CONFIG_KEY_\(index)"] = setting.key
+            variables["GIT_CONFIG_VALUE_\(index)"] = setting.value
+        }
+        variables["GIT_CONFIG_COUNT"] = "\(all.count)"
+        variables["GIT_ALLOW_PROTOCOL"] = "https:http" + (variables["GIT_SSH_COMMAND"] == nil ? "" : ":ssh")
+        variables["GIT_TERMINAL_PROMPT"] = "0"
+        var git = self
+        git.environment?.merge(variables) { $1 }
         return git
+    }
+
+    /// Fetches a commit from `upstream`, without its history.
+    func fetchOneCommit(_ refspec: String) async throws {
+        // The data stays in one file, whose size is limited.
+        let settings = ["-c", "fetch.unpackLimit=1", "-c", "fetch.fsckObjects=true", "-c", "gc.autoDetach=false"]
+        try await run(
+            settings + ["fetch", "--quiet", "--depth=1", "--no-tags", "upstream", refspec],
+            through: ["prlimit", "--fsize=\(GitRepository.packLimit)"], timeout: .seconds(600))
     }
 }

@@ -7,125 +7,84 @@ import Platform
 /// manager removes the repositories of stacks that are gone.
 actor GitUpkeep {
     private enum Limits {
-        /// Between two rounds of the leader while a stack follows a repository or is a preview.
-        static let interval: Duration = .seconds(2)
+        /// The longest wait of the leader while a stack is a preview, whose end is a time of day.
+        static let interval: Duration = .seconds(60)
         /// Between two attempts to remove a preview.
         static let removal: Duration = .seconds(60)
         /// Between two looks for repositories. One is removed when two looks in a row find no use for it.
         static let sweep: Duration = .seconds(3_600)
         /// Stacks that are worked on at once. Pushes need places too.
         static let atOnce = 4
-        static let problemBytes = 600
     }
 
     private let host: GitHost
-    private let running = KeyedJobs<String>()
-    /// When each stack was last worked on, and with which address and branch.
+    private let running: KeyedJobs<String>
+    /// When each stack was last worked on, and what it followed then.
     private var last: [String: (time: Duration, target: [String?])] = [:]
     private var unused: Set<String> = []
-
     private var clock: any TimeSource { host.loop.time }
 
-    init(host: GitHost) { self.host = host }
+    init(host: GitHost) {
+        self.host = host
+        running = KeyedJobs(waking: host.stackChanges)
+    }
 
-    func run(_ state: @Sendable () async -> GitHost.ClusterState?) async {
+    func run() async {
         var swept = clock.monotonic
         await ControlLoop(to: "update stacks from git", on: clock, wokenBy: host.stackChanges).run {
-            guard let state = await state() else { return Limits.sweep }
-            let followed = state.isLeading ? state.settings.filter { $0.upstream != nil || $0.preview != nil } : []
-            for settings in due(followed) { running.start(settings.id) { await self.work(on: settings) } }
+            for stack in host.takeRequestedLooks() { last[stack] = nil }
+            guard let state = await host.clusterState else { return Limits.sweep }
+            let next = startWork(
+                on: state.isLeading ? state.settings.filter { $0.upstream != nil || $0.preview != nil } : [])
             if clock.monotonic - swept >= Limits.sweep {
                 swept = clock.monotonic
                 await sweep(keeping: state.pushed.union(state.settings.map { $0.preview?.parent ?? $0.id }))
             }
-            return followed.isEmpty ? swept + Limits.sweep - clock.monotonic : Limits.interval
+            return min(next ?? Limits.sweep, swept + Limits.sweep - clock.monotonic)
         }
         await running.stop()
     }
 
-    private func due(_ all: [StackSettings]) -> [StackSettings] {
+    /// Starts the work that is due, the longest waiting first. The end of a job wakes the loop.
+    ///
+    /// - Returns: the time until further work is due.
+    private func startWork(on all: [StackSettings]) -> Duration? {
         let names = Set(all.map(\.id))
         last = last.filter { names.contains($0.key) }
-        let due = all.filter { settings in
-            let isExpired = settings.preview.map { $0.expiresAt <= clock.wall } ?? false
-            guard let interval = isExpired ? Limits.removal : settings.upstream.map({ .seconds($0.intervalSeconds) }),
-                !running.contains(settings.id)
-            else { return false }
-            return last[settings.id].map {
-                clock.monotonic - $0.time >= interval || $0.target != Self.target(of: settings)
-            } ?? true
+        let waits = all.filter { !running.contains($0.id) }.map { (settings: $0, wait: wait(for: $0)) }
+        let due = waits.filter { $0.wait <= .zero }.sorted { ($0.wait, $0.settings.id) < ($1.wait, $1.settings.id) }
+        for (settings, _) in due.prefix(Limits.atOnce - running.count) {
+            last[settings.id] = (clock.monotonic, Self.target(of: settings))
+            running.start(settings.id) { await self.work(on: settings) }
         }
-        let chosen = Array(
-            due.sorted { last[$0.id]?.time ?? .zero < last[$1.id]?.time ?? .zero }.prefix(Limits.atOnce - running.count)
-        )
-        for settings in chosen { last[settings.id] = (clock.monotonic, Self.target(of: settings)) }
-        return chosen
+        return waits.map(\.wait).filter { $0 > .zero }.min()
     }
 
-    private static func target(of settings: StackSettings) -> [String?] { [settings.upstream?.url, settings.branch] }
+    /// The time until a stack is due; negative if it is overdue.
+    private func wait(for settings: StackSettings) -> Duration {
+        if let end = settings.preview?.expiresAt, end > clock.wall { return min(end - clock.wall, Limits.interval) }
+        guard let last = last[settings.id], last.target == Self.target(of: settings) else {
+            return .zero - Limits.sweep
+        }
+        let interval = settings.preview == nil ? settings.upstream.map { Duration.seconds($0.intervalSeconds) } : nil
+        return last.time + (interval ?? Limits.removal) - clock.monotonic
+    }
 
-    private func work(on settings: StackSettings) async {
+    private static func target(of settings: StackSettings) -> [String?] {
+        [settings.upstream?.url, settings.upstream?.tags, settings.upstream?.apiURL, settings.branch, settings.folder]
+    }
+
+    private nonisolated func work(on settings: StackSettings) async {
         do {
             if let upstream = settings.upstream, settings.preview == nil {
-                try await poll(upstream, of: settings)
-            } else if let problem = try await run(
-                GitHost.clusterctl(["stack", "rm", "--", settings.id]), for: settings.id, as: .daemon)
-            {
-                throw Failure(problem)
+                var look = try UpstreamLook(at: upstream, of: settings, host)
+                try await look.run()
+            } else {
+                try await host.remove(preview: settings.id)
             }
         } catch {
             Logger("git").warning("cannot update a stack", ["stack": settings.id, "error": "\(error)"])
         }
-    }
-
-    /// Deploys the branch if it has another commit than at the last attempt.
-    private nonisolated func poll(_ upstream: StackSettings.Upstream, of settings: StackSettings) async throws {
-        let (stack, branch, repository) = (settings.id, settings.branch ?? "main", host.repository(of: settings.id))
-        let caller = GitHost.Caller(
-            peer: HTTPPeer(entrance: .secured(nil)), authorization: "Bearer \(upstream.token ?? "")")
-        var next = upstream
-        do {
-            try await host.exclusively(stack) { [host] in
-                if !Files.exists(repository.path + "/HEAD") { try await repository.follow([]) }
-                guard try await repository.head(of: branch, at: upstream.url) != upstream.commit else {
-                    // The failure of a commit stays until there is another one.
-                    if !next.hasCommitFailed { next.problem = nil }
-                    return
-                }
-                try await repository.follow(try await host.releases(of: stack, as: caller))
-                let head = try await repository.fetch(branch, from: upstream.url)
-                let command = GitHost.clusterctl([
-                    "git", "deploy", "--reason=follow", "--branch=\(branch)", "--", stack, head,
-                ])
-                let failure = try await run(command, for: stack, as: caller)
-                next.commit = head
-                next.problem = failure.map { "commit \(head.prefix(8)) has failed: \($0)" }
-                next.hasCommitFailed = failure != nil
-            }
-        } catch {
-            next.problem = "\(error)".replacing(upstream.url, with: upstream.shownURL)
-        }
-        guard !Task.isCancelled, next != upstream else { return }
-        try await host.engine(as: .daemon).editSettings(of: stack) { [next] present in
-            guard present.upstream?.url == upstream.shownURL, present.branch == settings.branch else { return }
-            present.upstream?.commit = next.commit
-            present.upstream?.problem = next.problem
-            present.upstream?.hasCommitFailed = next.hasCommitFailed
-        }
-    }
-
-    /// - Returns: the end of the program's output if it has failed.
-    private nonisolated func run(_ words: [String], for stack: String, as caller: GitHost.Caller) async throws
-        -> String?
-    {
-        var end: [UInt8] = []
-        let status = try await host.runChild(words, for: stack, as: caller) {
-            end = (end + $0).suffix(Limits.problemBytes)
-        }
-        guard status != .exited(0) else { return nil }
-        let text = String(decoding: end, as: UTF8.self)
-        return String(text.cut(bytes: "clusterctl: ").after ?? text[...]).trimmed.split(byte: "\n").joined(
-            separator: ". ")
     }
 
     private func sweep(keeping stacks: Set<String>) async {
@@ -140,5 +99,33 @@ actor GitUpkeep {
             }
         }
         unused = found
+    }
+}
+
+extension GitHost {
+    private static let problemBytes = 600
+
+    /// Removes a preview with its volumes.
+    func remove(preview: String) async throws {
+        if let problem = try await run(["stack", "rm", "--", preview], for: preview, as: .daemon) {
+            throw Failure(problem)
+        }
+    }
+
+    /// Runs `clusterctl` for a stack.
+    ///
+    /// - Returns: the end of its output if it has failed.
+    func run(_ arguments: [String], for stack: String, as caller: Caller, upstream: StackSettings.Upstream? = nil)
+        async throws
+        -> String?
+    {
+        var end: [UInt8] = []
+        let status = try await runChild(Self.clusterctl(arguments), for: stack, as: caller, upstream: upstream) {
+            end = (end + $0).suffix(Self.problemBytes)
+        }
+        guard status != .exited(0) else { return nil }
+        let text = String(decoding: end, as: UTF8.self)
+        return String(text.cut(bytes: "clusterctl: ").after ?? text[...]).trimmed.split(byte: "\n").joined(
+            separator: ". ")
     }
 }

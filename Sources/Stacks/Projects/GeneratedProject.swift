@@ -5,7 +5,8 @@ import Platform
 /// The Compose file for a repository that has none: one image, and a service for each process.
 struct GeneratedProject {
     private static let defaultPort: UInt16 = 8080
-    private static let fileLimit = 2 << 20
+    /// The ports of web servers, for an image that exposes several.
+    private static let usualPorts: [UInt16] = [80, 8080, 3000, 8000, 5000]
 
     /// JSON, which is YAML too.
     let composeFile: String
@@ -14,28 +15,31 @@ struct GeneratedProject {
 
     /// - Parameters:
     ///   - host: of the route to the process `web`. Without one, the managers choose a port to publish.
-    ///   - read: reads a file of the repository, up to a size; nil if there is none.
+    ///   - exposedPorts: those of the image that the repository's own Dockerfile has made; none before it is built.
     /// - Throws: `Failure` that says which files the repository needs.
     init(
-        stack: String, variables: [String: StackSettings.Variable], host: String?, baseImages: [String: String],
-        read: (_ path: String, _ limit: Int) throws -> [UInt8]?, has: (String) -> Bool
+        _ project: ProjectTree, stack: String, variables: [String: StackSettings.Variable], host: String?,
+        baseImages: [String: String], exposedPorts: [UInt16]
     ) throws {
         var processes =
-            try read("Procfile", Procfile.Limits.bytes + 1).map(Procfile.init)?.processes.map {
+            try project.read("Procfile", limit: Procfile.Limits.bytes + 1).map(Procfile.init)?.processes.map {
                 (name: $0.name, command: String?($0.command))
             } ?? []
-        let own = try read("Dockerfile", Self.fileLimit)
+        let own = try project.read("Dockerfile")
         var hasCommand = true
         if own == nil {
-            guard let language = Language.allCases.first(where: { $0.marks.contains(where: has) }) else {
+            guard let language = Language.allCases.first(where: { $0.marks.contains(where: project.has) }) else {
                 throw Failure(
                     "the repository has no compose.yaml and no Dockerfile, and its language is unknown",
                     hint:
                         "Add one of them, or one of these files: \(Language.allCases.flatMap(\.marks).joined(separator: ", "))."
                 )
             }
-            let dockerfile = language.dockerfile(from: baseImages[language.rawValue] ?? language.defaultImage, has: has)
-            (written, hasCommand) = ((language, dockerfile.text), dockerfile.hasCommand)
+            let dockerfile = GeneratedDockerfile(
+                language, for: project, variables: variables.mountable,
+                hasProcesses: processes.contains { $0.name != "release" }, baseImages: baseImages)
+            written = (language, dockerfile.text)
+            hasCommand = dockerfile.hasCommand
         } else {
             written = nil
         }
@@ -47,14 +51,17 @@ struct GeneratedProject {
             }
             processes.append(("web", nil))
         }
-        let port = variables["PORT"].flatMap { UInt16($0.value) } ?? own.flatMap(Self.exposedPort) ?? Self.defaultPort
+        let port =
+            variables["PORT"].flatMap { UInt16($0.value) } ?? own.flatMap { Self.port(of: $0, among: exposedPorts) }
+            ?? Self.defaultPort
         let hasRelease = processes.contains { $0.name == "release" }
         var common = Self.settings(for: variables, port: port)
         common["image"] = .string("\(stack.lowercased())-app")
         var build: [String: JSONValue] = ["context": .string(".")]
         build["dockerfile_inline"] = written.map { Self.literal($0.dockerfile) }
         common["build"] = .object(build)
-        let check = written?.language.healthCheck
+        // The managers ask a server with a route themselves.
+        let check = host == nil ? written?.language.healthCheck : nil
         let services = processes.map { name, command in
             var service = common.merging(Self.settings(of: name, port: port, host: host, followsRelease: hasRelease)) {
                 $1
@@ -64,7 +71,7 @@ struct GeneratedProject {
             service["healthcheck"] = name == "web" ? check.map(Self.healthCheck) : .object(["disable": .bool(true)])
             return (name, JSONValue.object(service))
         }
-        let secrets = variables.filter(\.value.isSecret).keys.map {
+        let secrets = variables.filter(\.value.isFile).keys.map {
             ($0, JSONValue.object(["environment": .string($0)]))
         }
         composeFile =
@@ -77,15 +84,15 @@ struct GeneratedProject {
     /// The settings of all processes. Values stay out of the file: the loader takes them from the variables, as text.
     private static func settings(for variables: [String: StackSettings.Variable], port: UInt16) -> [String: JSONValue] {
         var environment: [String: JSONValue] = [:]
-        for (name, variable) in variables where variable.isSecret {
+        for (name, variable) in variables where variable.isFile {
             environment[name + "_FILE"] = .string("/run/secrets/\(name)")
         }
-        for (name, variable) in variables where !variable.isSecret { environment[name] = .null }
+        for (name, variable) in variables where !variable.isFile { environment[name] = .null }
         environment["PORT"] = .string("\(port)")
         // Few programs end at SIGTERM when they are the first process of a container.
         return [
             "init": .bool(true), "environment": .object(environment),
-            "secrets": .array(variables.filter(\.value.isSecret).keys.sorted().map { .string($0) }),
+            "secrets": .array(variables.filter(\.value.isFile).keys.sorted().map { .string($0) }),
         ]
     }
 
@@ -116,21 +123,31 @@ struct GeneratedProject {
         ])
     }
 
-    /// The first port that the last stage of a Dockerfile exposes.
-    private static func exposedPort(in dockerfile: [UInt8]) -> UInt16? {
-        var port: UInt16?
-        for line in dockerfile.split(whereSeparator: { $0 == 10 || $0 == 13 }) {
-            let words = line.split { $0 == 32 || $0 == 9 }.prefix(2).map {
-                String(decoding: $0, as: UTF8.self).lowercased()
-            }
-            if words.first == "from" { port = nil }
-            if words.first == "expose", words.count == 2 { port = port ?? UInt16(words[1].replacing("/tcp", with: "")) }
-        }
-        return port == 0 ? nil : port
+    /// The port that the last stage of a Dockerfile names first, or else one that its image has from elsewhere.
+    private static func port(of dockerfile: [UInt8], among exposed: [UInt16]) -> UInt16? {
+        DockerfileOutline(dockerfile).firstPort ?? usualPorts.first(where: exposed.contains) ?? exposed.min()
     }
 
     /// Text in which the loader replaces no variable.
     private static func literal(_ text: String) -> JSONValue {
         .string(String(decoding: text.utf8.flatMap { $0 == UInt8(ascii: "$") ? [$0, $0] : [$0] }, as: UTF8.self))
+    }
+}
+
+extension StackSettings.Variable {
+    /// Whether processes get it as a file.
+    fileprivate var isFile: Bool { isSecret && !isHidden }
+}
+
+extension [String: StackSettings.Variable] {
+    /// Without the longest secrets, if not all fit into the request of a build.
+    fileprivate var mountable: Self {
+        var room = 16 << 10
+        let fitting = sorted { ($0.value.value.utf8.count, $0.key) < ($1.value.value.utf8.count, $1.key) }.filter {
+            name, variable in
+            if variable.isSecret { room -= name.utf8.count + variable.value.utf8.count }
+            return !variable.isSecret || room >= 0
+        }
+        return Dictionary(uniqueKeysWithValues: fitting.map { ($0.key, $0.value) })
     }
 }

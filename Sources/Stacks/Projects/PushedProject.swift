@@ -5,38 +5,109 @@ import Platform
 
 /// The stack that a commit describes. The commit is input from outside, so nothing but its own files and the stack's variables is read.
 package struct PushedProject {
+    private static let fileLimit = 2 << 20
     private static let composeFiles = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
 
     package private(set) var stack: Stack
     /// The Dockerfile that Martlet has written; nil if the repository has its own.
     package private(set) var written: (language: Language, dockerfile: String)?
 
-    /// - Parameter variables: those that the commit may read.
+    /// Whether the stack's port may depend on the ports that its built image exposes.
+    package private(set) var needsExposedPorts = false
+    /// The names of the env files that the repository lacks, and whose place the stack's variables take.
+    package private(set) var replacedFiles: [String] = []
+
+    /// - Parameters:
+    ///   - variables: those that the commit may read.
+    ///   - exposedPorts: see `needsExposedPorts`.
     /// - Throws: `Failure` or `ComposeError`.
-    package init(_ checkout: Checkout, settings: PushSettings, variables: [String: StackSettings.Variable]) throws {
-        let (name, isPreview) = (settings.stack.id, settings.stack.preview != nil)
-        let host = settings.cluster.host(of: name)
-        var sources = ProjectSources(folder: checkout.root, variable: { variables[$0]?.value }, read: checkout.read)
-        var files: [String] = []
-        if !Self.composeFiles.contains(where: checkout.has), variables["COMPOSE_FILE"] == nil {
-            let project = try GeneratedProject(
-                stack: name, variables: variables, host: host, baseImages: settings.cluster.baseImages,
-                read: { try checkout.read("\(checkout.root)/\($0)", limit: $1) }, has: checkout.has)
-            written = project.written
-            // The program may have a .env of its own, in any format.
-            sources.read = { path, _ in path == "\(checkout.root)/compose.yaml" ? Array(project.composeFile.utf8) : nil
+    package init(
+        _ checkout: Checkout, settings: PushSettings, variables: [String: StackSettings.Variable],
+        exposedPorts: [UInt16] = []
+    ) throws {
+        let (name, host) = (settings.stack.id, settings.cluster.host(of: settings.stack.id))
+        let tree = ProjectTree(checkout: checkout, path: checkout.root + (settings.stack.folder.map { "/" + $0 } ?? ""))
+        guard checkout.contains(tree.path), Files.isDirectory(tree.path) else {
+            throw Failure("the commit has no folder \(settings.stack.folder ?? "")")
+        }
+        var sources = ProjectSources(folder: tree.path, variable: { variables[$0]?.value }, read: checkout.read)
+        var replaced: Set<String> = []
+        sources.variablesInPlaceOf = { path in
+            guard let file = path.split(byte: "/").last, file == ".env" || file.hasPrefix(bytes: ".env.") else {
+                return nil
             }
+            replaced.insert(String(file))
+            return variables.mapValues(\.value)
+        }
+        var files: [String] = []
+        if !Self.composeFiles.contains(where: tree.has), variables["COMPOSE_FILE"] == nil {
+            let project = try GeneratedProject(
+                tree, stack: name, variables: variables, host: host, baseImages: settings.cluster.baseImages,
+                exposedPorts: exposedPorts)
+            written = project.written
+            needsExposedPorts = written == nil
+            // The program may have a .env of its own, in any format.
+            sources.read = { path, _ in path == "\(tree.path)/compose.yaml" ? Array(project.composeFile.utf8) : nil }
             files = ["compose.yaml"]
         }
         let project = try Project(Project.Request(files: files, name: name), from: sources)
         guard !project.services.isEmpty else {
             throw Failure("the Compose files have no services, or only those of profiles that are off")
         }
+        // No Compose file has asked for the secrets in such a file to be shown.
+        sources.hiddenValues = variables.values.filter { $0.isHidden || $0.isSecret && !replaced.isEmpty }.map(\.value)
+        replacedFiles = replaced.sorted()
         stack = try Stack(name, of: project, from: sources)
-        for service in stack.services { try Self.check(service, in: stack, checkout) }
-        if isPreview { try stack.isolate(on: host) } else if let host { stack.addRoute(on: host) }
+        for (index, service) in stack.services.enumerated() {
+            try Self.check(service, in: stack, checkout)
+            stack.services[index].build = try service.build.map {
+                try Self.build($0, of: service, with: variables, checkout)
+            }
+        }
+        if settings.stack.preview != nil {
+            try stack.isolate(on: host, settings.proxy)
+        } else if let host {
+            stack.addRoute(on: host)
+        }
         stack.add(labels: settings.stack.labels)
         stack.rollsBack = true
+    }
+
+    /// A build with the variables that its Dockerfile has an `ARG` for, and with the values of the secrets that it mounts.
+    private static func build(
+        _ given: StackBuild, of service: StackService, with variables: [String: StackSettings.Variable],
+        _ checkout: Checkout
+    ) throws -> StackBuild {
+        var build = given
+        let file = Files.resolved(build.dockerfilePath ?? "\(build.context)/Dockerfile")
+        let outline = DockerfileOutline(
+            try build.dockerfileText.map { Array($0.utf8) } ?? file.flatMap { try checkout.read($0, limit: fileLimit) }
+                ?? [])
+        for (name, variable) in variables.sorted(by: { $0.key < $1.key }) {
+            if !variable.isSecret, outline.arguments.contains(name) {
+                build.arguments[name] = build.arguments[name] ?? variable.value
+            }
+            if outline.secrets.contains(name) { build.secrets[name] = build.secrets[name] ?? .variable(name) }
+            guard variable.isHidden, build.arguments.values.contains(variable.value) else { continue }
+            throw ComposeError(
+                "service \(service.key): the secret \(name) would stay in the image as an argument of its build. Use "
+                    + "RUN --mount=type=secret,id=\(name),env=\(name)", at: service.place)
+        }
+        build.secrets = try build.secrets.mapValues { source in
+            let value: [UInt8]? =
+                switch source {
+                case .variable(let name): variables[name].map { Array($0.value.utf8) }
+                case .file(let path): try checkout.read(path, limit: fileLimit)
+                case .value(let bytes): bytes
+                }
+            guard let value else {
+                throw ComposeError(
+                    "service \(service.key): a secret of its build is neither in the repository nor a variable of the stack",
+                    at: service.place)
+            }
+            return .value(value)
+        }
+        return build
     }
 
     /// Checks the paths that are not read through `ProjectSources`: those of mounts and builds.
@@ -53,15 +124,10 @@ package struct PushedProject {
                 at: service.place(of: .mount(mount.target)))
         }
         guard let build = service.build else { return }
-        let file = build.dockerfile.map { $0.hasPrefix(bytes: "/") ? $0 : "\(build.context)/\($0)" }
-        guard checkout.contains(build.context), file.map(checkout.contains) ?? true else {
+        guard checkout.contains(build.context), build.dockerfilePath.map(checkout.contains) ?? true else {
             throw ComposeError(
                 "service \(service.key): the context and the Dockerfile of its build must exist in the repository",
                 at: service.place)
-        }
-        guard build.secrets.isEmpty else {
-            throw ComposeError(
-                "service \(service.key): build.secrets is not supported in a pushed repository", at: service.place)
         }
     }
 }

@@ -28,3 +28,8 @@ extension EngineError {
     /// Whether the managers lack the route, or do not all support it. Older ones answer a token with 403 for an unknown route.
     package var isUnknownCall: Bool { [403, 404, 405, 501].contains(status) }
 }
+
+extension [StackRelease] {
+    /// The newest release that runs or is about to.
+    package var current: StackRelease? { last { $0.state == .done || $0.isUnderWay } }
+}

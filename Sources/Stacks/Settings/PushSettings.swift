@@ -8,15 +8,32 @@ package struct PushSettings: Codable, Sendable {
     package var stack: StackSettings
     /// Without the domain if the caller may not use the stack's host in it.
     package var cluster: GitSettings
+    /// The ports of the proxy; nil from managers of an earlier version.
+    package var listeners: ProxyListeners?
+    package var readsTraefikLabels: Bool?
+    /// The address of the stack's webhook; nil if it follows no repository, or the dashboard has no host.
+    package var webhookURL: String?
 
     package init(stack: StackSettings, cluster: GitSettings) {
         self.stack = stack
         self.cluster = cluster
     }
 
+    /// The settings of the proxy that decide about the routes of a preview.
+    var proxy: ProxySettings {
+        var proxy = ProxySettings()
+        proxy.httpPort = listeners?.httpPort
+        proxy.httpsPort = listeners?.httpsPort
+        proxy.readsTraefikLabels = readsTraefikLabels
+        return proxy
+    }
+
     enum CodingKeys: String, CodingKey {
         case stack = "Stack"
         case cluster = "Cluster"
+        case listeners = "Listeners"
+        case readsTraefikLabels = "TraefikLabels"
+        case webhookURL = "WebhookURL"
     }
 }
 

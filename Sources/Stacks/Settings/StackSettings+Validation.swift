@@ -43,10 +43,26 @@ extension StackSettings {
         else {
             throw Failure("the labels of a stack cannot begin with 'com.docker.' or 'martlet.'")
         }
-        guard let upstream else { return }
-        guard ["https://", "http://"].contains(where: { upstream.url.hasPrefix(bytes: $0) }),
-            upstream.url.utf8.allSatisfy({ (33...126).contains($0) })
-        else { throw Failure("a stack can follow only a repository at an https:// or http:// address") }
+        let names = folder?.split(byte: "/", omittingEmptySubsequences: false) ?? []
+        guard names.allSatisfy({ !["", ".", ".."].contains($0) && $0.utf8.allSatisfy { $0 >= 32 } }) else {
+            throw Failure("the folder must be a path in the repository, such as apps/web")
+        }
+        try upstream.map(Self.validate)
+    }
+
+    private static func validate(_ upstream: Upstream) throws(Failure) {
+        guard GitAddress(upstream.url) != nil else {
+            throw Failure(
+                "a stack can follow a repository at an https://, http:// or ssh:// address, or at USER@HOST:PATH")
+        }
+        guard upstream.tags.map({ isBranch($0.filter { !"*?[".contains($0) } + "x") }) ?? true else {
+            throw Failure("the pattern of tags must be a name with * and ?, such as v*")
+        }
+        guard upstream.apiURL == nil || GitHostAPI(upstream) != nil else {
+            throw Failure(
+                "the API of the git host must be https://api.github.com, or end in /api/v3 (GitHub), /api/v4 (GitLab) or /api/v1 (Gitea)"
+            )
+        }
     }
 
     private static func isVariableName(_ name: String) -> Bool {

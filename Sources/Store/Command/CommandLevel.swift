@@ -61,6 +61,8 @@ public enum CommandLevel {
     public static let autopilot = 13
     /// The level from which managers keep records of the nodes' folders, and run drills of backups.
     public static let folders = 14
+    /// Secrets as variables, time limits of jobs, and the settings of stacks for git hosts.
+    public static let gitHosts = 14
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -132,7 +132,7 @@ struct GroupTests {
             """)
         let build = try #require(stack["web"]?.build)
         #expect(build.dockerfileText == "FROM a" && build.tags == ["web:2"] && build.hosts == ["db:10.0.0.1"])
-        #expect(build.secrets == ["id=token,env=TOKEN", "id=id,src=/work/key.txt"])
+        #expect(build.secrets == ["token": .variable("TOKEN"), "id": .file("/work/key.txt")])
         #expect(build.sharedMemory == "64m" && stack.notices.isEmpty)
     }
 }

@@ -206,8 +206,25 @@ struct StackTests {
         #expect(
             stack.notices.map { "\($0.place?.line ?? 0) \($0.subject) \($0.key)" } == [
                 "8 service web networks.front.ipv4_address", "7 service web deploy.resources.reservations.devices",
-                "4 service web container_name", "5 service web links", "11 network front driver",
+                "11 network front driver",
             ])
+    }
+
+    @Test func settingsOfOneMachineWorkWithoutAWarning() throws {
+        let text = """
+            services:
+              web:
+                {image: a, links: ["db:database"], extra_hosts: ["host.docker.internal:host-gateway"],
+                 deploy: {restart_policy: {condition: unless-stopped}}}
+              db: {image: b, networks: [default, back], deploy: {restart_policy: {condition: always}}}
+            networks: {back: {}}
+            """
+        let stack = try ProjectFiles(["compose.yaml": text]).stack()
+        #expect(
+            stack.notices.isEmpty && stack.services.allSatisfy { $0.spec.taskTemplate.restartPolicy?.condition == .any }
+        )
+        #expect(stack["web"]?.spec.taskTemplate.containerSpec?.hosts == ["host-gateway host.docker.internal"])
+        #expect(stack["db"]?.spec.taskTemplate.networks?.map(\.aliases) == [["db"], ["db", "database"]])
     }
 
     @Test func networksHaveIPv6WhereTheFileAsksForIt() throws {

@@ -131,6 +131,31 @@ import Testing
         #expect(cluster.machines.values.contains { $0.standby != nil } == isLost && (copies(cluster) != nil) == isLost)
     }
 
+    @Test(arguments: ["shop", "blog"]) func movesOfOneStackStopTheirTasksTogether(second: String) throws {
+        var world = try World(seed: 3, nodes: 2)
+        try world.set("node1", .pause)
+        try world.deploy("db", volumes: ["data"], labels: [StackLabel.name: "shop"])
+        try world.deploy("web", volumes: ["files"], labels: [StackLabel.name: second])
+        try world.set("node1", .active)
+        for name in ["data", "files"] {
+            world.elapsed += .seconds(1)
+            let rules = OperationRules(view: AccessView(whole: world.snapshot), now: world.now)
+            let move = try rules.move(try rules.record(named: name, on: nil, for: .write), OperationRequest())
+            try world.commit { try $0.put(move) }
+        }
+        func finishCopy(_ index: Int) throws -> [VolumeOperation.Phase] {
+            try world.reconcile()
+            try world.change(VolumeOperation.self, world.snapshot.operations[index].id) {
+                $0.steps["node1"] = .init(.copying)
+            }
+            try world.reconcile()
+            return world.snapshot.operations.map(\.phase)
+        }
+        guard second == "shop" else { return #expect(try finishCopy(0) == [.stopping, .waiting]) }
+        #expect(try finishCopy(0) == [.copying, .copying])
+        #expect(try finishCopy(1) == [.stopping, .stopping])
+    }
+
     @Test func moveIsRefusedBeforeAnythingStops() throws {
         var cluster = try cluster(nil)
         func refusal(to node: String?) -> String? {

@@ -32,7 +32,7 @@ struct ServiceFindings {
             Self.cover(&tasks, by: &update)
         }
         if service.isPaused { Self.cover(&memory, by: &update) }
-        return [tasks, memory, update, run, ports].compactMap(\.self)
+        return [tasks, memory, update, run ?? skippedRuns, ports].compactMap(\.self)
     }
 
     private static func cover(_ effect: inout Finding?, by cause: inout Finding?) {
@@ -109,6 +109,20 @@ struct ServiceFindings {
         guard let run = service.lastResult, run.state == .failed else { return nil }
         let reason = "run \(run.number) of the job \(name) has failed" + (run.message.map { ": \($0)" } ?? "")
         return finding(.jobFailed, .warning, reason, advice: readLogs)
+    }
+
+    /// One skipped run may be a slow day. A second one in a row is a run that hangs.
+    private var skippedRuns: Finding? {
+        guard let runs = service.jobRuns, let run = runs.first(where: { !$0.isOver && $0.cause != .request }),
+            runs.contains(where: {
+                $0.state == .skipped && $0.number == run.number && $0.startedAt > run.startedAt && $0.times ?? 1 > 1
+            })
+        else { return nil }
+        return finding(
+            .jobFailed, .warning, "run \(run.number) of the job \(name) has not ended, so its later runs are skipped",
+            advice: (
+                "Give its runs a time limit", "clusterctl service update \(name) --label-add \(JobTimeLimit.label)=1h"
+            ))
     }
 
     private var ports: Finding? {

@@ -6,8 +6,13 @@ internal import Store
 /// What completed stays in its slot, so that it is never done again, whatever becomes of its container. The present run stops the one
 /// before, whose results stay as history. Runs that users start go on beside it, in slots of their own.
 enum JobOrchestrator {
-    static func plan(_ service: Service, _ draft: inout Draft) {
-        defer { noteStoppedRuns(of: service.id, &draft) }
+    static func plan(_ given: Service, _ draft: inout Draft) {
+        let service = JobTimeLimit.plan(given, &draft)
+        defer {
+            // A run that has begun in this round needs its wake.
+            if let current = draft.snapshot.get(Service.self, service.id) { _ = JobTimeLimit.plan(current, &draft) }
+            noteStoppedRuns(of: service.id, &draft)
+        }
         planRequestedRuns(service, &draft)
         // The present run first: between two of its tasks, the timetable would take it for ended.
         let hasBegun = service.jobStatus.map { $0.iteration.index > 0 || $0.lastExecution != nil } ?? false
@@ -33,6 +38,7 @@ enum JobOrchestrator {
     }
 
     private static func planPresentRun(_ service: Service, _ draft: inout Draft) {
+        if let status = service.jobStatus, status.timedOutRun == status.iteration.index { return }
         planRun(service, draft.snapshot.tasks(ofService: service.id).filter { $0.runsBeside != true }, &draft)
     }
 

@@ -21,7 +21,7 @@ enum TaskFactory {
             serviceID: service.id, serviceName: service.spec.name ?? service.id, slot: slot, nodeID: nodeID,
             desiredState: .ready, specVersion: model?.specVersion ?? service.specVersion)
         task.labels = model.map(\.labels) ?? service.spec.labels
-        task.routing = model?.routing
+        task.routing = model?.routing.map { TaskRouting(networkID: $0.networkID, ports: $0.ports) }
         task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
         if let run = service.jobStatus?.iteration {
             task.jobIteration = run

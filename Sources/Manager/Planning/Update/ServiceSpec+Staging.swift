@@ -11,6 +11,8 @@ enum UpdateLabel {
     static let keep = "martlet.update.keep"
     /// The percentage of answers from 500 up above which an update is taken back.
     static let maxErrors = "martlet.update.max-errors"
+    /// The path that new tasks with routes must answer, or `off`.
+    static let check = "martlet.update.check"
 
     static let defaultKeep: Duration = .seconds(600)
     static let longestKeep: Duration = .seconds(7 * 86_400)
@@ -52,6 +54,13 @@ extension ServiceSpec {
                 .invalid,
                 "the label \(UpdateLabel.maxErrors) must be a percentage below 100, such as 5%, not '\(text.prefix(60))'"
             )
+        }
+        if let text = labels?[UpdateLabel.check], text != "off",
+            !text.hasPrefix(bytes: "/") || text.utf8.count > 1_000 || !text.utf8.allSatisfy({ (33...126).contains($0) })
+        {
+            throw Refusal(
+                .invalid,
+                "the label \(UpdateLabel.check) must be a path such as /health, or off, not '\(text.prefix(60))'")
         }
         let given = [UpdateLabel.canary, UpdateLabel.strategy, UpdateLabel.keep].filter { labels?[$0] != nil }
         guard let first = given.first else { return }

@@ -11,11 +11,15 @@ struct ProxyRoutes: Sendable {
     static func register(in leader: inout LeaderRoutes) {
         leader.get("/cluster/routes", .read(.service, .byLabels)) { api, request in
             let view = try api.view(for: request)
-            let overview = RouteOverview(status: try await api.proxyStatus(), view: view, now: api.now())
+            let overview = RouteOverview(status: try await api.reportedProxyStatus(), view: view, now: api.now())
             return try .json(overview.listing(of: try view.serviceIDs(named: request.query.values(of: "service"))))
         }
         leader.get("/cluster/routes/logs", .read(.service, .byLabels)) { try await RequestLogs($0, $1).response() }
         leader.get("/cluster/proxy", .read(.cluster, .all)) { api, _ in try .json(try await Self(api: api).detail()) }
+        leader.post("/cluster/proxy/authority", .admin(.cluster, .all)) { api, _ in
+            try await api.update { try LocalAuthority.issue(for: [], in: &$0) }
+            return HTTPResponse(.noContent)
+        }
         leader.post("/cluster/proxy/update", .admin(.cluster, .all)) { api, request in
             try await Self(api: api).update(try await request.decode(ProxySettings.self))
             return HTTPResponse(.ok)
@@ -63,6 +67,16 @@ extension ClusterAPI {
     func proxyStatus() async throws -> ProxyStatus {
         guard let status = try await operations.proxyStatus(asOf: snapshot.revision) else {
             throw HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
+        }
+        return status
+    }
+
+    /// The same, after a short wait for the first report of a proxy that is starting.
+    fileprivate func reportedProxyStatus() async throws -> ProxyStatus {
+        var status = try await proxyStatus()
+        try await clock.poll(every: .milliseconds(20), within: .seconds(2)) {
+            status = try await proxyStatus()
+            return !status.reports.isEmpty || status.plan.nodeIDs.subtracting(status.plan.nodes.absent).isEmpty
         }
         return status
     }

@@ -62,7 +62,8 @@ struct RouteOverview {
             let (route, host) = (summary(of: entry), entry.route.host.text)
             let object = Alert.Object(
                 "route", name: route.id, stack: plan.services[route.serviceID]?.service.spec.stack)
-            if let problem = route.problem {
+            // The warning about the proxies stands for all routes.
+            if let problem = route.problem, problem != listenerProblem(of: entry.route) {
                 let reason = "\(route.id) of \(route.service): \(problem)"
                 alerts.append(Alert(.routeProblem, about: object, key: route.serviceID, reason: reason))
             }
@@ -90,7 +91,9 @@ struct RouteOverview {
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
         summary.isInMaintenance = route.options.isInMaintenance == true
         summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
-        summary.problem = route.problem ?? rival(of: entry) ?? taskProblem(of: entry) ?? portProblem(of: entry)
+        summary.problem =
+            route.problem ?? rival(of: entry) ?? taskProblem(of: entry) ?? portProblem(of: entry)
+            ?? listenerProblem(of: route)
         return summary
     }
 
@@ -99,6 +102,16 @@ struct RouteOverview {
         let holder = [entry.route.place, "http://\(entry.route.place)"].lazy.compactMap { plan.table.routes[$0] }.first
         let service = holder.flatMap { plan.services[$0.serviceID]?.service }.flatMap { view.shows($0) ? $0.name : nil }
         return "\(service.map { "the service \($0)" } ?? "another service") has the same route and serves it"
+    }
+
+    /// Says that no proxy listens on the port of a route. One that has not reported to this leader yet may do so.
+    private func listenerProblem(of route: WebRoute) -> String? {
+        let listeners = plan.table.listeners
+        let port = route.tls == .off ? listeners.httpPort : listeners.httpsPort
+        let mayListen = plan.nodes.ids.contains { id in
+            status.reports[id].map { $0.isRunning && $0.ports?.contains(port) != false } ?? true
+        }
+        return mayListen ? nil : "no proxy listens on port \(port)"
     }
 
     /// Why tasks that run get no requests.

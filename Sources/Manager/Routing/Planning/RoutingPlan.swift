@@ -17,17 +17,23 @@ enum RoutingPlan {
         let outdated = draft.tasks(of: service.id) { task in
             task.desiredState <= .running && !task.status.state.isTerminal && task.routing?.ports ?? [:] != ports
         }
+        let checks = AnswerChecks(of: service, routes: routes)
+        let checksNewTasks = !outdated.isEmpty && checks.applyToNewTasks(draft.snapshot)
         for var task in outdated {
             if ports.isEmpty {
                 task.routing = nil
             } else if task.routing == nil || !TaskFactory.isDirty(task, in: service, draft.snapshot) {
                 guard let networkID = task.routing?.networkID ?? network(for: task, &draft) else { continue }
+                let isChecked =
+                    task.routing.map { $0.checks != nil } ?? (checksNewTasks && task.status.state < .running)
                 task.routing = TaskRouting(networkID: networkID, ports: ports)
+                task.routing?.checks = isChecked ? checks.requests(to: ports) : nil
             } else {
                 continue
             }
             draft.put(task)
         }
+        if !routes.isEmpty { checks.plan(&draft) }
     }
 
     /// The task's first encrypted network, or else its first one. A task without any joins the proxy's, unless it has its addresses already.

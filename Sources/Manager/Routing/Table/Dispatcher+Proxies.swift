@@ -64,6 +64,7 @@ extension Dispatcher {
     func note(_ report: ProxyReport, from nodeID: String) {
         var report = report
         report.problem = report.problem.map { String($0.prefix(ProxySession.problemCharacters)) }
+        report.ports = report.ports.map { Array($0.prefix(2)) }
         proxies[nodeID]?.report = report
         if !proxyDrain.held.isEmpty { lookAtLeavingTasks() }
     }

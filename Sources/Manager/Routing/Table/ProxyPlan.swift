@@ -60,7 +60,7 @@ struct ProxyPlan: Sendable {
     private mutating func makeTable(_ snapshot: Snapshot, after former: ProxyPlan?) {
         table.listeners = snapshot.proxySettings.listeners
         addRoutes()
-        addDashboard(snapshot.proxySettings)
+        addDashboard(snapshot)
         if let former, former.stamps == stamps, former.ownCertificates == ownCertificates,
             hasSameHosts(as: former.table)
         {
@@ -102,10 +102,13 @@ struct ProxyPlan: Sendable {
     }
 
     /// The dashboard has its host alone: a page of a service in the same origin could read the secrets of sessions.
-    private mutating func addDashboard(_ settings: ProxySettings) {
-        guard let dashboard = ProxyRoute(ofDashboard: settings) else { return }
+    private mutating func addDashboard(_ snapshot: Snapshot) {
+        guard let dashboard = ProxyRoute(ofDashboard: snapshot.proxySettings) else { return }
         table.routes = table.routes.filter { $0.value.route.host != dashboard.route.host }
         table.routes[dashboard.route.id] = dashboard
+        if snapshot.read(ProxyConfiguration.self, ProxyConfiguration.onlyID, \.takesWebhooks) == true {
+            table.routes[dashboard.forWebhooks.route.id] = dashboard.forWebhooks
+        }
     }
 
     private mutating func addCertificates(_ snapshot: Snapshot) {

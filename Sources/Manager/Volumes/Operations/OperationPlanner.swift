@@ -47,21 +47,29 @@ enum OperationPlanner {
         }
     }
 
-    /// Takes a move through the phases in which its tasks still run. A node sends one move at a time.
+    /// Takes a move through the phases in which its tasks still run. A node sends one move at a time. The moves of one stack
+    /// wait for each other's copies and then stop their tasks together, so that its site pauses once.
     private static func prepare(move: inout VolumeOperation, _ snapshot: Snapshot) {
         let (sourceID, targetID) = (move.sourceID, move.targetID)
+        guard move.phase == .waiting || move.hasCopied else { return }
+        let others = snapshot.operations.filter { [id = move.id] in
+            $0.id != id && $0.course.origin == .source && $0.sourceID == sourceID && !$0.phase.isOver
+        }
+        let stack = others.isEmpty ? nil : stack(of: move, snapshot)
+        let isOfStack = { (other: VolumeOperation) in stack != nil && Self.stack(of: other, snapshot) == stack }
         if move.phase == .waiting {
-            let isBusy = snapshot.operations.contains {
-                $0.course.origin == .source && $0.sourceID == sourceID && $0.isUnderWay
-            }
-            if !isBusy { move.advance() }
-        } else if move.hasCopied,
-            [sourceID, targetID].allSatisfy({ snapshot.read(Node.self, $0, \.status.state) == .ready })
+            if !others.contains(where: { $0.isUnderWay && !($0.hasCopied && isOfStack($0)) }) { move.advance() }
+        } else if [sourceID, targetID].allSatisfy({ snapshot.read(Node.self, $0, \.status.state) == .ready }),
+            !others.contains(where: { [.waiting, .copying].contains($0.phase) && !$0.hasCopied && isOfStack($0) })
         {
             // The copy may have taken hours.
             move.error = objection(to: move, snapshot)
             if move.error == nil { move.advance() } else { move.phase = .failed }
         }
+    }
+
+    private static func stack(of move: VolumeOperation, _ snapshot: Snapshot) -> String? {
+        VolumeGroup(of: move, snapshot).services.first?.spec.stack
     }
 
     /// Whether the source will not report the end of its tasks, and has no lease left on the volumes.

@@ -42,17 +42,24 @@ enum Build: Command {
     private static let secretLimit = 40 << 10
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let id = try await build(arguments, at: ["build"], in: session)
+        let id = try await build(arguments, at: ["build"], in: session)["ID"]?.text
         if let path = arguments.value("iidfile"), let id {
             do { try Files.write(path, Array(id.utf8)) } catch { throw Failure("\(path): \(error.reason)") }
         }
     }
 
-    /// Sends a build to a route of the API, prints its output and returns the image's ID.
-    static func build(_ arguments: Arguments, at path: [String], in session: Session) async throws -> String? {
+    /// Sends a build to a route of the API, prints its output and returns what `BuildOutput.print` does.
+    ///
+    /// - Parameter known: secrets beside those of the arguments, by their IDs.
+    static func build(
+        _ arguments: Arguments, secrets known: [String: [UInt8]] = [:], headers: HTTPHeaders = HTTPHeaders(),
+        at path: [String],
+        in session: Session
+    ) async throws -> JSONValue {
         let files = try BuildFiles(context: arguments.positionals[0], file: arguments.value("file"))
-        var headers: HTTPHeaders = ["Content-Type": "application/x-tar"]
-        if let secrets = try secrets(arguments) { headers["X-Martlet-Build-Secrets"] = secrets }
+        var headers = headers
+        headers["Content-Type"] = "application/x-tar"
+        if let secrets = try secrets(arguments, besides: known) { headers["X-Martlet-Build-Secrets"] = secrets }
         let response = try await session.engine.open(
             .post, path, query: try query(arguments, files), headers: headers, body: files.body)
         return try await BuildOutput.print(response, to: session.console)
@@ -89,8 +96,8 @@ enum Build: Command {
     }
 
     /// For the daemon's memory alone: in a header, and not among the files.
-    private static func secrets(_ arguments: Arguments) throws -> String? {
-        var secrets: [String: Data] = [:]
+    private static func secrets(_ arguments: Arguments, besides known: [String: [UInt8]]) throws -> String? {
+        var secrets = known.mapValues { Data($0) }
         for word in arguments.values("secret") {
             var fields: [String: String] = [:]
             for field in word.split(byte: ",") {

@@ -4,25 +4,25 @@ import Platform
 
 /// Prints the progress of a build: the output of its steps as it comes, and the image's ID.
 enum BuildOutput {
-    /// Answers the ID.
+    /// Returns what the daemon says of the image: `ID`, and `ExposedPorts` with spaces between them.
     ///
     /// - Throws: `Failure` with the daemon's error, and the exit status of the command that failed.
-    static func print(_ response: HTTPResponse, to console: Console) async throws -> String? {
-        var (buffer, id) = ([UInt8](), String?.none)
+    static func print(_ response: HTTPResponse, to console: Console) async throws -> JSONValue {
+        var (buffer, summary) = ([UInt8](), JSONValue?.none)
         for try await piece in response.body {
             buffer += piece
             while let end = buffer.firstIndex(of: 10) {
-                if let found = try show(Array(buffer[..<end]), on: console) { id = found }
+                if let found = try show(Array(buffer[..<end]), on: console) { summary = found }
                 buffer.removeSubrange(...end)
             }
             guard buffer.count <= 8 << 20 else { throw Failure("the response of the daemon has a line without an end") }
         }
         guard buffer.allSatisfy({ $0 <= 32 }) else { throw Failure("the connection was lost during the build") }
-        guard id != nil else { throw Failure("the build ended without an image") }
-        return id
+        guard let summary else { throw Failure("the build ended without an image") }
+        return summary
     }
 
-    private static func show(_ line: [UInt8], on console: Console) throws -> String? {
+    private static func show(_ line: [UInt8], on console: Console) throws -> JSONValue? {
         guard line.contains(where: { $0 > 32 }) else { return nil }
         guard let message = try? HTTPJSON.decode(JSONValue.self, from: line) else {
             throw Failure("unexpected response from the daemon: \(String(decoding: line.prefix(200), as: UTF8.self))")
@@ -35,6 +35,6 @@ enum BuildOutput {
             let lines = text.split(byte: "\n", omittingEmptySubsequences: false)
             console.write(lines.map { Terminal.harmless(String($0)) }.joined(separator: "\n"))
         }
-        return message["aux"]?["ID"]?.text
+        return message["aux"]?["ID"] == nil ? nil : message["aux"]
     }
 }

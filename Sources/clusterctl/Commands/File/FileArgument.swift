@@ -24,6 +24,7 @@ enum FileArgument {
             switch pair[0] {
             case "source", "src": source = value
             case "target", "dst", "destination": file.name = value
+            case "env" where kind == .secret: file.variable = value
             case "uid": file.uid = try number(value, text, kind)
             case "gid": file.gid = try number(value, text, kind)
             case "mode":
@@ -32,11 +33,14 @@ enum FileArgument {
                 }
                 file.mode = mode
             default:
-                throw invalid(text, kind, "unknown field '\(pair[0])'. Fields are source, target, uid, gid and mode")
+                throw invalid(
+                    text, kind,
+                    "unknown field '\(pair[0])'. Fields are source, target, \(kind == .secret ? "env, " : "")uid, gid and mode"
+                )
             }
         }
         guard !source.isEmpty else { throw invalid(text, kind, "source=NAME is missing") }
-        if file.name.isEmpty { file.name = source }
+        if file.name.isEmpty, file.variable == nil { file.name = source }
         return kind.reference(nil, source, file)
     }
 
@@ -54,7 +58,9 @@ extension ServiceSpec {
     /// The options that `setFiles` reads.
     static let fileOptions: [Syntax.Option] = [
         .repeated(
-            "secret", "SECRET", "Secret to provide as a file: NAME or source=NAME,target=FILE,uid=N,gid=N,mode=0400"),
+            "secret", "SECRET",
+            "Secret as a file: NAME or source=NAME,target=FILE,uid=N,gid=N,mode=0400. As a variable: source=NAME,env=VARIABLE"
+        ),
         .repeated(
             "config", "CONFIG", "Config to provide as a file: NAME or source=NAME,target=FILE,uid=N,gid=N,mode=0400"),
     ]
@@ -110,7 +116,7 @@ extension ServiceSpec {
             }
             for word in added {
                 let reference = try FileArgument.parse(word, kind)
-                references.removeAll { $0.path == reference.path }
+                references.removeAll { $0.path ?? $0.file?.variable == reference.path ?? reference.file?.variable }
                 references.append(reference)
             }
             kind.set(references, in: &container)

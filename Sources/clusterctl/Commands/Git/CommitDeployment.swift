@@ -26,10 +26,14 @@ struct CommitDeployment {
                 throw Failure("the stack \(stack) was removed in the meantime")
             }
             hadReleases = !releases.isEmpty
-            let settings = try await session.engine.settings(of: stack)
+            var settings = try await session.engine.settings(of: stack)
             var variables = settings.stack.variables
-            if let parent = settings.stack.preview?.parent {
-                variables = try await session.engine.settings(of: parent).stack.previewVariables
+            if let name = settings.stack.preview?.parent {
+                let parent = try await session.engine.settings(of: name).stack
+                let choices = parent.variables.filter { ["COMPOSE_FILE", "COMPOSE_PROFILES"].contains($0.key) }
+                variables = choices.merging(parent.previewVariables) { $1 }
+                settings.stack.folder = parent.folder
+                settings.stack.logins = parent.logins
             }
             do {
                 let basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)
@@ -38,6 +42,30 @@ struct CommitDeployment {
                 session.console.line("\(stack) was changed during the build")
             }
         }
+    }
+
+    /// Creates the preview of a branch or extends its time, and has `deploy` deploy the stack of that name.
+    func withPreview(of branch: String, in parent: StackSettings, deploy: (String) async throws -> Void) async throws {
+        let name = PreviewName.make(of: parent.id, branch: branch)
+        let seconds = parent.previewSeconds ?? 0
+        // The time counts from the end of the deployment, and must not be over during it.
+        let keep = { (time: Duration) in
+            try await session.engine.editSettings(of: name) { settings in
+                settings.labels = parent.labels
+                settings.preview = .init(parent: parent.id, branch: branch, expiresAt: session.now + time)
+            }
+        }
+        do { _ = try await keep(.seconds(seconds + 3_600)) } catch let error as EngineError where error.status == 403 {
+            throw Failure(
+                "cannot create the preview \(name): \(error.plainMessage)",
+                hint:
+                    "Previews need a token with a team's label, and that label from 'clusterctl stack configure \(parent.id) --label'."
+            )
+        }
+        try await deploy(name)
+        _ = try await keep(.seconds(seconds))
+        session.console.line(
+            "The preview \(name) goes with its branch, or in \(DurationText.human(.seconds(seconds)).firstLowercased)")
     }
 
     /// - Parameter variables: those that the commit may read.
@@ -49,9 +77,10 @@ struct CommitDeployment {
         let folder = "\(parent)/clusterctl-\(Identifier.randomHex(bytes: 8))"
         try Files.createDirectories(folder, mode: 0o700)
         defer { try? Files.remove(folder) }
-        let checkout = try await Checkout(source.commit, with: git, in: folder)
-        session.console.warn(
-            of: checkout.submodules.prefix(5).map { "the submodule \($0) is empty: git does not push its files" })
+        let logins = settings.stack.logins ?? [:]
+        let submodules = SubmoduleSource(settings.cluster, logins: logins, loop: git.loop)
+        let checkout = try await Checkout(source.commit, with: git, in: folder, submodules: submodules)
+        session.console.warn(of: Array(checkout.warnings.prefix(5)))
         let project: PushedProject
         do { project = try PushedProject(checkout, settings: settings, variables: variables) } catch let error
             as ComposeError
@@ -62,6 +91,12 @@ struct CommitDeployment {
                 hint: error.missing != nil
                     ? "What is not in git can be a variable: 'clusterctl stack env set \(stack) --secret NAME'. A secret takes it with 'environment: NAME'."
                     : nil)
+        }
+        for name in project.replacedFiles {
+            session.console.line(
+                Terminal.harmless(
+                    "\(name) is not in the repository. The \(variables.count) variables of 'clusterctl stack env' take its place"
+                ))
         }
         if let (language, dockerfile) = project.written {
             session.console.line("The repository has no Dockerfile. This one is used for \(language.rawValue):")
@@ -75,6 +110,12 @@ struct CommitDeployment {
         }
         var deployment = StackDeployment(release, files: .all, Arguments(path: []))
         (deployment.buildsOnWorker, deployment.refreshesImages) = (true, pulls)
+        deployment.logins = logins
+        if project.needsExposedPorts {
+            deployment.withExposedPorts = {
+                try PushedProject(checkout, settings: settings, variables: variables, exposedPorts: $0).stack
+            }
+        }
         try await deployment.run(in: session)
         try await showAddresses(of: release.stack.name)
     }
@@ -90,9 +131,4 @@ struct CommitDeployment {
             session.console.line("\(service.name ?? "") has the ports \(service.portsText)")
         }
     }
-}
-
-extension [StackRelease] {
-    /// The newest release that runs or is about to.
-    var current: StackRelease? { last { $0.state == .done || $0.isUnderWay } }
 }

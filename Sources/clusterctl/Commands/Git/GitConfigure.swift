@@ -13,7 +13,9 @@ enum GitConfigure: Command {
                 "domain", "DOMAIN", "Give each pushed stack without routes the host STACK.DOMAIN; none turns that off"),
             .repeated(
                 "base-image", "LANGUAGE=IMAGE",
-                "Base image for repositories without a Dockerfile. Without IMAGE, the default"),
+                "Base image for repositories without a Dockerfile, whichever version they ask for. Without IMAGE, the default"
+            ),
+            .repeated("submodule-host", "HOST", "Host from which managers may fetch submodules; none empties the list"),
         ], notes: ["Changes apply to the next push or rebuild. Point *.DOMAIN in DNS to one or more nodes."],
         examples: [
             .init("clusterctl git configure --domain apps.example.com --base-image python=python:3.12", "Set both")
@@ -23,9 +25,14 @@ enum GitConfigure: Command {
         let images = try arguments.pairs("base-image") ?? [:]
         let settings = try await Retry.outOfSequence {
             var settings = try await session.engine.fetch(GitSettings.self, ["cluster", "git"])
-            guard arguments.flag("domain") || !images.isEmpty else { return settings }
+            guard arguments.flag("domain") || arguments.flag("submodule-host") || !images.isEmpty else {
+                return settings
+            }
             if let domain = arguments.value("domain")?.lowercased() {
                 settings.domain = domain == "none" ? nil : String(domain.after(bytes: "*.") ?? domain[...])
+            }
+            for host in arguments.values("submodule-host").map({ $0.lowercased() }) {
+                settings.submoduleHosts = host == "none" ? nil : Set((settings.submoduleHosts ?? []) + [host]).sorted()
             }
             for (language, image) in images { settings.baseImages[language] = image.isEmpty ? nil : image }
             try await session.engine.call(.post, ["cluster", "git"], json: settings)
@@ -35,6 +42,9 @@ enum GitConfigure: Command {
         let rows = Language.allCases.map {
             ("Base image for \($0.rawValue):", settings.baseImages[$0.rawValue] ?? $0.defaultImage)
         }
-        session.console.write(TextLayout.aligned([("Domain:", settings.domain ?? "none")] + rows))
+        let hosts = settings.submoduleHosts?.joined(separator: ", ") ?? "none"
+        session.console.write(
+            TextLayout.aligned(
+                [("Domain:", settings.domain ?? "none"), ("Hosts of submodules:", Terminal.harmless(hosts))] + rows))
     }
 }

@@ -21,6 +21,7 @@ enum GitDeploy: Command {
             .value("branch", "NAME", "Branch to record in the release"),
             .value("reason", "TEXT", "Action to record in the release (default push)"),
             .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
+            .flag("preview", "With --branch: deploy the commit as the preview of that branch"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
         ] + freshOptions, notes: ["Only committed files are used, and only the variables of 'clusterctl stack env'."])
 
@@ -35,7 +36,8 @@ enum GitDeploy: Command {
             return try await PushHook(stack: stack, deployment: deployment).run(
                 String(decoding: updates, as: UTF8.self))
         }
-        guard try await session.engine.settings(of: stack).stack.preview == nil else {
+        let settings = try await session.engine.settings(of: stack).stack
+        guard settings.preview == nil else {
             throw Failure("\(stack) is a preview", hint: "Push its branch to deploy it.")
         }
         guard !arguments.flag("running") else { return try await deployRunningCommit(of: stack, deployment) }
@@ -43,7 +45,14 @@ enum GitDeploy: Command {
         guard let commit = await deployment.git.commit(name) else {
             throw Failure("there is no commit \(name) here", hint: "Run the command in a git repository.")
         }
-        try await deployment.run(as: stack) { _, _ in .init(commit: commit, branch: arguments.value("branch")) }
+        let source = StackRelease.Source(commit: commit, branch: arguments.value("branch"))
+        guard arguments.flag("preview") else { return try await deployment.run(as: stack) { _, _ in source } }
+        guard let branch = source.branch, settings.previewSeconds != nil else {
+            throw arguments.usage("--preview needs --branch, and a stack with 'clusterctl stack configure --previews'")
+        }
+        try await deployment.withPreview(of: branch, in: settings) {
+            try await deployment.run(as: $0) { _, _ in source }
+        }
     }
 
     private static func deployRunningCommit(of stack: String, _ deployment: CommitDeployment) async throws {
@@ -53,8 +62,8 @@ enum GitDeploy: Command {
             }
             guard await deployment.git.commit(source.commit) != nil else {
                 throw Failure(
-                    "this manager does not have the commit \(source.commit.prefix(8))",
-                    hint: "Use the manager that it was pushed to, or push it to this one.")
+                    "no manager that is up has the commit \(source.commit.prefix(8))",
+                    hint: "Start the manager that it was pushed to, or push it to another one.")
             }
             return source
         }

@@ -66,7 +66,9 @@ struct PushHook {
             if branch.name == main {
                 try await deploy(source, replacing: branch.old, as: stack)
             } else {
-                try await deployPreview(source, of: branch.name, replacing: branch.old, settings.stack)
+                try await deployment.withPreview(of: branch.name, in: settings.stack) {
+                    try await deploy(source, replacing: branch.old, as: $0)
+                }
             }
         }
     }
@@ -95,31 +97,6 @@ struct PushHook {
     private static var isUnchecked: Bool {
         let variable = { (name: String) in getenv(name).map { String(cString: $0) } }
         return variable("GIT_PUSH_OPTION_0") == "force" || variable("MARTLET_SHALLOW") == "1"
-    }
-
-    private func deployPreview(
-        _ source: StackRelease.Source, of branch: String, replacing old: String?, _ parent: StackSettings
-    ) async throws {
-        let name = PreviewName.make(of: stack, branch: branch)
-        let seconds = parent.previewSeconds ?? 0
-        // The time counts from the end of the deployment, and must not be over during it.
-        let keep = { (time: Duration) in
-            try await session.engine.editSettings(of: name) { settings in
-                settings.labels = parent.labels
-                settings.preview = .init(parent: stack, branch: branch, expiresAt: session.now + time)
-            }
-        }
-        do { _ = try await keep(.seconds(seconds + 3_600)) } catch let error as EngineError where error.status == 403 {
-            throw Failure(
-                "cannot create the preview \(name): \(error.plainMessage)",
-                hint:
-                    "Previews need a token with a team's label, and that label from 'clusterctl stack configure \(stack) --label'."
-            )
-        }
-        try await deploy(source, replacing: old, as: name)
-        _ = try await keep(.seconds(seconds))
-        session.console.line(
-            "The preview \(name) goes with its branch, or in \(DurationText.human(.seconds(seconds)).firstLowercased)")
     }
 
     private func removePreview(of branch: String) async throws {

@@ -1,6 +1,7 @@
 import APIClient
 import HTTP
 import Model
+import Stacks
 
 /// Prints the root of the cluster's authority for local names.
 enum ProxyCA: Command {
@@ -13,7 +14,14 @@ enum ProxyCA: Command {
     )
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        guard let root = try await session.engine.fetch(ProxyDetail.self, ["cluster", "proxy"]).localRoot else {
+        let read = { try await session.engine.fetch(ProxyDetail.self, ["cluster", "proxy"]).localRoot }
+        if let root = try await read() { return session.console.write(root) }
+        do { try await session.engine.call(.post, ["cluster", "proxy", "authority"]) } catch let error as EngineError
+            where error.isUnknownCall || error.status == 403
+        {
+            // The managers are of an earlier version, or the caller may only read.
+        }
+        guard let root = try await read() else {
             throw Failure(
                 "the cluster has no authority for local names yet",
                 hint: "It is created with the first route that ends in \(endings).")

@@ -65,7 +65,8 @@ enum ConvergenceWait {
                 progress?.remove(service.id)
                 if !isQuiet { console.line(success(service, in: time, before: isFirstReading ? before : nil)) }
                 if let note = await noteOfNodesBehind(service, convergence, session) { console.warn(note) }
-                console.warn(of: service.portWarnings(nodes: reading.nodes))
+                console.warn(
+                    of: service.portWarnings(nodes: reading.nodes) + [convergence.errorWarning].compactMap(\.self))
                 if RouteSet.mayBeIn(service.spec) {
                     await session.reportRoutes(of: service, isQuiet: isQuiet || watch.isScaling)
                 }

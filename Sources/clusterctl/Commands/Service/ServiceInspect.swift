@@ -42,7 +42,10 @@ enum ServiceInspect: Command {
                 "Mount",
                 "\(mount.source ?? mount.type?.rawValue ?? ""):\(mount.target)" + (mount.readOnly == true ? ":ro" : ""))
         }
-        for secret in container?.secrets ?? [] { add("Secret", "\(secret.name ?? "") at \(secret.path ?? "")") }
+        for secret in container?.secrets ?? [] {
+            let places = [secret.path.map { "at \($0)" }, secret.file?.variable.map { "as $\($0)" }].compactMap(\.self)
+            add("Secret", "\(secret.name ?? "") \(places.joined(separator: " and "))")
+        }
         for config in container?.configs ?? [] { add("Config", "\(config.name ?? "") at \(config.path ?? "")") }
         for constraint in service.spec.taskTemplate.placement?.constraints ?? [] { add("Constraint", constraint) }
         addResources(service.spec.taskTemplate.resources, add)

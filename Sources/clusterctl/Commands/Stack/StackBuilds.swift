@@ -149,13 +149,17 @@ enum StackBuilds {
         arguments.positionals = [build.context]
         arguments.values["tag"] = [build.image] + build.tags
         arguments.values["quiet"] = [""]
-        if let file = build.dockerfile {
-            arguments.values["file"] = [file.hasPrefix(bytes: "/") ? file : "\(build.context)/\(file)"]
-        }
-        if let dockerfile { arguments.values["file"] = [dockerfile] }
+        arguments.values["file"] = (dockerfile ?? build.dockerfilePath).map { [$0] }
         arguments.values["add-host"] = build.hosts.isEmpty ? nil : build.hosts
         arguments.values["shm-size"] = build.sharedMemory.map { [$0] }
-        arguments.values["secret"] = build.secrets.isEmpty ? nil : build.secrets
+        let secrets = build.secrets.sorted { $0.key < $1.key }.compactMap { id, source -> String? in
+            switch source {
+            case .file(let path): "id=\(id),src=\(path)"
+            case .variable(let name): "id=\(id),env=\(name)"
+            case .value: nil
+            }
+        }
+        arguments.values["secret"] = secrets.isEmpty ? nil : secrets
         arguments.values["target"] = build.target.map { [$0] }
         arguments.values["network"] = build.network.map { [$0] }
         arguments.values["build-arg"] = build.arguments.isEmpty ? nil : pairs(build.arguments)

@@ -18,6 +18,10 @@ struct StackDeployment {
     var buildsOnWorker = false
     /// Whether all tags are looked up again.
     var refreshesImages = false
+    /// `X-Registry-Auth` by registry. They take the place of the user's own logins.
+    var logins: [String: String] = [:]
+    /// Makes the stack again once the ports that its built image exposes are known; nil keeps it.
+    var withExposedPorts: (([UInt16]) throws -> Stack)?
 
     private var stack: Stack { draft.stack }
 
@@ -58,6 +62,9 @@ struct StackDeployment {
     private func prepare(_ session: Session) async throws -> (ReleaseSpec, StackCheck) {
         var release = draft
         release.logins = await session.logins(for: stack)
+        for image in stack.services.map(\.spec.pinnedImage) {
+            if let login = logins[RegistryName.of(image: image.name)] { release.logins[image.familiarName] = login }
+        }
         let layers = try await ProjectFiles(in: &release.stack, files, session)
         // Problems with the cluster are told before anything is built.
         var check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
@@ -69,7 +76,9 @@ struct StackDeployment {
         var (built, digests, outdated) = (Set<String>(), [String: String](), Set<String>())
         if stack.services.contains(where: { $0.build != nil }) || !layers.isComplete {
             if buildsOnWorker {
-                digests = try await WorkerBuilds.run(stack, session)
+                let result = try await WorkerBuilds.run(stack, logins: logins, session)
+                release.stack = try withExposedPorts?(result.exposedPorts) ?? release.stack
+                digests = result.digests
                 built = Set(digests.keys)
             } else {
                 built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)

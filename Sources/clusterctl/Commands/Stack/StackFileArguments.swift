@@ -42,12 +42,26 @@ enum StackFileArguments {
         "Name of the stack, which begins the names of its services (default the 'name' in the file, or its folder)",
         .optional)
 
+    /// The first argument of commands that read no Compose files.
+    static let optionalName = Syntax.Positional(
+        "STACK", "Name of the stack (default that of the Compose file in this folder)", .optional)
+
+    /// The arguments with the name of this folder's stack, if they name none.
+    static func naming(_ given: Arguments) throws -> Arguments {
+        guard given.positionals.isEmpty else { return given }
+        var arguments = given
+        do { arguments.positionals = [try defaultName(Arguments(path: [])).name] } catch {
+            throw given.usage("missing argument STACK, and no name follows from this folder: \(error)")
+        }
+        return arguments
+    }
+
     /// The stack that the files describe, under the name that the command line gives it.
     static func stack(_ arguments: Arguments, _ session: Session) async throws -> Stack {
         let name = try await name(arguments, session)
         try checkName(name)
-        var variables: [String: String] = [:]
-        do { variables = try await session.engine.settings(of: name).stack.variables.mapValues(\.value) } catch let
+        var variables: [String: StackSettings.Variable] = [:]
+        do { variables = try await session.engine.settings(of: name).stack.variables } catch let
             error as EngineError where error.isUnknownCall
         {}
         var used: Set<String> = []
@@ -58,10 +72,12 @@ enum StackFileArguments {
                     "Using variables of 'clusterctl stack env': \(used.sorted().joined(separator: ", "))")
             }
         }
-        let (project, sources) = try project(arguments, name: name) { variable in
+        let (project, found) = try project(arguments, name: name) { variable in
             if variables[variable] != nil { used.insert(variable) }
-            return variables[variable]
+            return variables[variable]?.value
         }
+        var sources = found
+        sources.hiddenValues = variables.values.filter(\.isHidden).map(\.value)
         if arguments.flag("prune"), let file = project.emptyFiles.first {
             throw Failure(
                 "\(file) is empty, and --prune would remove the services that it had",

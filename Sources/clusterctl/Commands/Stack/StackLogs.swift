@@ -6,12 +6,13 @@ enum StackLogs: Command {
     static let syntax = Syntax(
         path: ["stack", "logs"], summary: "Show the logs of the services of a stack",
         positionals: [
-            .init("STACK", "Name of the stack"),
+            StackFileArguments.optionalName,
             .init("SERVICE", "Service as the files name it (default all)", .any),
         ],
         options: LogQuery.options + [.flag("raw", "Print lines without the task name")])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let query = try LogQuery.items(arguments, now: session.now)
         let services = try await StackServiceNames.choose(
             arguments.positionals.dropFirst(), of: arguments.positionals[0], session)

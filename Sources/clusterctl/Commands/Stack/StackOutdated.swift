@@ -7,13 +7,14 @@ import Platform
 enum StackOutdated: Command {
     static let syntax = Syntax(
         path: ["stack", "outdated"], summary: "Show which tags of a stack have a newer image",
-        positionals: [.init("STACK", "Name of the stack")],
+        positionals: [StackFileArguments.optionalName],
         notes: [
             "Images that the stack builds, and those that its files name by digest, are left out.",
             "Run 'clusterctl stack deploy --resolve-image always' or 'clusterctl stack rebuild --pull' to update them.",
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let services = try await StackServiceNames.load(arguments.positionals[0], session).map(\.value).filter {
             service in
             service.spec.labels?[PinnedImage.builtLabel] == nil

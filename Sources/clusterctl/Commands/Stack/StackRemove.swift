@@ -9,12 +9,14 @@ enum StackRemove: Command {
     static let syntax = Syntax(
         path: ["stack", "rm"],
         summary: "Remove stacks: their services, networks, secrets, configs, releases, variables and settings",
-        positionals: [.init("STACK", "Name of the stack", .many)],
+        positionals: [.init("STACK", "Name of the stack (default that of the Compose file in this folder)", .any)],
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
             .flag(
                 "volumes", "Also remove the stack's volumes with their data, on all nodes. Lists them and asks first"),
-            .flag("yes", short: "y", "Do not ask about volumes, or after a rollback with data that has failed"),
+            .flag(
+                "yes", short: "y",
+                "Do not ask about volumes or the stack of this folder, or after a rollback with data that has failed"),
         ],
         notes: [
             "Without --volumes, volumes stay, because they may hold data. Only those of a preview are removed.",
@@ -25,7 +27,8 @@ enum StackRemove: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let timeout = Duration.nanoseconds(try arguments.nanoseconds("timeout") ?? 120_000_000_000)
-        try await session.forEach(arguments.positionals) { stack in
+        try await session.forEach(try StackFileArguments.naming(arguments).positionals) { stack in
+            if arguments.positionals.isEmpty { try await arguments.confirm("Remove the stack \(stack)?", in: session) }
             if !arguments.flag("volumes") {
                 try await arguments.confirmAfterPartialRestore(
                     of: stack, "Remove the releases, and keep the data as it is?", in: session)

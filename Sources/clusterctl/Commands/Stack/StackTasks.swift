@@ -6,14 +6,15 @@ import Model
 enum StackTasks: Command {
     static let syntax = Syntax(
         path: ["stack", "ps"], summary: "List the tasks of a stack with their nodes and states",
-        positionals: [.init("STACK", "Name of the stack")],
+        positionals: [StackFileArguments.optionalName],
         options: [
             .flag("all", short: "a", "Include tasks that were replaced by newer ones"),
             .flag("no-trunc", "Do not shorten IDs and messages"),
             .flag("quiet", short: "q", "Print only IDs"),
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let services = try await StackServiceNames.load(arguments.positionals[0], session)
         var tasks = try await session.engine.fetch(
             [Fetched<ClusterTask>].self, ["tasks"], query: [EngineClient.filters(["service": services.map(\.value.id)])]

@@ -1,5 +1,7 @@
 import APIClient
 import Compose
+import DockerAPI
+import FoundationEssentials
 import HTTP
 import Model
 import Platform
@@ -7,12 +9,26 @@ import Stacks
 
 /// Builds the images of pushed code. That happens on a worker where there is one, because managers hold the secrets of all stacks.
 enum WorkerBuilds {
+    /// The images that were built.
+    struct Result {
+        /// By the names of the images, as nodes list them.
+        var digests: [String: String] = [:]
+        /// The TCP ports that they expose.
+        var exposedPorts: [UInt16] = []
+    }
+
     /// Builds all images of a stack.
     ///
-    /// - Returns: the digests of the images, by their names as nodes list them.
-    static func run(_ stack: Stack, _ session: Session) async throws -> [String: String] {
-        var digests: [String: String] = [:]
-        guard stack.services.contains(where: { $0.build != nil }) else { return digests }
+    /// - Parameter logins: `X-Registry-Auth` by registry, for the base images.
+    static func run(_ stack: Stack, logins: [String: String], _ session: Session) async throws -> Result {
+        var result = Result()
+        guard stack.services.contains(where: { $0.build != nil }) else { return result }
+        // A preview must not fill the caches of its stack.
+        var headers: HTTPHeaders = ["X-Martlet-Cache-Scope": stack.name]
+        if !logins.isEmpty {
+            let credentials = logins.compactMapValues { RegistryCredentials(headerValue: $0) }
+            headers["X-Registry-Config"] = Data(try JSON.encode(credentials)).base64EncodedString()
+        }
         let worker = try await session.engine.fetch(
             [BuildNode].self, ["cluster", "builders"], query: [("stack", stack.name)]
         ).first
@@ -22,20 +38,25 @@ enum WorkerBuilds {
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             var arguments = StackBuilds.arguments(for: build, dockerfile: draft?.path)
             arguments.values["quiet"] = nil
-            let id: String?
+            let secrets = build.secrets.compactMapValues { if case .value(let bytes) = $0 { bytes } else { nil } }
+            let image: JSONValue
             do {
-                id = try await Build.build(
-                    arguments, at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
+                image = try await Build.build(
+                    arguments, secrets: secrets, headers: headers,
+                    at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
             } catch let error as HTTPError {
                 throw Failure(
                     "the build on \(worker?.name ?? "the manager") was interrupted: \(error.message)",
                     hint: "Nothing was changed. Try again.")
             }
             withExtendedLifetime(draft) {}
-            let digest = try await session.engine.digest(ofNewImage: id ?? "", clock: SystemTime())
-            for name in build.names { digests[name] = digest }
+            let digest = try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime())
+            for name in build.names { result.digests[name] = digest }
+            result.exposedPorts += (image["ExposedPorts"]?.text ?? "").words.compactMap {
+                UInt16($0.replacing("/tcp", with: ""))
+            }
         }
-        return digests
+        return result
     }
 
     /// The builds with the services that have each. Builds that differ only in the names of their images are made once.

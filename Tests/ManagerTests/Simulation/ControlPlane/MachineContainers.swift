@@ -180,6 +180,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
     func logReader(_ id: String) -> ContainerLog { ContainerLog(path: "/dev/null", time: SystemTime()) }
     func consumption(of ids: [String]) async -> [String: Consumption] { [:] }
     func hostConsumption() async -> Consumption? { nil }
+    func answer(of id: String, to check: TaskRouting.Check, at address: String, within limit: Duration) async -> Int? {
+        200
+    }
     func page(of id: String, port: UInt16, path: String) async throws -> [UInt8] { [] }
 }
 

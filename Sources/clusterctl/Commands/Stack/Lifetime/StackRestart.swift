@@ -10,7 +10,8 @@ enum StackRestart: Command {
             "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones."
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in
             let runsOnce =
                 spec.isJob || spec.group?.role == .before

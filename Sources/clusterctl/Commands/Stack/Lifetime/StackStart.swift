@@ -13,7 +13,8 @@ enum StackStart: Command {
             "All services start at once, with the number of replicas that they had. Finished jobs do not run again."
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         try await arguments.confirmAfterPartialRestore(
             of: arguments.positionals[0], "Start the services with the data as it is?", in: session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "started") {

@@ -18,7 +18,8 @@ enum StackStop: Command {
 
     private static let interval: Duration = .milliseconds(100)
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
         let ids = Set(
             try await StackServiceEdit.run(arguments, session, verb: "stopped") {

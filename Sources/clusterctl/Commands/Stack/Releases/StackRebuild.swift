@@ -7,10 +7,10 @@ import Stacks
 enum StackRebuild: Command {
     static let syntax = Syntax(
         path: ["stack", "rebuild"], summary: "Build and deploy the commit of a pushed stack again",
-        positionals: [.init("STACK", "Name of the stack")], options: GitDeploy.freshOptions,
-        notes: ["The manager that you are connected to must have received the commit."])
+        positionals: [StackFileArguments.optionalName], options: GitDeploy.freshOptions)
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         try await run(
             arguments.positionals[0],
             query: GitDeploy.freshOptions.map(\.name).filter(arguments.flag).map { ($0, "1") }, session)

@@ -8,13 +8,14 @@ import Stacks
 enum StackReleases: Command {
     static let syntax = Syntax(
         path: ["stack", "releases"], summary: "List the last releases of a stack",
-        positionals: [.init("STACK", "Name of the stack")],
+        positionals: [StackFileArguments.optionalName],
         notes: [
             "The last ten releases are kept, with their images, secrets and configs, and always the last one that worked.",
             "With --format json, the output also has the digests of the images and the whole reason of a failure.",
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         let releases = try await session.engine.fetch([Fetched<StackRelease>].self, EngineClient.releases(of: stack))
         guard !releases.isEmpty else { throw try await lack(of: stack, session) }

@@ -9,7 +9,7 @@ import Stacks
 enum StackRollback: Command {
     static let syntax = Syntax(
         path: ["stack", "rollback"], summary: "Return a stack to an earlier release",
-        positionals: [.init("STACK", "Name of the stack")],
+        positionals: [StackFileArguments.optionalName],
         options: [
             .value("to", "N", "Release to return to (default the last one that worked before the newest)"),
             .flag("plan", "Show what would change, without changing anything"),
@@ -29,7 +29,8 @@ enum StackRollback: Command {
             .init("clusterctl stack rollback shop --with-data", "Undo the last release and its migration"),
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         var path = ["cluster", "stacks", stack, "rollback"]
         var query: [(String, String?)] = try arguments.integer("to", in: 1...Int.max).map { [("to", "\($0)")] } ?? []

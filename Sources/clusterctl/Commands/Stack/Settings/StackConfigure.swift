@@ -1,13 +1,39 @@
 import APIClient
+import DockerAPI
+import FoundationEssentials
 import Model
 import Platform
 import Stacks
 
 /// Shows or changes how git deploys a stack.
 enum StackConfigure: Command {
+    /// The options that change a repository which the stack follows already, or from this command on.
+    private static let upstreamOptions: [Syntax.Option] = [
+        .value("tags", "PATTERN", "Follow the highest tag that matches, such as v*, instead of the branch; or off"),
+        .value(
+            "known-hosts", "FILE",
+            "The keys of an ssh server, from 'ssh-keyscan' (default the key of the first contact)"),
+        .value(
+            "api", "URL",
+            "The API of the git host, for pull requests: https://HOST/api/v1 (Gitea), /api/v3 (GitHub), /api/v4 (GitLab); or off"
+        ),
+        .value(
+            "api-token-file", "FILE", "A token of the git host, for private pull requests and the statuses of commits"),
+    ]
+    /// The APIs of the public git hosts.
+    private static let knownAPIs = [
+        "github.com": "https://api.github.com", "gitlab.com": "https://gitlab.com/api/v4",
+        "codeberg.org": "https://codeberg.org/api/v1",
+    ]
+
     static let syntax = Syntax(
         path: ["stack", "configure"], summary: "Show or change how git deploys a stack",
-        positionals: [.init("STACK", "Name of the stack, which need not exist yet")],
+        positionals: [
+            .init(
+                "STACK",
+                "Name of the stack, which need not exist yet (default that of the Compose file in this folder)",
+                .optional)
+        ],
         options: [
             .value(
                 "branch", "NAME",
@@ -17,12 +43,17 @@ enum StackConfigure: Command {
             .value(
                 "previews", "DURATION",
                 "Deploy other branches as previews, which stay this long after their last push; or off"),
+            .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
+            .repeated(
+                "login", "SERVER",
+                "Store your login of 'clusterctl login' at this registry or git host, for builds and tasks"),
+            .repeated("login-rm", "SERVER", "Login to remove"),
             .value("follow", "URL", "Deploy the branch of this repository whenever it changes; or off"),
             .value(
                 "token-file", "FILE",
                 "With --follow: the access token whose rights the deployments have, or - for standard input"),
             .value("interval", "DURATION", "With --follow: time between two looks at the repository (default 1m)"),
-        ],
+        ] + upstreamOptions,
         examples: [
             .init("clusterctl stack configure shop --previews 72h", "Give each pushed branch a preview for three days"),
             .init(
@@ -30,10 +61,13 @@ enum StackConfigure: Command {
                 "Follow the branch main"),
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         try StackFileArguments.checkName(stack)
-        let upstream = try upstream(arguments)
+        let (upstream, logins) = (try upstream(arguments), try await logins(arguments, session))
+        let knownHosts = try arguments.value("known-hosts").map { try Upload.text(of: $0, upTo: 64 << 10) + "\n" }
+        let apiToken = try arguments.value("api-token-file").map { try Upload.text(of: $0, upTo: 4_096).trimmed }
         try await session.engine.editSettings(of: stack) { settings in
             settings.branch = arguments.value("branch") ?? settings.branch
             settings.labels.merge(try arguments.pairs("label") ?? [:]) { $1 }
@@ -42,12 +76,48 @@ enum StackConfigure: Command {
             if let text = arguments.value("previews") {
                 settings.previewSeconds = text == "off" ? nil : try seconds("previews", arguments)
             }
-            if arguments.flag("follow") { settings.upstream = upstream }
+            let removed = arguments.values("login-rm").map(RegistryName.of(login:))
+            let kept = (settings.logins ?? [:]).filter { !removed.contains($0.key) }.merging(logins) { $1 }
+            settings.logins = kept.isEmpty ? nil : kept
+            if arguments.flag("follow") { settings.upstream = upstream?.continuing(settings.upstream) }
+            if let path = arguments.value("folder") {
+                let names = path.split(byte: "/").filter { $0 != "." }
+                settings.folder = names.isEmpty ? nil : names.joined(separator: "/")
+                settings.upstream?.commit = nil
+            }
+            guard var followed = settings.upstream else {
+                guard let option = upstreamOptions.map(\.name).first(where: arguments.flag) else { return }
+                throw arguments.usage("--\(option) needs --follow URL")
+            }
+            if let tags = arguments.value("tags") { followed.tags = tags == "off" ? nil : tags }
+            if let url = arguments.value("api") {
+                followed.apiURL = url == "off" ? nil : url.hasSuffix("/") ? String(url.dropLast()) : url
+            }
+            guard followed.apiURL != nil || apiToken == nil else {
+                throw arguments.usage("--api-token-file needs --api URL")
+            }
+            followed.apiToken = followed.apiURL == nil ? nil : apiToken ?? followed.apiToken
+            followed.knownHosts = knownHosts ?? followed.knownHosts
+            settings.upstream = followed
         }
-        var settings = try await session.engine.settings(of: stack).stack
-        (settings.variables, settings.previewVariables) = ([:], [:])
-        guard case .table = session.format else { return try session.show([try JSONValue(encoding: settings)]) }
-        session.console.write(TextLayout.aligned(rows(settings).map { ($0 + ":", Terminal.harmless($1)) }))
+        var shown = try await session.engine.settings(of: stack)
+        shown.stack.variables = [:]
+        shown.stack.previewVariables = [:]
+        shown.stack.logins = shown.stack.logins?.mapValues { _ in "" }
+        guard case .table = session.format else { return try session.show([try JSONValue(encoding: shown.stack)]) }
+        // The deploy key must stay on one line.
+        session.console.write(FieldList.text(rows(shown).map { [$0 + ":", Terminal.harmless($1)] }))
+    }
+
+    private static func logins(_ arguments: Arguments, _ session: Session) async throws -> [String: String] {
+        var logins: [String: String] = [:]
+        for server in arguments.values("login").map(RegistryName.of(login:)) {
+            guard let credentials = try await RegistryLogins(session.environment).credentials(for: server) else {
+                throw Failure("you are not logged in at \(server)", hint: "Run 'clusterctl login \(server)' first.")
+            }
+            logins[server] = credentials.headerValue
+        }
+        return logins
     }
 
     private static func upstream(_ arguments: Arguments) throws -> StackSettings.Upstream? {
@@ -62,14 +132,18 @@ enum StackConfigure: Command {
         }
         let token = try Upload.text(of: file, upTo: 4_096).trimmed
         guard AccessToken.parts(of: token) != nil else { throw Failure("\(file) does not hold an access token") }
-        return .init(url: url, intervalSeconds: try seconds("interval", arguments) ?? 60, token: token)
+        var upstream = StackSettings.Upstream(
+            url: url, intervalSeconds: try seconds("interval", arguments) ?? 60, token: token)
+        upstream.apiURL = GitAddress(url).flatMap { knownAPIs[$0.host] }
+        return upstream
     }
 
     private static func seconds(_ option: String, _ arguments: Arguments) throws -> Int? {
         try arguments.nanoseconds(option).map { Int($0 / 1_000_000_000) }
     }
 
-    private static func rows(_ settings: StackSettings) -> [(String, String)] {
+    private static func rows(_ all: PushSettings) -> [(String, String)] {
+        let (settings, upstream) = (all.stack, all.stack.upstream)
         let time = { (seconds: Int) in DurationText.exact(Int64(seconds) * 1_000_000_000) }
         if let preview = settings.preview {
             return [
@@ -88,9 +162,47 @@ enum StackConfigure: Command {
             ),
             ("Labels chosen by", settings.claimant.map { "token \($0)" }),
             ("Previews", settings.previewSeconds.map { "stay for \(time($0))" } ?? "off"),
-            ("Follows", settings.upstream.map { "\($0.url), every \(time($0.intervalSeconds))" }),
-            ("Last commit", settings.upstream?.commit), ("Problem", settings.upstream?.problem),
+            ("Folder", settings.folder), ("Logins", settings.logins?.keys.sorted().joined(separator: ", ")),
+            ("Follows", upstream.map { "\($0.url), every \(time($0.intervalSeconds))" }), ("Tags", upstream?.tags),
+            ("Deploy key", upstream?.isSSH == true ? upstream?.deployKey : nil),
+            (
+                "Host key",
+                upstream?.isSSH == true ? upstream?.knownHosts.map(fingerprints) ?? "that of the first contact" : nil
+            ),
+            ("API", upstream?.apiURL.map { $0 + (upstream?.apiToken == nil ? "" : ", with a token") }),
+            (
+                "Webhook",
+                upstream?.webhookSecret.map { _ in
+                    all.webhookURL ?? "needs 'clusterctl proxy update --dashboard-host HOST'"
+                }
+            ),
+            ("Webhook secret", upstream?.webhookSecret), ("Last commit", upstream?.commit),
+            ("Problem", upstream?.problem),
         ]
         return rows.compactMap { name, value in value.map { (name, $0) } }
+            + (upstream?.pullProblems ?? [:]).sorted { $0.key < $1.key }.map {
+                ("Problem", "the preview of \($0): \($1)")
+            }
+    }
+
+    /// The keys of a `known_hosts` file, as git hosts publish them.
+    private static func fingerprints(of knownHosts: String) -> String {
+        knownHosts.lines.map(\.words).compactMap { $0.count > 2 ? Data(base64Encoded: String($0[2])) : nil }.map {
+            "SHA256:" + Data(Digest.sha256(Array($0))).base64EncodedString().replacing("=", with: "")
+        }.joined(separator: ", ")
+    }
+}
+
+extension StackSettings.Upstream {
+    /// A new `--follow` of the same repository keeps the pinned key, the API and the previews of its pull requests.
+    fileprivate func continuing(_ former: Self?) -> Self {
+        guard var result = former, result.url == shownURL else { return self }
+        result.url = url
+        result.token = token
+        result.intervalSeconds = intervalSeconds
+        result.apiURL = result.apiURL ?? apiURL
+        result.commit = nil
+        result.tree = nil
+        return result
     }
 }

@@ -1,4 +1,5 @@
 import APIClient
+import Compose
 import Model
 import Platform
 import Stacks
@@ -8,13 +9,21 @@ enum StackEnv: Command {
     static let syntax = Syntax(
         path: ["stack", "env"], summary: "Set, unset or list the variables of a stack",
         positionals: [
-            .init("ACTION", "set, unset or ls"), .init("STACK", "Name of the stack, which need not exist yet"),
+            .init("ACTION", "set, unset or ls"),
+            .init(
+                "STACK",
+                "Name of the stack, which need not exist yet (default that of the Compose file in this folder)",
+                .optional),
             .init("NAME[=VALUE]", "Variable. To set one NAME without =VALUE, send the value on standard input", .any),
         ],
         options: [
             .flag(
                 "secret",
                 "With set: hide the value in lists. A stack without Compose files gets it as the file $NAME_FILE"),
+            .flag(
+                "as-variable",
+                "With --secret: the node gives it to processes as a variable, and no service shows its value"),
+            .value("env-file", "FILE", "With set: set all variables of a file such as .env, or - for standard input"),
             .flag("previews", "The variables of the stack's previews, which get no others"),
             .flag("no-release", "Only store the change. The next release has it"),
         ],
@@ -28,27 +37,38 @@ enum StackEnv: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
-        let (action, stack, words) = (
-            arguments.positionals[0], arguments.positionals[1], Array(arguments.positionals.dropFirst(2))
-        )
+        let action = arguments.positionals[0]
+        var rest = arguments
+        let namesStack = arguments.positionals.count > 1 && !arguments.positionals[1].contains(byte: "=")
+        rest.positionals = namesStack ? [arguments.positionals[1]] : []
+        let words = Array(arguments.positionals.dropFirst(namesStack ? 2 : 1))
         guard ["set", "unset", "ls"].contains(action) else {
             throw arguments.usage("ACTION must be set, unset or ls, not '\(action)'")
         }
-        guard words.isEmpty == (action == "ls") else {
+        guard words.isEmpty == (action == "ls") || action == "set" && arguments.flag("env-file") else {
             throw arguments.usage(words.isEmpty ? "missing argument NAME" : "ls takes no NAME")
         }
+        guard arguments.flag("secret") || !arguments.flag("as-variable") else {
+            throw arguments.usage("--as-variable needs --secret")
+        }
+        let stack = try StackFileArguments.naming(rest).positionals[0]
         try StackFileArguments.checkName(stack)
         let path: WritableKeyPath<StackSettings, [String: StackSettings.Variable]> =
             arguments.flag("previews") ? \.previewVariables : \.variables
         guard action != "ls" else {
             return try session.show(listing(try await session.engine.settings(of: stack).stack[keyPath: path]))
         }
-        let values = action == "set" ? try values(words, arguments) : []
+        let values = action == "set" ? try valuesOfFile(arguments) + values(words, arguments) : []
         let hasChanged = try await session.engine.editSettings(of: stack) { settings in
             for (name, value) in values {
-                // A secret stays one, so that a forgotten option does not show it.
-                let isSecret = arguments.flag("secret") || settings[keyPath: path][name]?.isSecret == true
-                settings[keyPath: path][name] = .init(value, isSecret: isSecret)
+                // A secret stays one, and keeps its form, so that a forgotten option does not show it.
+                let former = settings[keyPath: path][name]
+                var variable = StackSettings.Variable(
+                    value, isSecret: arguments.flag("secret") || former?.isSecret == true)
+                variable.asVariable = arguments.flag("as-variable") ? true : former?.asVariable
+                // Files such as .env have many empty values, and a secret cannot be empty.
+                settings[keyPath: path][name] =
+                    value.isEmpty && arguments.flag("env-file") ? .init("", isSecret: false) : variable
             }
             for name in action == "unset" ? words : [] where settings[keyPath: path].removeValue(forKey: name) == nil {
                 throw Failure("the stack \(stack) has no variable \(name)")
@@ -66,6 +86,14 @@ enum StackEnv: Command {
                 "The change is stored, and the next release has it. If it is the cause, set the former value or unset it"
             )
             throw error
+        }
+    }
+
+    private static func valuesOfFile(_ arguments: Arguments) throws -> [(String, String)] {
+        guard let file = arguments.value("env-file") else { return [] }
+        let bytes = try Upload(path: file).bytes(upTo: StackSettings.Limits.bytes)
+        do { return try Project.variables(in: bytes, file: file).map { ($0.name, $0.value) } } catch {
+            throw Failure("\(error)")
         }
     }
 
@@ -88,7 +116,12 @@ enum StackEnv: Command {
                     "Value": variable.isSecret ? .null : .string(variable.value),
                 ]
                 return .init(
-                    cells: [name, variable.isSecret ? "(secret)" : Terminal.harmless(variable.value)],
+                    cells: [
+                        name,
+                        variable.isHidden
+                            ? "(secret, as a variable)"
+                            : variable.isSecret ? "(secret)" : Terminal.harmless(variable.value),
+                    ],
                     object: .object(object), id: name)
             })
     }

@@ -1,0 +1,73 @@
+import Platform
+
+extension StackSettings {
+    /// A repository elsewhere, whose branch the leader deploys whenever it changes.
+    public struct Upstream: Codable, Sendable, Equatable {
+        /// With the password for the repository, if it needs one. The API hides that.
+        public var url: String
+        public var intervalSeconds: Int
+        /// The access token with whose rights the branch is deployed. The API never shows it.
+        public var token: String?
+        /// A pattern such as `v*`. The tag with the highest version is deployed instead of the branch.
+        public var tags: String?
+        /// The private key for an ssh address, in PEM. The API never shows it.
+        public var sshKey: String?
+        /// Its public half, as a line of `authorized_keys`.
+        public var deployKey: String?
+        /// The keys of an ssh server, in the format of `known_hosts`. The first contact pins them unless the user has given them.
+        public var knownHosts: String?
+        /// The secret with which the git host signs its webhooks.
+        public var webhookSecret: String?
+        /// The API of the git host, such as `https://api.github.com`, for pull requests and the statuses of commits.
+        public var apiURL: String?
+        /// The token for that API. The API of the cluster shows an empty text in its place.
+        public var apiToken: String?
+        /// The last commit that was tried for each branch with an open pull request.
+        public var pulls: [String: String]?
+        /// Why the previews of some of these branches have failed.
+        public var pullProblems: [String: String]?
+        /// The ID of the git tree that `StackSettings.folder` has in `commit`.
+        public var tree: String?
+        /// The last commit that was tried.
+        public var commit: String?
+        /// Why the last look at the repository, or the deployment of `commit`, has failed.
+        public var problem: String? { didSet { statedFailedCommit = nil } }
+        private var statedFailedCommit: Bool?
+
+        /// Whether `problem` is that of `commit`, and not of reading the repository. Setting `problem` clears it.
+        public var hasCommitFailed: Bool {
+            get { statedFailedCommit ?? ReleasedSentences.isFailedCommit(problem) }
+            set { statedFailedCommit = newValue ? true : nil }
+        }
+
+        public init(url: String, intervalSeconds: Int, token: String) {
+            self.url = url
+            self.intervalSeconds = intervalSeconds
+            self.token = token
+        }
+
+        public var isSSH: Bool { !url.hasPrefix(bytes: "https://") && !url.hasPrefix(bytes: "http://") }
+
+        /// The URL without a password and its user.
+        public var shownURL: String { isSSH ? url : PrivateURL(url).description }
+
+        enum CodingKeys: String, CodingKey {
+            case url = "URL"
+            case intervalSeconds = "IntervalSeconds"
+            case token = "Token"
+            case tags = "Tags"
+            case sshKey = "SSHKey"
+            case deployKey = "DeployKey"
+            case knownHosts = "KnownHosts"
+            case webhookSecret = "WebhookSecret"
+            case apiURL = "APIURL"
+            case apiToken = "APIToken"
+            case pulls = "Pulls"
+            case pullProblems = "PullProblems"
+            case tree = "Tree"
+            case commit = "Commit"
+            case problem = "Problem"
+            case statedFailedCommit = "CommitFailed"
+        }
+    }
+}

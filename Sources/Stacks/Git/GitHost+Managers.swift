@@ -1,0 +1,57 @@
+import APIClient
+import Compose
+import Glibc
+package import HTTP
+import Model
+import Platform
+
+/// The exchange between managers, through the leader: a commit that only one of them has received, and the news of a webhook.
+extension GitHost {
+    private static let pieceBytes = 256 << 10
+
+    /// Adds the routes that the leader calls on a manager's node.
+    package func register(forLeaderIn router: inout Router) {
+        router.get("/git/{name}/commits/{id}") { try await self.pack($0) }
+        router.post("/git/{name}/look") { request in
+            self.requestLook(at: try request.capture("name"))
+            return HTTPResponse(.noContent)
+        }
+    }
+
+    /// Fetches a commit from another manager, unless this one has it. The caller holds the stack's lock.
+    func obtain(_ commit: String, of stack: String) async throws {
+        let repository = repository(of: stack)
+        guard await repository.git.commit(commit) == nil else { return }
+        let response = try await engine(as: .daemon).open(.get, ["cluster", "stacks", stack, "commits", commit])
+        let file = repository.path + "/incoming.pack"
+        defer { try? Files.unlink(file) }
+        try Files.write(file, [], mode: 0o600)
+        for try await piece in response.body { try await runOnThread(named: "git") { try Files.append(file, piece) } }
+        try await repository.add(commit, fromPackAt: file)
+    }
+
+    /// Answers with a pack of one commit, without its history.
+    private func pack(_ request: HTTPRequest) async throws -> HTTPResponse {
+        let (stack, commit) = (try request.capture("name"), try request.capture("id"))
+        guard Stack.isName(stack), GitRepository.isCommit(commit), await repository(of: stack).git.commit(commit) != nil
+        else {
+            throw HTTPError(.notFound, "this manager does not have the commit")
+        }
+        let script = #"git rev-list --objects --no-walk "$0" | git pack-objects --quiet --stdout"#
+        return HTTPResponse(
+            body: .stream { writer in
+                var command = ChildProcess.Command("/bin/sh", ["-c", script, commit], workingDirectory: "/")
+                command.environment = self.repository(of: stack).git.environment
+                command.isSessionLeader = true
+                let (child, stream) = try ChildProcess.spawnConnected(command, loop: self.loop)
+                defer {
+                    stream.close()
+                    child.killSession()
+                }
+                // The receiver finds a pack that ends early by its checksum.
+                while case let piece = try await stream.read(upTo: Self.pieceBytes), !piece.isEmpty {
+                    try await writer.write(piece)
+                }
+            })
+    }
+}

@@ -1,0 +1,170 @@
+import APIClient
+import HTTP
+import Model
+import Platform
+
+/// One look of the leader at a followed repository: it deploys a new commit of the branch or a new tag, and keeps a preview for each
+/// open pull request.
+struct UpstreamLook {
+    /// The most pull requests of a stack that have previews. Later ones wait for a place.
+    private static let mostPreviews = 20
+
+    private let settings: StackSettings
+    private let host: GitHost
+    private let repository: GitRepository
+    private let api: GitHostAPI?
+    private let caller: GitHost.Caller
+    private let remote: GitRemote
+    /// The state as this look has found it.
+    private var upstream: StackSettings.Upstream
+    /// The state as it is stored.
+    private var stored: StackSettings.Upstream
+
+    private var stack: String { settings.id }
+    private var branch: String { settings.branch ?? "main" }
+
+    init(at upstream: StackSettings.Upstream, of settings: StackSettings, _ host: GitHost) throws {
+        self.settings = settings
+        self.host = host
+        self.upstream = upstream
+        stored = upstream
+        repository = host.repository(of: settings.id)
+        api = GitHostAPI(upstream)
+        caller = GitHost.Caller(
+            peer: HTTPPeer(entrance: .secured(nil)), authorization: "Bearer \(upstream.token ?? "")")
+        remote = try host.remote(upstream)
+    }
+
+    mutating func run() async throws {
+        // The failure of a commit stays until there is another one.
+        if !upstream.hasCommitFailed { upstream.problem = nil }
+        do {
+            try await host.exclusively(stack) {
+                try await deployNewest()
+                try await followPulls()
+            }
+        } catch {
+            if !upstream.hasCommitFailed { upstream.problem = explain(error) }
+        }
+        try await save()
+    }
+
+    private mutating func deployNewest() async throws {
+        if !Files.exists(repository.path + "/HEAD") { try await repository.follow([]) }
+        defer { upstream.knownHosts = upstream.knownHosts ?? remote.knownHosts }
+        let ref: (name: String, commit: String)
+        if let pattern = upstream.tags {
+            ref = try await repository.newestTag(matching: pattern, at: remote)
+        } else {
+            ref = ("refs/heads/\(branch)", try await repository.head(of: branch, at: remote))
+        }
+        guard ref.commit != upstream.commit else { return }
+        let commit = try await fetch(ref.name)
+        var tree: String?
+        if let folder = settings.folder {
+            tree = try? await repository.git.lines(["rev-parse", "--verify", "--quiet", "\(commit):\(folder)"]).first
+        }
+        if tree == nil || tree != upstream.tree || upstream.hasCommitFailed {
+            let options = upstream.tags == nil ? ["--branch=\(branch)"] : []
+            let failure = try await deploy(commit, as: stack, options)
+            upstream.problem = failure.map { "commit \(commit.prefix(8)) has failed: \($0)" }
+            upstream.hasCommitFailed = failure != nil
+        }
+        upstream.commit = commit
+        upstream.tree = tree
+        try await save()
+    }
+
+    /// Removes the previews of closed pull requests, and deploys one that has changed. Others wait for the next look, so that the
+    /// stack's own branch never waits for more than one of them.
+    private mutating func followPulls() async throws {
+        guard let api, settings.previewSeconds != nil else { return }
+        let open = try await api.openPulls().filter { $0.key != branch }
+        for branch in (upstream.pulls ?? [:]).keys.sorted() where open[branch] == nil {
+            let name = PreviewName.make(of: stack, branch: branch)
+            let preview = await host.clusterState?.settings.first { $0.id == name }?.preview
+            if preview?.parent == stack, preview?.branch == branch { try await host.remove(preview: name) }
+            upstream.pulls?[branch] = nil
+            upstream.pullProblems?[branch] = nil
+        }
+        let known = upstream.pulls ?? [:]
+        let changed = open.filter {
+            known[$0.key] != $0.value && (known[$0.key] != nil || known.count < Self.mostPreviews)
+        }
+        guard let (branch, listed) = changed.min(by: { $0.key < $1.key }) else { return }
+        // A branch that cannot be fetched must not hold up the others.
+        upstream.pulls = known.merging([branch: listed]) { $1 }
+        if changed.count > 1 { host.requestLook(at: stack) }
+        // The branch of the repository itself is fetched, so no answer of the API can bring in the code of a fork.
+        let commit = try await fetch("refs/heads/\(branch)")
+        let failure = try await deploy(
+            commit, as: PreviewName.make(of: stack, branch: branch), ["--preview", "--branch=\(branch)"])
+        upstream.pullProblems = upstream.pullProblems ?? [:]
+        upstream.pullProblems?[branch] = failure
+        upstream.pulls?[branch] = commit
+    }
+
+    private func fetch(_ ref: String) async throws -> String {
+        try await repository.follow(try await host.releases(of: stack, as: caller))
+        return try await repository.fetch(ref, from: remote)
+    }
+
+    /// Deploys a commit, and shows the result at the git host.
+    ///
+    /// - Returns: why it has failed.
+    private func deploy(_ commit: String, as name: String, _ options: [String]) async throws -> String? {
+        async let announced: Void = report(.pending, of: commit, as: name, "Deploying \(name)")
+        let failure = try await host.run(
+            ["git", "deploy", "--reason=follow"] + options + ["--", stack, commit], for: stack, as: caller,
+            upstream: upstream)
+        await announced
+        // Everybody who can read the repository sees the status. The reason may have the output of a build or of a task.
+        let text =
+            failure == nil
+            ? "\(name) runs" : "The deployment of \(name) has failed. See 'clusterctl stack configure \(stack)'"
+        await report(failure == nil ? .success : .failure, of: commit, as: name, text)
+        return failure
+    }
+
+    private func report(_ state: GitHostAPI.State, of commit: String, as name: String, _ text: String) async {
+        guard let api else { return }
+        let engine = host.engine(as: caller)
+        var url: String?
+        if state == .success, let services = try? await engine.services(inStack: name), !services.isEmpty {
+            let listing = try? await engine.fetch(
+                RouteListing.self, ["cluster", "routes"], query: services.map { ("service", $0.id) })
+            url = listing?.routes.filter { $0.redirect == nil }.map(\.url).min {
+                ($0.utf8.count, $0) < ($1.utf8.count, $1)
+            }
+        }
+        do { try await api.report(state, of: commit, stack: stack, description: text, url: url) } catch {
+            Logger("git").warning("cannot set the status of a commit", ["stack": stack, "error": "\(error)"])
+        }
+    }
+
+    private func explain(_ error: any Error) -> String {
+        let text = "\(error)".replacing(upstream.url, with: upstream.shownURL)
+        if text.cut(bytes: "Host key verification failed").after != nil {
+            return
+                "the git host shows another key than the pinned one. If it has a new key, give that with --known-hosts"
+        }
+        return text.cut(bytes: "Permission denied (").after == nil
+            ? text : "the git host does not accept the deploy key. Add it to the repository"
+    }
+
+    /// Stores the state, unless the stack follows something else by now.
+    private mutating func save() async throws {
+        guard !Task.isCancelled, upstream != stored else { return }
+        try await host.engine(as: .daemon).editSettings(of: stack) { [upstream, settings] present in
+            guard present.upstream?.url == upstream.shownURL, present.branch == settings.branch else { return }
+            if present.upstream?.knownHosts == nil { present.upstream?.knownHosts = upstream.knownHosts }
+            present.upstream?.commit = upstream.commit
+            present.upstream?.tree = upstream.tree
+            present.upstream?.pulls = upstream.pulls
+            present.upstream?.pullProblems = upstream.pullProblems
+            present.upstream?.problem = upstream.problem
+            present.upstream?.hasCommitFailed = upstream.hasCommitFailed
+        }
+        stored = upstream
+    }
+}

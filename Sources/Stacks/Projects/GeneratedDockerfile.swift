@@ -1,0 +1,242 @@
+import APIClient
+import Model
+import Platform
+
+/// The Dockerfile for a project that has none. Its server listens on `$PORT`.
+///
+/// All files are copied before the installation, because it may read any of them. Cache mounts keep the downloads between builds.
+struct GeneratedDockerfile {
+    /// The beginnings of the variables that package managers read. Other variables do not make an installation run again.
+    private static let installerPrefixes = [
+        "PIP_", "PIPENV_", "UV_", "POETRY_", "BUNDLE_", "COMPOSER_", "GOPROXY", "GOPRIVATE", "GONOSUMDB", "GOFLAGS",
+        "CGO_",
+    ]
+    /// The start scripts that run a server for development. Their projects are meant to be served as files.
+    private static let developmentServers = [
+        "react-scripts start", "ng serve", "vue-cli-service serve", "vite", "parcel", "astro dev",
+    ]
+    /// The folders into which the usual tools build a site, in the order in which they are tried.
+    private static let siteFolders = "dist dist/*/browser dist/* build out _site .output/public public"
+
+    private let project: ProjectTree
+    private let baseImages: [String: String]
+    /// The variables that no step has got yet, sorted by name.
+    private var undeclared: [(name: String, isSecret: Bool)]
+    private var secretMounts: [String] = []
+    private var lines: [String] = []
+    /// Whether the image has a command of its own.
+    private(set) var hasCommand = true
+
+    var text: String { lines.joined(separator: "\n") + "\n" }
+
+    /// - Parameter hasProcesses: whether a Procfile says how the project starts.
+    init(
+        _ language: Language, for project: ProjectTree, variables: [String: StackSettings.Variable], hasProcesses: Bool,
+        baseImages: [String: String]
+    ) {
+        self.project = project
+        self.baseImages = baseImages
+        // With NODE_ENV=production, the tools for the build would not be installed.
+        undeclared = variables.filter { !["PORT", "NODE_ENV"].contains($0.key) }.map { ($0.key, $0.value.isSecret) }
+            .sorted { $0.name < $1.name }
+        begin(language)
+        switch language {
+        case .php: addPHP()
+        case .go: addGo()
+        case .ruby: addRuby()
+        case .python: addPython(collectsStatic: variables["DISABLE_COLLECTSTATIC"] == nil, hasProcesses: hasProcesses)
+        case .node: addNode(hasProcesses: hasProcesses)
+        case .files: addSite(from: project.has("public/index.html") ? "public" : ".")
+        }
+    }
+
+    // MARK: Instructions
+
+    private mutating func begin(_ language: Language) {
+        lines += ["FROM \(baseImages[language.rawValue] ?? language.image(for: project))", "WORKDIR /app"]
+    }
+
+    /// Gives variables to the steps that follow: plain ones as arguments, and secrets as mounts, which no layer keeps.
+    private mutating func declare(where isWanted: (String) -> Bool = { _ in true }) {
+        for (name, isSecret) in undeclared where isWanted(name) {
+            lines.append(isSecret ? "ARG \(name)_FILE=/run/secrets/\(name)" : "ARG \(name)")
+            if isSecret {
+                secretMounts.append("--mount=type=secret,id=\(name),env=\(name),target=/run/secrets/\(name)")
+            }
+        }
+        undeclared.removeAll { isWanted($0.name) }
+    }
+
+    private mutating func run(_ command: String, caching folders: String...) {
+        let mounts = folders.map { "--mount=type=cache,target=\($0)" } + secretMounts
+        lines.append((["RUN"] + mounts + [command]).joined(separator: " "))
+    }
+
+    private mutating func copyForInstallation() {
+        lines.append("COPY . .")
+        declare { name in Self.installerPrefixes.contains { name.hasPrefix(bytes: $0) } }
+    }
+
+    private mutating func end(with command: String?) {
+        hasCommand = command != nil
+        lines += command.map { ["CMD \($0)"] } ?? []
+    }
+
+    // MARK: Languages
+
+    private mutating func addPHP() {
+        if project.has("composer.json") {
+            lines.append("COPY --from=composer:2 /usr/bin/composer /usr/local/bin/")
+            run("command -v unzip || { apt-get update && apt-get install -y --no-install-recommends unzip; }")
+        }
+        copyForInstallation()
+        if project.has("composer.json") {
+            run(
+                "COMPOSER_CACHE_DIR=/var/cache/composer composer install --no-dev --no-interaction",
+                caching: "/var/cache/composer")
+        }
+        run(
+            "rm -rf /var/www/html && ln -s /app\(project.has("public/index.php") ? "/public" : "") /var/www/html && a2enmod rewrite"
+                + " && echo 'Listen ${PORT}' >/etc/apache2/ports.conf && chown -R www-data /app")
+        end(with: #"["apache2-foreground"]"#)
+    }
+
+    private mutating func addGo() {
+        copyForInstallation()
+        let hasMain = project.list(".").filter { $0.hasSuffix(".go") }.prefix(50).contains {
+            project.value(of: "package", in: $0) == "main"
+        }
+        let programs =
+            hasMain ? [] : project.list("cmd").filter { Self.isWord($0) && !project.list("cmd/\($0)").isEmpty }
+        run(
+            "GOMODCACHE=/var/cache/go/modules GOCACHE=/var/cache/go/build go build -o "
+                + (programs.isEmpty ? "/usr/local/bin/app ." : "/usr/local/bin/ ./cmd/..."), caching: "/var/cache/go")
+        let server =
+            programs.count <= 1
+            ? programs.first ?? "app" : ["server", "web", "api", "app"].first(where: programs.contains)
+        end(with: server.map { #"["\#($0)"]"# })
+    }
+
+    private mutating func addRuby() {
+        lines.append("ENV BUNDLE_WITHOUT=development:test RACK_ENV=production")
+        let isRails = project.has("bin/rails") && project.has("config/application.rb")
+        if isRails { lines.append("ENV RAILS_ENV=production RAILS_LOG_TO_STDOUT=1 RAILS_SERVE_STATIC_FILES=1") }
+        copyForInstallation()
+        // The cache also has the compiled extensions.
+        run("BUNDLE_GLOBAL_GEM_CACHE=true bundle install", caching: "/root/.bundle/cache")
+        guard isRails else {
+            return end(with: project.has("config.ru") ? #"exec bundle exec rackup --host 0.0.0.0 --port "$PORT""# : nil)
+        }
+        if ["propshaft", "sprockets"].contains(where: { project.text("Gemfile.lock").cut(bytes: $0).after != nil }),
+            !project.list("app/assets").isEmpty
+        {
+            declare()
+            run(#"SECRET_KEY_BASE="${SECRET_KEY_BASE:-unused}" bundle exec ruby bin/rails assets:precompile"#)
+        }
+        end(with: #"exec bundle exec ruby bin/rails server --binding 0.0.0.0 --port "$PORT""#)
+    }
+
+    private mutating func addPython(collectsStatic: Bool, hasProcesses: Bool) {
+        lines.append("ENV PYTHONUNBUFFERED=1")
+        installPythonPackages()
+        let script = ["main.py", "app.py"].first(where: project.has).map { #"["python3", "\#($0)"]"# }
+        let settings = project.text("manage.py").cut(bytes: "DJANGO_SETTINGS_MODULE").after.flatMap {
+            String($0.dropFirst()).firstQuoted
+        }
+        guard let package = settings.map({ String($0.cut(byte: ".").before) }) else { return end(with: script) }
+        let needsServer = !hasProcesses && script == nil && Self.isWord(package) && project.has("\(package)/wsgi.py")
+        if needsServer { run("command -v gunicorn || python3 -m pip install gunicorn", caching: "/root/.cache") }
+        if collectsStatic {
+            declare()
+            run("if grep -rqs --include='*.py' '^ *STATIC_ROOT' .; then python3 manage.py collectstatic --noinput; fi")
+        }
+        end(with: needsServer ? #"exec gunicorn --bind "0.0.0.0:$PORT" \#(package).wsgi"# : script)
+    }
+
+    private mutating func installPythonPackages() {
+        let pip = "python3 -m pip install"
+        let manifest = ["requirements.txt", "Pipfile", "uv.lock", "poetry.lock", "pyproject.toml"].first(
+            where: project.has)
+        copyForInstallation()
+        if let tool = ["uv.lock": "uv", "poetry.lock": "poetry"][manifest ?? ""] {
+            // The tool's own packages must not meet those of the project.
+            run(
+                "python3 -m venv /opt/tools && /opt/tools/bin/pip install \(tool) && python3 -m venv /opt/venv",
+                caching: "/root/.cache")
+            lines.append(
+                "ENV VIRTUAL_ENV=/opt/venv UV_PROJECT_ENVIRONMENT=/opt/venv PATH=/opt/venv/bin:$PATH:/opt/tools/bin")
+        }
+        // The pyproject.toml of an application often describes no package that could be installed.
+        let notInstalled = "echo 'The project itself is not installed. Its files are in /app'"
+        let dependencies =
+            #"import tomllib; print(*tomllib.load(open('pyproject.toml', 'rb')).get('project', {}).get('dependencies', []), sep='\n')"#
+        switch manifest {
+        case "requirements.txt": run("\(pip) -r requirements.txt", caching: "/root/.cache")
+        case "Pipfile": run("\(pip) pipenv && pipenv install --system", caching: "/root/.cache")
+        case "uv.lock": run("uv sync --frozen --no-dev --inexact --link-mode copy", caching: "/root/.cache")
+        case "poetry.lock":
+            run(
+                "poetry install --only main --no-root && { poetry install --only-root || \(notInstalled); }",
+                caching: "/root/.cache")
+        case "pyproject.toml":
+            run(
+                #"\#(pip) . || { python3 -c "\#(dependencies)" >/tmp/needs && \#(pip) -r /tmp/needs && \#(notInstalled); }"#,
+                caching: "/root/.cache")
+        default: break
+        }
+    }
+
+    private mutating func addNode(hasProcesses: Bool) {
+        let manager = project.has("pnpm-lock.yaml") ? "pnpm" : project.has("yarn.lock") ? "yarn" : "npm"
+        // Images since Node.js 25 have no Corepack.
+        if manager != "npm" {
+            run("{ command -v corepack || npm install --global --force corepack; } && corepack enable")
+        }
+        lines.append("COPY . .")
+        // A postinstall script may build the project.
+        declare()
+        switch manager {
+        case "pnpm": run("pnpm install --frozen-lockfile --store-dir /var/cache/pnpm", caching: "/var/cache/pnpm")
+        case "yarn" where project.has(".yarnrc.yml"):
+            // Plug'n'Play reads the packages from the cache at run time, so the image needs a cache of its own.
+            lines.append("ENV YARN_ENABLE_GLOBAL_CACHE=false")
+            run("yarn install", caching: "/root/.yarn/berry/cache")
+        case "yarn": run("yarn install", caching: "/usr/local/share/.cache/yarn")
+        default: run(project.has("package-lock.json") ? "npm ci" : "npm install", caching: "/root/.npm")
+        }
+        let scripts = project.json("package.json")?["scripts"]
+        if scripts?["build"] != nil { run("\(manager) run build") }
+        let start = scripts?["start"]?.text
+        let hasServer =
+            start.map { start in !Self.developmentServers.contains { start == $0 || start.hasPrefix(bytes: $0 + " -") }
+            }
+            ?? project.has("server.js")
+        guard !hasProcesses, !hasServer, scripts?["build"] != nil else {
+            lines.append("ENV NODE_ENV=production")
+            return end(
+                with: project.has(".yarnrc.yml") && manager == "yarn" ? #"["yarn", "start"]"# : #"["npm", "start"]"#)
+        }
+        secretMounts = []
+        run(
+            #"for folder in \#(Self.siteFolders); do if [ -f "$folder/index.html" ]; then exec cp -RL "$folder" /site; fi; done; "#
+                + "echo 'The build has made no index.html. Add a start script to package.json, or a Procfile'; exit 1")
+        begin(.files)
+        addSite(from: "--from=0 /site", hasOwnRouter: true)
+    }
+
+    /// - Parameter hasOwnRouter: whether the page of a path that has no file is `index.html`.
+    private mutating func addSite(from source: String, hasOwnRouter: Bool = false) {
+        lines.append("COPY \(source) .")
+        // Files such as .env are not meant for visitors.
+        run("find . -name '.?*' ! -name .well-known -prune -exec rm -rf {} +")
+        if hasOwnRouter {
+            run("page=index.html; [ ! -f 404.html ] || page=404.html; echo E404:/app/$page >/etc/httpd.conf")
+        }
+        end(with: #"exec httpd -f -p "$PORT" -h /app"#)
+    }
+
+    /// Whether a name from the repository can stand in a command as it is.
+    private static func isWord(_ name: String) -> Bool {
+        name.utf8.first?.isAlphanumeric == true && name.utf8.allSatisfy { $0.isAlphanumeric || "-_".utf8.contains($0) }
+    }
+}

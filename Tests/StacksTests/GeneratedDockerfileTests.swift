@@ -1,0 +1,90 @@
+import Model
+import Platform
+import TestSupport
+import Testing
+
+@testable import Stacks
+
+/// `Tests/Long/languages` builds these Dockerfiles with the real package managers.
+@Suite struct GeneratedDockerfileTests: PushedFiles {
+    private func lines(_ files: [String: String], variables: [String: StackSettings.Variable] = [:]) throws -> [String]
+    {
+        try #require(try project(files, variables: variables).written).dockerfile.split(byte: "\n").map(String.init)
+    }
+
+    @Test(
+        arguments: [
+            (["go.mod": "module a\n\ngo 1.26.1\n"], "golang:1.26"), (["go.mod": "go 1.19"], "golang:1.25"),
+            (["go.mod": "go 1.24\ntoolchain go1.27.0"], "golang:1.27"), (["go.mod": "go 1.26rc1"], "golang:1.26"),
+            (["package.json": "{}", ".nvmrc": "\u{FEFF}v20.11.0\r\n"], "node:20.11.0"),
+            (["package.json": "{}", ".nvmrc": "lts/Iron"], "node:iron"),
+            (["package.json": "{}", ".nvmrc": "lts/*"], "node:lts"),
+            (["package.json": "{}", ".nvmrc": "node; rm -rf /"], "node:24"),
+            (["package.json": #"{"engines": {"node": ">=18"}}"#], "node:24"),
+            (["package.json": #"{"engines": {"node": "^18.17 || 20.x"}}"#], "node:20"),
+            (["package.json": #"{"engines": {"node": ">= 16.0.0 <23"}}"#], "node:22"),
+            (["package.json": #"{"engines": {"node": "18 - 21"}}"#], "node:21"),
+            (["package.json": #"{"engines": {"node": ">=26"}}"#], "node:26"),
+            (["app.py": "", ".python-version": "# pinned\n3.11\n"], "python:3.11"),
+            (["app.py": "", "runtime.txt": "python-3.12.4"], "python:3.12.4"),
+            (["app.py": "", "pyproject.toml": "[project]\nrequires-python = \">=3.9,<3.13\""], "python:3.12"),
+            (["app.py": "", "pyproject.toml": "[tool.poetry.dependencies]\npython = '~3.11'"], "python:3.11"),
+            (["app.py": "", "pyproject.toml": "requires-python='~=3.10'"], "python:3.13"),
+            (["config.ru": "", "Gemfile": "ruby file: '.ruby-version'", ".ruby-version": "ruby-3.3.6"], "ruby:3.3.6"),
+            (["config.ru": "", "Gemfile": "ruby \"3.2.2\""], "ruby:3.2.2"),
+            (["config.ru": "", "Gemfile": "ruby '~> 3.1.0'"], "ruby:3.1"),
+            (["composer.json": #"{"require": {"php": "^7.4"}}"#], "php:7.4-apache"),
+            (["composer.json": #"{"require": {"php": "~8.1"}}"#], "php:8.4-apache"),
+            (["composer.json": #"{"require": {"php": "8.2.*"}}"#], "php:8.2-apache"),
+        ] as [([String: String], String)])
+    func baseImageHasTheVersionOfTheProject(files: [String: String], image: String) throws {
+        #expect(try lines(files).first == "FROM \(image)")
+    }
+
+    @Test(
+        arguments: [
+            (["app.py": "", "requirements.txt": "-r base.txt"], "pip install -r requirements.txt"),
+            (["app.py": "", "pyproject.toml": "", "uv.lock": ""], "uv sync --frozen"),
+            (["app.py": "", "pyproject.toml": "", "poetry.lock": ""], "poetry install --only main"),
+            (["package.json": "{}", "pnpm-lock.yaml": ""], "pnpm install --frozen-lockfile"),
+            (["package.json": "{}", "yarn.lock": "", ".yarnrc.yml": ""], "yarn install"),
+            (["config.ru": "", "Gemfile": ""], "bundle install"),
+            (["go.mod": "", "cmd/server/main.go": "", "cmd/tool/main.go": ""], "./cmd/..."),
+        ] as [([String: String], String)])
+    func installationHasAllFilesAndACache(files: [String: String], command: String) throws {
+        let step = try lines(files).drop { $0 != "COPY . ." }.first { $0.contains(command) }
+        #expect(step?.hasPrefix("RUN --mount=type=cache,") == true)
+    }
+
+    @Test(
+        arguments: [
+            (#""build": "vite build""#, true), (#""build": "a", "start": "react-scripts start""#, true),
+            (#""build": "next build", "start": "next start""#, false),
+            (#""build": "a", "start": "vite-node server.ts""#, false),
+        ])
+    func nodeProjectWithoutAServerIsServedAsFiles(scripts: String, isSite: Bool) throws {
+        #expect(try lines(["package.json": #"{"scripts": {\#(scripts)}}"#]).contains("FROM busybox:stable") == isSite)
+    }
+
+    @Test func djangoGetsItsStaticFilesAndAServerAndOnlyThenTheVariables() throws {
+        let files = [
+            "requirements.txt": "", "shop/wsgi.py": "",
+            "manage.py": "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings.live')",
+        ]
+        let all = try lines(files, variables: ["MODE": .init("a", isSecret: false), "KEY": .init("b", isSecret: true)])
+        let late = all.drop { !$0.hasPrefix("ARG") }
+        #expect(
+            late.count == 4 && late.last == #"CMD exec gunicorn --bind "0.0.0.0:$PORT" shop.wsgi"#
+                && !all.contains("ARG KEY"))
+        #expect(late.contains { $0.contains("type=secret,id=KEY,env=KEY") && $0.contains("collectstatic") })
+    }
+
+    @Test func damagedRangesGiveAVersionOrNone() async throws {
+        try await Mutator(
+            [Array(">=3.9.1, <3.13 || ^18.2 | ~> 3.1 != 3.12.* 1 - 2".utf8)], spice: [[46], [57, 57, 57, 57]], seed: 55
+        ).feed {
+            bytes, _ in
+            #expect(VersionRange(String(decoding: bytes, as: UTF8.self)).choose(near: [3, 13])?.count ?? 2 == 2)
+        }
+    }
+}
