@@ -262,7 +262,7 @@ struct BuildPlannerTests {
             ("target=/a,uid=1", "type=bind has no option uid"), ("type=secret", "needs an id or a target"),
             ("type=secret,id=a,source=b", "not both"), ("from=$a,target=/a", "cannot have variables"),
             ("type=cache,target=/a,uid=x", "invalid value for uid"), ("target", "needs a value"),
-            ("x=1", "unexpected key"), ("type=secret,id=a,env=A", "env=A is not supported"),
+            ("x=1", "unexpected key"), ("type=cache,target=/a,env=A", "env"),
             ("type=cache,target=/a,from=base", "cache with from or source is not supported"),
             ("type=cache,target=/a,source=/b", "cache with from or source is not supported"),
         ])

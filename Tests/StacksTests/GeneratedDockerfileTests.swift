@@ -66,6 +66,28 @@ import Testing
         #expect(try lines(["package.json": #"{"scripts": {\#(scripts)}}"#]).contains("FROM busybox:stable") == isSite)
     }
 
+    @Test(
+        arguments: [
+            (
+                ["package.json": #"{"scripts": {"build": "a", "start": "npm run dev", "dev": "vite"}}"#],
+                "FROM busybox:stable"
+            ),
+            (["package.json": "{}", "index.html": ""], "FROM busybox:stable"),
+            (["package.json": #"{"scripts": {"build": "nuxt build"}}"#], #"CMD ["node", ".output/server/index.mjs"]"#),
+            (["package.json": #"{"main": "dist/a.js", "scripts": {"build": "tsc"}}"#], #"CMD ["node", "."]"#),
+            (["package.json": #"{"packageManager": "yarn@4.5.0"}"#, "yarn.lock": ""], #"CMD ["yarn", "start"]"#),
+            (["package.json": "{}", "pnpm-lock.yaml": "lockfileVersion: '6.0'"], "pnpm@8"),
+            (["go.mod": "module example.com/shop", "main.go": "package main"], "/usr/local/bin/shop"),
+            (
+                ["composer.json": "{}", "artisan": "", "package.json": #"{"scripts": {"build": "vite build"}}"#],
+                "npm run build"
+            ),
+            (["composer.json": "{}", "web/index.php": ""], "ln -s /app/web"),
+        ] as [([String: String], String)])
+    func usualLayoutIsRecognised(files: [String: String], text: String) throws {
+        #expect(try lines(files).contains { $0.contains(text) })
+    }
+
     @Test func djangoGetsItsStaticFilesAndAServerAndOnlyThenTheVariables() throws {
         let files = [
             "requirements.txt": "", "shop/wsgi.py": "",
@@ -74,7 +96,7 @@ import Testing
         let all = try lines(files, variables: ["MODE": .init("a", isSecret: false), "KEY": .init("b", isSecret: true)])
         let late = all.drop { !$0.hasPrefix("ARG") }
         #expect(
-            late.count == 4 && late.last == #"CMD exec gunicorn --bind "0.0.0.0:$PORT" shop.wsgi"#
+            late.count == 4 && late.last == #"CMD exec python3 -m gunicorn --bind "0.0.0.0:$PORT" shop.wsgi"#
                 && !all.contains("ARG KEY"))
         #expect(late.contains { $0.contains("type=secret,id=KEY,env=KEY") && $0.contains("collectstatic") })
     }

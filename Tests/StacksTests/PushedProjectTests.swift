@@ -127,14 +127,16 @@ import Testing
                   traefik.http.routers.w.rule: Host(`wiki.test`)
                   traefik.http.routers.w.middlewares: office
                   traefik.http.middlewares.office.ipallowlist.sourcerange: 192.0.2.0/24
-                  traefik.http.routers.a.rule: Host(`admin.test`)
+                  traefik.http.routers.v.rule: Host(`wiki.test`) && PathPrefix(`/v1`)
+                  traefik.http.routers.o.rule: Host(`admin.test`)
+                  traefik.http.routers.a.rule: Host(`admin.test`) && PathPrefix(`/users`)
                   traefik.http.routers.a.middlewares: login
                   traefik.http.middlewares.login.basicauth.users: "a:$$apr1$$H6uskkkW$$IgXLP6ewTrSuBkTrqE8wj/"
                   traefik.http.services.w.loadbalancer.server.port: "80"
             """
         let stack = try project(["compose.yaml": text], isPreview: true) { $0.readsTraefikLabels = true }.stack
         let labels = stack.services[0].spec.labels?.filter { $0.key.hasPrefix("martlet.route") } ?? [:]
-        #expect(labels.values.sorted() == ["192.0.2.0/24", "pr.apps.test:80"])
+        #expect(labels.values.sorted() == ["192.0.2.0/24", "pr.apps.test/v1:80", "pr.apps.test:80"])
         #expect(stack.notices.contains { "\($0)".contains("does not serve admin.test") })
     }
 

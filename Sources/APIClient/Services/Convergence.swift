@@ -141,7 +141,7 @@ package struct Convergence: Equatable {
             default: break
             }
         }
-        if let status = service.jobStatus, status.timedOutRun == status.iteration.index {
+        if service.hasTimedOut {
             return .stuck("its run has reached the time limit")
         }
         if done >= desired, !(isGlobal && lines.isEmpty) { return .converged }

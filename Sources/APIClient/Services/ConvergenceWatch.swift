@@ -151,7 +151,7 @@ package struct ConvergenceWatch: Sendable {
         case .promotable(let text):
             if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }
             return .ended(.promotable(text))
-        case .stuck(let why): return .failed("failed to start: \(why)")
+        case .stuck(let why): return .failed("failed\(service.hasTimedOut ? "" : " to start"): \(why)")
         case .converging:
             if convergence.isWaitingForNodes, unchanged >= Self.placementPatience {
                 return .failed("cannot be scheduled")

@@ -40,7 +40,7 @@ extension Stack {
     /// - Parameter host: its main host; nil leaves out all routes.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
     public mutating func isolate(on host: String?, _ proxy: ProxySettings) throws(ComposeError) {
-        convertTraefikRoutes(proxy)
+        let closed = convertTraefikRoutes(proxy)
         if let host { addRoute(on: host) }
         let external = Set(files.filter(\.isExternal).map(\.spec.name))
         let shared = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }
@@ -69,7 +69,7 @@ extension Stack {
             separate(&service, from: external, images: images)
             services[index] = service
         }
-        moveRoutes(to: host, proxy.listeners)
+        moveRoutes(to: host, except: closed, proxy.listeners)
         Self.groupByVolumes(&services)
         savesData = nil
     }

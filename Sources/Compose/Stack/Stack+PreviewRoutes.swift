@@ -11,34 +11,43 @@ extension Stack {
 
     /// Replaces the routes of Traefik's labels by Martlet's own. A Traefik of the user would take copies of the labels for the routers
     /// of the stack itself.
-    mutating func convertTraefikRoutes(_ settings: ProxySettings) {
+    ///
+    /// - Returns: the hosts that a preview must not serve, because labels cannot express the protection of one of their routes. Its
+    ///   requests would go to another route of that host.
+    mutating func convertTraefikRoutes(_ settings: ProxySettings) -> Set<String> {
+        var closed: Set<String> = []
         for index in services.indices {
             let own = Set(RouteSet(of: services[index].spec, ProxySettings()).routes.map(\.place))
-            let routes = RouteSet(of: services[index].spec, settings).routes.filter {
-                !own.contains($0.place) && $0.reachesTasks
-            }
-            // A router for plain HTTP may have the place of one for HTTPS.
+            let routes = RouteSet(of: services[index].spec, settings).routes.filter { !own.contains($0.place) }
+            // A router for plain HTTP may have the place of one for HTTPS, which counts.
             var places: Set<String> = []
-            for route in routes.sorted(by: { $0.tls != .off && $1.tls == .off })
-            where places.insert(route.place).inserted {
+            for route in routes.filter({ $0.tls != .off }) + routes.filter({ $0.tls == .off }) {
                 guard let options = Self.labels(for: route) else {
+                    guard closed.insert(route.host.text).inserted else { continue }
                     notices.append(
                         Notice(
-                            "a preview does not serve \(route.place), because it cannot have the router's protection. Use martlet.route",
+                            "a preview does not serve \(route.host), because it cannot have the protection of its router. Use martlet.route",
                             subject: "service \(services[index].key)", at: services[index].place))
                     continue
                 }
+                // Labels match whole segments, which would open the paths below an exact one.
+                let place = route.host.text + route.path
+                guard route.reachesTasks, route.match != .exact, !own.contains(place), places.insert(place).inserted
+                else { continue }
                 let label = "martlet.routes.traefik-\(places.count)"
-                services[index].spec.labels?[label] = route.place + (route.port.map { ":\($0)" } ?? "")
+                services[index].spec.labels?[label] = place + (route.port.map { ":\($0)" } ?? "")
                 for (option, value) in options { services[index].spec.labels?["\(label).\(option)"] = value }
             }
         }
+        return closed
     }
 
     /// The options of a route as labels have them; nil if they cannot keep out those whom the route keeps out.
     private static func labels(for route: WebRoute) -> [String: String]? {
         let options = route.options
-        guard options.login == nil, options.allowedRanges?.isEmpty != true, route.problem == nil else { return nil }
+        guard options.login == nil, route.problem == nil,
+            options.allowedRanges.map({ !$0.isEmpty && route.match == .segments }) ?? true
+        else { return nil }
         var labels: [String: String] = [:]
         labels["allow"] = options.allowedRanges?.joined(separator: ",")
         labels["protocol"] = options.upstream?.rawValue
@@ -53,12 +62,12 @@ extension Stack {
     /// files becomes `host`, and `api.shop.example` after it becomes `PREVIEW-api.DOMAIN`.
     ///
     /// - Parameter host: nil leaves out all routes.
-    mutating func moveRoutes(to host: String?, _ listeners: ProxyListeners) {
+    mutating func moveRoutes(to host: String?, except closed: Set<String>, _ listeners: ProxyListeners) {
         var hosts: [String: String] = [:]
         var first: [Int: String] = [:]
         for index in services.indices.sorted(by: { services[$0].position < services[$1].position }) {
             services[index].spec.labels = RouteLabels.moving(services[index].spec.labels ?? [:]) { former in
-                guard let host else { return nil }
+                guard let host, !closed.contains(former) else { return nil }
                 let moved = hosts[former] ?? Self.host(for: former, beside: host, taken: Set(hosts.values))
                 hosts[former] = moved
                 first[index] = first[index] ?? moved

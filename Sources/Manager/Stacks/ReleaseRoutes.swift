@@ -58,7 +58,8 @@ struct ReleaseRoutes: Sendable {
             let routes = try await Self(api, request)
             try await api.update { transaction in
                 try AccessView(transaction.snapshot, for: request).checkOwner(of: routes.stack, request)
-                guard try transaction.forget(stack: routes.stack) else {
+                guard try transaction.forget(stack: routes.stack, keepsPreview: request.query.flag("keepPreview"))
+                else {
                     throw Refusal(.notFound, "the stack has no releases and no settings")
                 }
             }

@@ -165,11 +165,18 @@ extension Transaction {
 
     /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
     ///
+    /// - Parameter keepsPreview: keeps the settings of a preview, and lets it expire soon. The leader then finishes its removal if
+    ///   the caller does not.
     /// - Returns: false if it had none.
-    mutating func forget(stack: String) throws -> Bool {
+    mutating func forget(stack: String, keepsPreview: Bool = false) throws -> Bool {
         try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
+        if keepsPreview, var settings = get(StackSettings.self, stack), let end = settings.preview?.expiresAt {
+            settings.preview?.expiresAt = min(end, now + .seconds(30))
+            try put(settings)
+            return true
+        }
         delete(StackSettings.self, stack)
         return count > before
     }

@@ -127,3 +127,8 @@ public struct JobRunRequest: Codable, Sendable, Equatable {
         case key = "Key"
     }
 }
+
+extension Service {
+    /// Whether the present run of a job was ended at its time limit.
+    public var hasTimedOut: Bool { jobStatus.map { $0.timedOutRun == $0.iteration.index } ?? false }
+}

@@ -28,6 +28,8 @@ extension StackSettings {
         public var pullProblems: [String: String]?
         /// The ID of the git tree that `StackSettings.folder` has in `commit`.
         public var tree: String?
+        /// The last commits that were deployed from it, as many as a stack has releases.
+        public var deployed: [String]?
         /// The last commit that was tried.
         public var commit: String?
         /// Why the last look at the repository, or the deployment of `commit`, has failed.
@@ -64,6 +66,7 @@ extension StackSettings {
             case apiToken = "APIToken"
             case pulls = "Pulls"
             case pullProblems = "PullProblems"
+            case deployed = "Deployed"
             case tree = "Tree"
             case commit = "Commit"
             case problem = "Problem"

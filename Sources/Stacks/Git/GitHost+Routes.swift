@@ -109,7 +109,8 @@ extension GitHost {
         // The child says so if no manager has the commit.
         if let commit { try? await exclusively(stack) { try await obtain(commit, of: stack) } }
         // Only a commit of the followed repository may use its credentials for submodules.
-        let upstream = await clusterState?.settings.first { $0.id == stack && $0.upstream?.commit == commit }?.upstream
+        let followed = await clusterState?.settings.first { $0.id == stack }?.upstream
+        let upstream = followed?.deployed?.contains(commit ?? "") == true ? followed : nil
         let output = start(
             Self.clusterctl(["git", "deploy"] + options + ["--", stack]), for: stack, as: caller, upstream: upstream
         ) { _ in

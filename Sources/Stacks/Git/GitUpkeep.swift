@@ -103,6 +103,8 @@ actor GitUpkeep {
 }
 
 extension GitHost {
+    /// The exit status of a deployment that has failed because a node or the leader was away (`EX_TEMPFAIL`).
+    package static let interruptedStatus: Int32 = 75
     private static let problemBytes = 600
 
     /// Removes a preview with its volumes.
@@ -115,6 +117,7 @@ extension GitHost {
     /// Runs `clusterctl` for a stack.
     ///
     /// - Returns: the end of its output if it has failed.
+    /// - Throws: `Failure` if it was interrupted, so that another attempt may succeed.
     func run(_ arguments: [String], for stack: String, as caller: Caller, upstream: StackSettings.Upstream? = nil)
         async throws
         -> String?
@@ -125,7 +128,9 @@ extension GitHost {
         }
         guard status != .exited(0) else { return nil }
         let text = String(decoding: end, as: UTF8.self)
-        return String(text.cut(bytes: "clusterctl: ").after ?? text[...]).trimmed.split(byte: "\n").joined(
+        let reason = String(text.cut(bytes: "clusterctl: ").after ?? text[...]).trimmed.split(byte: "\n").joined(
             separator: ". ")
+        guard status != .exited(Self.interruptedStatus) else { throw Failure(reason) }
+        return reason
     }
 }

@@ -50,7 +50,7 @@ package struct SubmoduleSource: Sendable {
     )? {
         guard GitRepository.isCommit(commit),
             let address = parent?.resolving(url)
-                ?? GitAddress(url).flatMap({ hosts.contains($0.host) ? $0.overHTTP : nil })
+                ?? GitAddress(url).flatMap({ hosts.contains($0.host) || hosts.contains($0.server) ? $0.overHTTP : nil })
         else { return nil }
         // Not the whole environment: that of a hook sends all new objects to the push's quarantine.
         let names = [
@@ -72,7 +72,7 @@ package struct SubmoduleSource: Sendable {
             throw Failure(
                 "cannot fetch the submodule \(PrivateURL(url)): \(PrivateURL.hidingCredentials(in: "\(error)"))",
                 hint:
-                    "A private one needs 'clusterctl stack configure STACK --login \(address.server)', or the stack's deploy key."
+                    "If it is private, it needs 'clusterctl stack configure STACK --login USER@\(address.server)', or the stack's deploy key."
             )
         }
         var source = self

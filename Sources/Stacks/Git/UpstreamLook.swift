@@ -65,10 +65,13 @@ struct UpstreamLook {
             tree = try? await repository.git.lines(["rev-parse", "--verify", "--quiet", "\(commit):\(folder)"]).first
         }
         if tree == nil || tree != upstream.tree || upstream.hasCommitFailed {
+            upstream.problem = nil
+            upstream.tree = nil
             let options = upstream.tags == nil ? ["--branch=\(branch)"] : []
             let failure = try await deploy(commit, as: stack, options)
             upstream.problem = failure.map { "commit \(commit.prefix(8)) has failed: \($0)" }
             upstream.hasCommitFailed = failure != nil
+            if failure == nil { upstream.deployed = ((upstream.deployed ?? []) + [commit]).suffix(StackRelease.limit) }
         }
         upstream.commit = commit
         upstream.tree = tree
@@ -94,14 +97,21 @@ struct UpstreamLook {
         guard let (branch, listed) = changed.min(by: { $0.key < $1.key }) else { return }
         // A branch that cannot be fetched must not hold up the others.
         upstream.pulls = known.merging([branch: listed]) { $1 }
-        if changed.count > 1 { host.requestLook(at: stack) }
         // The branch of the repository itself is fetched, so no answer of the API can bring in the code of a fork.
         let commit = try await fetch("refs/heads/\(branch)")
-        let failure = try await deploy(
-            commit, as: PreviewName.make(of: stack, branch: branch), ["--preview", "--branch=\(branch)"])
+        let failure: String?
+        do {
+            failure = try await deploy(
+                commit, as: PreviewName.make(of: stack, branch: branch), ["--preview", "--branch=\(branch)"])
+        } catch {
+            // It was interrupted. The next look tries it again, or removes what there is of it.
+            upstream.pulls?[branch] = ""
+            throw error
+        }
         upstream.pullProblems = upstream.pullProblems ?? [:]
         upstream.pullProblems?[branch] = failure
         upstream.pulls?[branch] = commit
+        if changed.count > 1 { host.requestLook(at: stack) }
     }
 
     private func fetch(_ ref: String) async throws -> String {
@@ -159,6 +169,7 @@ struct UpstreamLook {
             guard present.upstream?.url == upstream.shownURL, present.branch == settings.branch else { return }
             if present.upstream?.knownHosts == nil { present.upstream?.knownHosts = upstream.knownHosts }
             present.upstream?.commit = upstream.commit
+            present.upstream?.deployed = upstream.deployed
             present.upstream?.tree = upstream.tree
             present.upstream?.pulls = upstream.pulls
             present.upstream?.pullProblems = upstream.pullProblems

@@ -20,6 +20,8 @@ package struct ComposeText: Codable, Sendable {
 
     var compose: String
     var variables: [String: String]?
+    /// The values of the stack's secrets that no service may show. They are no part of the request.
+    var hiddenValues: [String] = []
     /// The files for `env_file`, `include`, secrets and configs, by their paths relative to the Compose file.
     var files: [String: String]?
     var prunes: Bool?
@@ -40,7 +42,8 @@ package struct ComposeText: Codable, Sendable {
         guard Stack.isName(name) else {
             throw ComposeError("the name of a stack may only have letters, digits, - and _", at: nil)
         }
-        let sources = ProjectSources(folder: Self.folder, variable: { variables?[$0] }, read: read)
+        var sources = ProjectSources(folder: Self.folder, variable: { variables?[$0] }, read: read)
+        sources.hiddenValues = hiddenValues
         let project = try Project(Project.Request(files: [Self.mainFile], name: name), from: sources)
         guard !project.services.isEmpty else {
             throw ComposeError("the file has no services, or only those of profiles that are off", at: nil)

@@ -21,6 +21,7 @@ package struct ReleasePlan: Codable, Sendable {
         var text = text
         if Stack.isName(name), let stored = try? await engine.settings(of: name).stack.variables {
             text.variables = stored.mapValues(\.value).merging(text.variables ?? [:]) { _, given in given }
+            text.hiddenValues = stored.values.filter(\.isHidden).map(\.value)
         }
         var spec: ReleaseSpec
         do {

@@ -11,10 +11,6 @@ struct GeneratedDockerfile {
         "PIP_", "PIPENV_", "UV_", "POETRY_", "BUNDLE_", "COMPOSER_", "GOPROXY", "GOPRIVATE", "GONOSUMDB", "GOFLAGS",
         "CGO_",
     ]
-    /// The start scripts that run a server for development. Their projects are meant to be served as files.
-    private static let developmentServers = [
-        "react-scripts start", "ng serve", "vue-cli-service serve", "vite", "parcel", "astro dev",
-    ]
     /// The folders into which the usual tools build a site, in the order in which they are tried.
     private static let siteFolders = "dist dist/*/browser dist/* build out _site .output/public public"
 
@@ -52,9 +48,11 @@ struct GeneratedDockerfile {
 
     // MARK: Instructions
 
-    private mutating func begin(_ language: Language) {
-        lines += ["FROM \(baseImages[language.rawValue] ?? language.image(for: project))", "WORKDIR /app"]
+    private func image(of language: Language) -> String {
+        baseImages[language.rawValue] ?? language.image(for: project)
     }
+
+    private mutating func begin(_ language: Language) { lines += ["FROM \(image(of: language))", "WORKDIR /app"] }
 
     /// Gives variables to the steps that follow: plain ones as arguments, and secrets as mounts, which no layer keeps.
     private mutating func declare(where isWanted: (String) -> Bool = { _ in true }) {
@@ -89,15 +87,25 @@ struct GeneratedDockerfile {
             lines.append("COPY --from=composer:2 /usr/bin/composer /usr/local/bin/")
             run("command -v unzip || { apt-get update && apt-get install -y --no-install-recommends unzip; }")
         }
+        let assets = project.has("artisan") ? addNodeForAssets() : nil
         copyForInstallation()
         if project.has("composer.json") {
             run(
                 "COMPOSER_CACHE_DIR=/var/cache/composer composer install --no-dev --no-interaction",
                 caching: "/var/cache/composer")
         }
+        if let assets {
+            install(assets)
+            run("\(assets.manager) run build")
+        }
+        let root =
+            project.has("public/index.php")
+            ? "/public" : project.has("web/index.php") && !project.has("index.php") ? "/web" : ""
         run(
-            "rm -rf /var/www/html && ln -s /app\(project.has("public/index.php") ? "/public" : "") /var/www/html && a2enmod rewrite"
+            "rm -rf /var/www/html && ln -s /app\(root) /var/www/html && a2enmod rewrite"
                 + " && echo 'Listen ${PORT}' >/etc/apache2/ports.conf && chown -R www-data /app")
+        // Files such as .env are not meant for visitors.
+        if root.isEmpty { run(#"echo 'RedirectMatch 404 /\.(?!well-known/)' >/etc/apache2/conf-enabled/hidden.conf"#) }
         end(with: #"["apache2-foreground"]"#)
     }
 
@@ -111,6 +119,13 @@ struct GeneratedDockerfile {
         run(
             "GOMODCACHE=/var/cache/go/modules GOCACHE=/var/cache/go/build go build -o "
                 + (programs.isEmpty ? "/usr/local/bin/app ." : "/usr/local/bin/ ./cmd/..."), caching: "/var/cache/go")
+        // Procfiles name the program as `go install` does.
+        if programs.isEmpty,
+            let name = project.value(of: "module", in: "go.mod")?.split(byte: "/").last.map(String.init),
+            Self.isWord(name), name != "app"
+        {
+            run("command -v \(name) || ln -s app /usr/local/bin/\(name)")
+        }
         let server =
             programs.count <= 1
             ? programs.first ?? "app" : ["server", "web", "api", "app"].first(where: programs.contains)
@@ -121,6 +136,7 @@ struct GeneratedDockerfile {
         lines.append("ENV BUNDLE_WITHOUT=development:test RACK_ENV=production")
         let isRails = project.has("bin/rails") && project.has("config/application.rb")
         if isRails { lines.append("ENV RAILS_ENV=production RAILS_LOG_TO_STDOUT=1 RAILS_SERVE_STATIC_FILES=1") }
+        let assets = isRails ? addNodeForAssets() : nil
         copyForInstallation()
         // The cache also has the compiled extensions.
         run("BUNDLE_GLOBAL_GEM_CACHE=true bundle install", caching: "/root/.bundle/cache")
@@ -130,6 +146,7 @@ struct GeneratedDockerfile {
         if ["propshaft", "sprockets"].contains(where: { project.text("Gemfile.lock").cut(bytes: $0).after != nil }),
             !project.list("app/assets").isEmpty
         {
+            if let assets { install(assets) }
             declare()
             run(#"SECRET_KEY_BASE="${SECRET_KEY_BASE:-unused}" bundle exec ruby bin/rails assets:precompile"#)
         }
@@ -145,12 +162,14 @@ struct GeneratedDockerfile {
         }
         guard let package = settings.map({ String($0.cut(byte: ".").before) }) else { return end(with: script) }
         let needsServer = !hasProcesses && script == nil && Self.isWord(package) && project.has("\(package)/wsgi.py")
-        if needsServer { run("command -v gunicorn || python3 -m pip install gunicorn", caching: "/root/.cache") }
+        if needsServer {
+            run("python3 -c 'import gunicorn' 2>/dev/null || python3 -m pip install gunicorn", caching: "/root/.cache")
+        }
         if collectsStatic {
             declare()
             run("if grep -rqs --include='*.py' '^ *STATIC_ROOT' .; then python3 manage.py collectstatic --noinput; fi")
         }
-        end(with: needsServer ? #"exec gunicorn --bind "0.0.0.0:$PORT" \#(package).wsgi"# : script)
+        end(with: needsServer ? #"exec python3 -m gunicorn --bind "0.0.0.0:$PORT" \#(package).wsgi"# : script)
     }
 
     private mutating func installPythonPackages() {
@@ -186,35 +205,52 @@ struct GeneratedDockerfile {
         }
     }
 
-    private mutating func addNode(hasProcesses: Bool) {
-        let manager = project.has("pnpm-lock.yaml") ? "pnpm" : project.has("yarn.lock") ? "yarn" : "npm"
-        // Images since Node.js 25 have no Corepack.
-        if manager != "npm" {
-            run("{ command -v corepack || npm install --global --force corepack; } && corepack enable")
-        }
-        lines.append("COPY . .")
+    /// Installs the packages of `package.json`. The project's files are there.
+    private mutating func install(_ package: NodePackage) {
         // A postinstall script may build the project.
         declare()
-        switch manager {
-        case "pnpm": run("pnpm install --frozen-lockfile --store-dir /var/cache/pnpm", caching: "/var/cache/pnpm")
-        case "yarn" where project.has(".yarnrc.yml"):
+        switch package.manager {
+        case .pnpm: run("pnpm install --frozen-lockfile --store-dir /var/cache/pnpm", caching: "/var/cache/pnpm")
+        case .yarn where package.usesModernYarn:
             // Plug'n'Play reads the packages from the cache at run time, so the image needs a cache of its own.
             lines.append("ENV YARN_ENABLE_GLOBAL_CACHE=false")
             run("yarn install", caching: "/root/.yarn/berry/cache")
-        case "yarn": run("yarn install", caching: "/usr/local/share/.cache/yarn")
-        default: run(project.has("package-lock.json") ? "npm ci" : "npm install", caching: "/root/.npm")
+        case .yarn: run("yarn install", caching: "/usr/local/share/.cache/yarn")
+        case .npm: run(project.has("package-lock.json") ? "npm ci" : "npm install", caching: "/root/.npm")
         }
-        let scripts = project.json("package.json")?["scripts"]
-        if scripts?["build"] != nil { run("\(manager) run build") }
-        let start = scripts?["start"]?.text
-        let hasServer =
-            start.map { start in !Self.developmentServers.contains { start == $0 || start.hasPrefix(bytes: $0 + " -") }
-            }
-            ?? project.has("server.js")
-        guard !hasProcesses, !hasServer, scripts?["build"] != nil else {
+    }
+
+    private mutating func addManager(of package: NodePackage) {
+        guard package.manager != .npm else { return }
+        // Images since Node.js 25 have no Corepack.
+        run(
+            "{ command -v corepack || npm install --global --force corepack; } && corepack enable"
+                + (package.olderPnpm.map { " && corepack prepare pnpm@\($0) --activate" } ?? ""))
+    }
+
+    /// Adds Node.js to the image of another language, if the project has a build script for its assets.
+    private mutating func addNodeForAssets() -> NodePackage? {
+        let package = NodePackage(project)
+        guard package.hasBuild else { return nil }
+        lines.append("COPY --from=\(image(of: .node)) /usr/local /usr/local")
+        addManager(of: package)
+        return package
+    }
+
+    private mutating func addNode(hasProcesses: Bool) {
+        let package = NodePackage(project)
+        guard hasProcesses || package.server != nil || package.hasBuild else {
+            lines = []
+            begin(.files)
+            return addSite(from: project.has("public/index.html") ? "public" : ".")
+        }
+        addManager(of: package)
+        lines.append("COPY . .")
+        install(package)
+        if package.hasBuild { run("\(package.manager) run build") }
+        guard !hasProcesses, package.server == nil else {
             lines.append("ENV NODE_ENV=production")
-            return end(
-                with: project.has(".yarnrc.yml") && manager == "yarn" ? #"["yarn", "start"]"# : #"["npm", "start"]"#)
+            return end(with: package.server)
         }
         secretMounts = []
         run(

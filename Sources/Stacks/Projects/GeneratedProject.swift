@@ -125,7 +125,9 @@ struct GeneratedProject {
 
     /// The port that the last stage of a Dockerfile names first, or else one that its image has from elsewhere.
     private static func port(of dockerfile: [UInt8], among exposed: [UInt16]) -> UInt16? {
-        DockerfileOutline(dockerfile).firstPort ?? usualPorts.first(where: exposed.contains) ?? exposed.min()
+        let named = DockerfileOutline(dockerfile).firstPort
+        // The route speaks plain HTTP.
+        return (named == 443 ? nil : named) ?? usualPorts.first(where: exposed.contains) ?? named ?? exposed.min()
     }
 
     /// Text in which the loader replaces no variable.

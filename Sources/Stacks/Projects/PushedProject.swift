@@ -6,7 +6,8 @@ import Platform
 /// The stack that a commit describes. The commit is input from outside, so nothing but its own files and the stack's variables is read.
 package struct PushedProject {
     private static let fileLimit = 2 << 20
-    private static let composeFiles = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
+    /// The names under which a repository may have its Compose file.
+    package static let composeFiles = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
 
     package private(set) var stack: Stack
     /// The Dockerfile that Martlet has written; nil if the repository has its own.

@@ -10,7 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(15))) struct StackCommandTests {
     private static let text = """
         services:
-          web: {image: "web:1", configs: [conf], container_name: x}
+          web: {image: "web:1", configs: [conf], domainname: x}
           db: {image: "db:1"}
         configs: {conf: {content: one}}
         """
@@ -30,7 +30,7 @@ import Testing
         #expect(made.output.hasSuffix("created\nservice shop_web created\nservice shop_db created\n"))
         #expect(
             made.error
-                == "Warning: \(file):2: service web, container_name: tasks have names of their own, such as STACK_SERVICE.1. Other services reach it by this name\n"
+                == "Warning: \(file):2: service web, domainname: not supported by clusters. Write the whole name as 'hostname'\n"
         )
         let again = await daemon.run("stack", "deploy", "-c", file, "shop")
         #expect(again.output == "shop is up to date\n")

@@ -14,8 +14,8 @@ private enum Examples {
 }
 
 struct ExampleTests {
-    /// Keys in them that clusters do not have: a service has several containers, and managers give them their addresses.
-    private static let unsupported: Set<String> = ["container_name", "networks.dns-net.ipv4_address"]
+    /// Keys in them that clusters do not have: managers give tasks their addresses.
+    private static let unsupported: Set<String> = ["networks.dns-net.ipv4_address"]
 
     @Test(.enabled(if: !Examples.names.isEmpty, "no examples here"), arguments: Examples.names)
     func filesOfOthersArePlanned(name: String) throws {

@@ -126,7 +126,9 @@ struct InvariantWatch {
         }
         let others = before.tasks(ofService: service.id).filter { Slot.key(of: $0) == Slot.key(of: task) }
         if others.contains(where: { $0.replaces == task.id && $0.status.state == .ready }) { return true }
-        if service.spec.isJob, service.jobStatus?.timedOutRun == task.jobIteration?.index { return true }
+        if let run = after.get(Service.self, service.id)?.jobStatus?.timedOutRun, run == task.jobIteration?.index {
+            return true
+        }
         // The task before it has done the job's work after all.
         if service.spec.isJob, task.desiredState == .ready,
             others.contains(where: { $0.status.state == .complete && $0.jobIteration == task.jobIteration })

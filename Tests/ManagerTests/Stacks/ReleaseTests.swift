@@ -183,12 +183,13 @@ import Testing
         let preview = StackSettings.Preview(parent: "other", branch: "x", expiresAt: start)
         #expect(
             await refusal { try await engine.editSettings(of: "shop") { $0.preview = preview } }.contains("no preview"))
-        let upstream = StackSettings.Upstream(
+        var upstream = StackSettings.Upstream(
             url: "https://git:word@git.example/a@b", intervalSeconds: 60, token: "mt-1")
         try await engine.editSettings(of: "shop") { $0.upstream = upstream }
         try await engine.editSettings(of: "shop") { $0.branch = "live" }
         let shown = try await engine.settings(of: "shop").stack.upstream
         #expect(shown?.url == "https://git.example/a@b" && shown?.token == nil)
+        upstream.webhookSecret = try #require(shown?.webhookSecret) as String
         #expect(cluster.cluster.snapshot.get(StackSettings.self, "shop")?.upstream == upstream)
         #expect(
             await refusal { try await engine.editSettings(of: "shop") { $0.upstream?.url = "https://thief.example/" } }

@@ -38,7 +38,7 @@ enum JobOrchestrator {
     }
 
     private static func planPresentRun(_ service: Service, _ draft: inout Draft) {
-        if let status = service.jobStatus, status.timedOutRun == status.iteration.index { return }
+        guard !service.hasTimedOut else { return }
         planRun(service, draft.snapshot.tasks(ofService: service.id).filter { $0.runsBeside != true }, &draft)
     }
 

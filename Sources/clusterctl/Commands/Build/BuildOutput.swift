@@ -17,8 +17,10 @@ enum BuildOutput {
             }
             guard buffer.count <= 8 << 20 else { throw Failure("the response of the daemon has a line without an end") }
         }
-        guard buffer.allSatisfy({ $0 <= 32 }) else { throw Failure("the connection was lost during the build") }
-        guard let summary else { throw Failure("the build ended without an image") }
+        guard buffer.allSatisfy({ $0 <= 32 }) else {
+            throw Failure("the connection was lost during the build", isOutcomeUnknown: true)
+        }
+        guard let summary else { throw Failure("the build ended without an image", isOutcomeUnknown: true) }
         return summary
     }
 

@@ -40,6 +40,8 @@ struct CommitDeployment {
                 return try await deploy(try await choose(releases, attempt > 1), settings, variables, basis)
             } catch let error as EngineError where error.status == 412 && attempt < Retry.attempts {
                 session.console.line("\(stack) was changed during the build")
+            } catch let error as EngineError where (502...504).contains(error.status) {
+                throw Failure(error.plainMessage, hint: "Try again.", exitStatus: GitHost.interruptedStatus)
             }
         }
     }

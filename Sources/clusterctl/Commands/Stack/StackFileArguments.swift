@@ -18,13 +18,14 @@ enum StackFileArguments {
 
     /// - Parameter stored: finds a variable of the stack. The environment takes precedence over it.
     static func project(
-        _ arguments: Arguments, name: String?, stored: @escaping (String) -> String? = { _ in nil }
+        _ arguments: Arguments, name: String?, skipsEnvFiles: Bool = false,
+        stored: @escaping (String) -> String? = { _ in nil }
     ) throws -> (Project, ProjectSources) {
         let folder = try currentFolder()
         var request = Project.Request(files: arguments.values("compose-file"), name: name)
         request.environmentFiles = arguments.values("env-file")
         request.profiles = arguments.values("profile")
-        let sources = ProjectSources(folder: folder) { name in
+        var sources = ProjectSources(folder: folder) { name in
             // The cluster must not choose which files of this machine are read.
             let isLocal = name.hasPrefix(bytes: "COMPOSE_") || name == "HOME"
             return getenv(name).map { String(cString: $0) } ?? (isLocal ? nil : stored(name))
@@ -34,6 +35,7 @@ enum StackFileArguments {
             if path.hasSuffix("/.env"), Files.isDirectory(path) { return nil }
             return Files.exists(path) ? try Files.read(path, limit: limit) : nil
         }
+        if skipsEnvFiles { sources.variablesInPlaceOf = { _ in [:] } }
         do { return (try Project(request, from: sources), sources) } catch { throw Failure("\(error)") }
     }
 
@@ -51,7 +53,11 @@ enum StackFileArguments {
         guard given.positionals.isEmpty else { return given }
         var arguments = given
         do { arguments.positionals = [try defaultName(Arguments(path: [])).name] } catch {
-            throw given.usage("missing argument STACK, and no name follows from this folder: \(error)")
+            // A repository that is pushed needs no Compose file.
+            guard Files.exists(".git"), !PushedProject.composeFiles.contains(where: Files.exists) else {
+                throw given.usage("missing argument STACK, and no name follows from this folder: \(error)")
+            }
+            arguments.positionals = [name(ofFolder: try currentFolder())]
         }
         return arguments
     }
@@ -112,10 +118,21 @@ enum StackFileArguments {
         }
         let variable = "COMPOSE_PROJECT_NAME"
         if let name = getenv(variable).map({ String(cString: $0) }), !name.isEmpty { return (name, nil) }
-        let (project, _) = try project(arguments, name: nil)
+        let project = try projectForName(arguments)
         let own = project.name ?? name(ofFolder: project.folder)
         guard let name = project.variables[variable], !name.isEmpty else { return (own, nil) }
         return (name, own)
+    }
+
+    /// The project may need variables of its stack, which are found by its name. Any values do, unless the name depends on them.
+    private static func projectForName(_ arguments: Arguments) throws -> Project {
+        do { return try project(arguments, name: nil).0 } catch {
+            let trials = ["1", "2"].compactMap { value in
+                try? project(arguments, name: nil, skipsEnvFiles: true) { _ in value }.0
+            }
+            guard trials.count == 2, trials[0].name == trials[1].name else { throw error }
+            return trials[0]
+        }
     }
 
     private static func name(ofFolder path: String) -> String {

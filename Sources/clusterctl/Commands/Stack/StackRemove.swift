@@ -60,7 +60,7 @@ enum StackRemove: Command {
         // First, so that a release that is under way creates nothing more.
         do {
             let settings = try await session.engine.settings(of: stack).stack
-            try await session.engine.call(.delete, ["cluster", "stacks", stack])
+            try await session.engine.call(.delete, ["cluster", "stacks", stack], query: [("keepPreview", "1")])
             (isKnown, isPreview) = (true, settings.preview != nil)
             if settings.version.index > 0, !isPreview {
                 session.console.line("variables and settings of \(stack) removed")
@@ -91,5 +91,10 @@ enum StackRemove: Command {
                 && !volumes.contains { $0.name == volume.name && $0.nodeID == volume.nodeID }
         }
         try await VolumeRemoval.remove(left, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
+        do { try await session.engine.call(.delete, ["cluster", "stacks", stack]) } catch let error as EngineError
+            where error.isNotFound
+        {
+            // Managers of earlier versions have removed the settings at the beginning.
+        }
     }
 }

@@ -47,7 +47,12 @@ enum WorkerBuilds {
             } catch let error as HTTPError {
                 throw Failure(
                     "the build on \(worker?.name ?? "the manager") was interrupted: \(error.message)",
-                    hint: "Nothing was changed. Try again.")
+                    hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
+            } catch let failure as Failure {
+                // A step's own exit status must not look like an interruption.
+                throw Failure(
+                    failure.message, hint: failure.hint,
+                    exitStatus: failure.isOutcomeUnknown ? GitHost.interruptedStatus : 1)
             }
             withExtendedLifetime(draft) {}
             let digest = try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime())

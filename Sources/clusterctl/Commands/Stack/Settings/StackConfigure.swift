@@ -9,6 +9,7 @@ import Stacks
 enum StackConfigure: Command {
     /// The options that change a repository which the stack follows already, or from this command on.
     private static let upstreamOptions: [Syntax.Option] = [
+        .value("interval", "DURATION", "Time between two looks at a followed repository (default 1m)"),
         .value("tags", "PATTERN", "Follow the highest tag that matches, such as v*, instead of the branch; or off"),
         .value(
             "known-hosts", "FILE",
@@ -45,14 +46,14 @@ enum StackConfigure: Command {
                 "Deploy other branches as previews, which stay this long after their last push; or off"),
             .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
             .repeated(
-                "login", "SERVER",
-                "Store your login of 'clusterctl login' at this registry or git host, for builds and tasks"),
+                "login", "[USER@]SERVER",
+                "Login at a registry or git host: yours from 'clusterctl login', or USER with the password on standard input"
+            ),
             .repeated("login-rm", "SERVER", "Login to remove"),
             .value("follow", "URL", "Deploy the branch of this repository whenever it changes; or off"),
             .value(
                 "token-file", "FILE",
                 "With --follow: the access token whose rights the deployments have, or - for standard input"),
-            .value("interval", "DURATION", "With --follow: time between two looks at the repository (default 1m)"),
         ] + upstreamOptions,
         examples: [
             .init("clusterctl stack configure shop --previews 72h", "Give each pushed branch a preview for three days"),
@@ -89,6 +90,7 @@ enum StackConfigure: Command {
                 guard let option = upstreamOptions.map(\.name).first(where: arguments.flag) else { return }
                 throw arguments.usage("--\(option) needs --follow URL")
             }
+            followed.intervalSeconds = try seconds("interval", arguments) ?? followed.intervalSeconds
             if let tags = arguments.value("tags") { followed.tags = tags == "off" ? nil : tags }
             if let url = arguments.value("api") {
                 followed.apiURL = url == "off" ? nil : url.hasSuffix("/") ? String(url.dropLast()) : url
@@ -111,7 +113,18 @@ enum StackConfigure: Command {
 
     private static func logins(_ arguments: Arguments, _ session: Session) async throws -> [String: String] {
         var logins: [String: String] = [:]
-        for server in arguments.values("login").map(RegistryName.of(login:)) {
+        for word in arguments.values("login") {
+            let at = word.lastIndex(byte: "@")
+            let server = RegistryName.of(login: at.map { String(word[$0...].dropFirst()) } ?? word)
+            if let at {
+                let password = try Upload.text(of: "-", upTo: 8 << 10)
+                guard !password.isEmpty else {
+                    throw arguments.usage("--login \(word) needs its password on standard input")
+                }
+                logins[server] =
+                    RegistryCredentials(username: String(word[..<at]), password: password, server: server).headerValue
+                continue
+            }
             guard let credentials = try await RegistryLogins(session.environment).credentials(for: server) else {
                 throw Failure("you are not logged in at \(server)", hint: "Run 'clusterctl login \(server)' first.")
             }
@@ -122,9 +135,7 @@ enum StackConfigure: Command {
 
     private static func upstream(_ arguments: Arguments) throws -> StackSettings.Upstream? {
         guard let url = arguments.value("follow"), url != "off" else {
-            guard !arguments.flag("token-file"), !arguments.flag("interval") else {
-                throw arguments.usage("--token-file and --interval need --follow URL")
-            }
+            guard !arguments.flag("token-file") else { throw arguments.usage("--token-file needs --follow URL") }
             return nil
         }
         guard let file = arguments.value("token-file") else {
