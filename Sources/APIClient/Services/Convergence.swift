@@ -90,7 +90,9 @@ package struct Convergence: Equatable {
                 node: newest.nodeID.map { nodes[$0] ?? $0 } ?? "",
                 reason: cause.trouble, isReasonOfEarlierTask: cause.id != newest.id,
                 isRejection: cause.status.state == .rejected,
-                isDone: isComplete || (isWanted && !isJob && newest.status.state == .running),
+                isDone: isComplete
+                    || (isWanted && !isJob && newest.status.state == .running
+                        && newest.status.containerStatus?.awaitsSecondAnswer != true),
                 failures: lately.count,
                 allFailures: failed.count, exits: exits,
                 failedTaskID: lately.last?.id)

@@ -8,77 +8,6 @@ import Platform
 /// Level-triggered: after every event the next step follows from what is wanted (the assignment), what is (the state and
 /// the container) and what is under way, at most one thing at a time. The reported state never goes back.
 struct TaskStateMachine: Sendable, Equatable {
-    enum Event: Sendable {
-        /// The managers' newest word on the task.
-        case assign(ClusterTask)
-        /// The managers no longer know the task.
-        case unassign
-        /// How far `prepare` is, in words.
-        case progress(String)
-        /// `prepare` is done: the container exists.
-        case prepared
-        /// `start` is done. A task whose health is checked runs, for the managers, once it is healthy.
-        case started(pid: Int32, isChecked: Bool = false, exposedPorts: [UInt16] = [])
-        /// The ports of its routes on which a task that runs does not listen.
-        case closedPorts([UInt16])
-        /// The highest status of its answers to the checks of its routes.
-        case answered(Int)
-        /// `prime` is done; the reason where a command has failed.
-        case primed(String?)
-        /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
-        case health(ContainerHealth.Status, failedCheck: String? = nil)
-        /// The pause after `.drain` is over.
-        case drained
-        /// The work under way has failed.
-        case failed(String)
-        /// The container has ended; by itself, or because it was stopped.
-        case exited(ContainerExit)
-        /// `release` or `remove` is done.
-        case done
-        /// The pause after one of these could not be done is over.
-        case rested
-        /// More or less of the task's secrets and configs is here now.
-        case supplied(Supply)
-    }
-
-    /// How much of the secrets and configs that a task needs is here.
-    enum Supply: Sendable, Equatable {
-        case complete
-        /// No manager was heard yet.
-        case awaited
-        /// The managers have said all, and these were not in it.
-        case missing(String)
-    }
-
-    enum Action: Sendable, Equatable {
-        /// The status has changed: persist it and tell the managers.
-        case report
-        /// Make sandbox and container.
-        case prepare
-        /// Start the container.
-        case start
-        /// Run the commands that follow the start.
-        case prime
-        /// Say `.health` of a container without a health check, by the ports of its routes and its answers there.
-        case awaitPorts
-        /// Say `.closedPorts` of a task that got other routes while it runs, until there are none.
-        case watchPorts
-        /// Say `.answered` of a task that runs.
-        case ask
-        /// Give the nodes time to hear that it takes no more requests.
-        case drain
-        /// Ask the container to stop, then kill it.
-        case stop
-        /// Give back addresses and sandbox: nothing runs any more.
-        case release
-        /// Remove container and sandbox.
-        case remove
-        /// Wait before trying again to stop or release something, for as long as it takes.
-        case rest
-        /// The task is gone: forget it.
-        case forget
-    }
-
     /// Work that was begun and has not been answered.
     enum Work: String, Sendable, Equatable { case prepare, start, stop, release, remove }
 
@@ -141,7 +70,7 @@ struct TaskStateMachine: Sendable, Equatable {
     mutating func resume(container: ContainerRecord?, at now: Timestamp) -> [Action] {
         if status.state.isTerminal { return step(at: now) }
         if isRunning, let container {
-            isChecked = container.health != nil || task.awaitsPorts && status.state < .running
+            isChecked = container.health != nil || task.awaitsPorts && status.isBeingChecked
             note(container.exposedPorts)
             // Those that were under way run again.
             isPriming = hasHooks && status.state < .running && !status.awaitsHealth
@@ -205,6 +134,9 @@ struct TaskStateMachine: Sendable, Equatable {
             guard code != status.containerStatus?.answer else { break }
             status.containerStatus?.answer = code
             actions.append(.report)
+        case .passed(let isFirst):
+            status.containerStatus?.awaitsSecondAnswer = isFirst ? true : nil
+            if !isFirst { actions.append(.report) }
         case .drained:
             isDraining = false
         case .failed(let reason):

@@ -16,18 +16,21 @@ extension Worker {
         static let pauses = Backoff(from: .milliseconds(100), to: .seconds(2))
         /// The time limits of the requests. The first page of a program may be slow.
         static let times = Backoff(from: .seconds(2), to: .seconds(30))
+        /// From the first good answers to the second request. A server may answer once, and then load its program and hang.
+        static let second: Duration = .milliseconds(500)
         /// How long a task of an update may answer with status 500. 502 and 503 have no limit: they mean that it is still starting.
         static let errors: Duration = .seconds(60)
     }
 
-    /// Returns once the task runs for the managers, or has ended. Its routes may change meanwhile.
+    /// Returns once the task has passed its checks, or has ended. Its routes may change meanwhile.
     func awaitPorts(of taskID: String) async {
         let time = loop.time
         let start = time.monotonic
         var polls = PortLimits.polls
         var attempts = 0
         var errorsBegan: Duration?
-        while let machine = machines[taskID], machine.status.state < .running {
+        var hasPassed = false
+        while let machine = machines[taskID], machine.status.isBeingChecked {
             let (problem, pause): (String, Duration)
             if let closed = await closedPorts(of: machine).first {
                 problem = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
@@ -43,7 +46,14 @@ extension Worker {
                     return handle(.health(.unhealthy, failedCheck: failure), of: taskID)
                 }
             } else {
-                return handle(.health(.healthy), of: taskID)
+                let isFirst = !hasPassed && machine.task.routing?.checks != nil
+                if isFirst || machine.status.containerStatus?.awaitsSecondAnswer == true {
+                    handle(.passed(isFirst: isFirst), of: taskID)
+                }
+                handle(.health(.healthy), of: taskID)
+                guard isFirst, (try? await time.pause(for: AnswerLimits.second)) != nil else { return }
+                hasPassed = true
+                continue
             }
             if time.monotonic - start >= PortLimits.patience {
                 handle(.health(.starting, failedCheck: problem), of: taskID)
@@ -98,4 +108,9 @@ extension Worker {
 extension ClusterTask {
     /// A member of its group may have the port, and starts only once this task runs.
     var awaitsPorts: Bool { routing != nil && neededMembers == nil }
+}
+
+extension TaskStatus {
+    /// Whether the task has yet to open its ports, or to answer there.
+    var isBeingChecked: Bool { state < .running || state == .running && containerStatus?.awaitsSecondAnswer == true }
 }

@@ -193,6 +193,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var closedPorts: [UInt16]?
         /// The highest HTTP status of its last answers to `TaskRouting.checks`. An extra field.
         public var answer: Int?
+        /// True between its first good answers and the second ones. It gets requests, but its update is not complete. An extra field.
+        public var awaitsSecondAnswer: Bool?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -207,6 +209,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case exposedPorts = "ExposedPorts"
             case closedPorts = "ClosedPorts"
             case answer = "Answer"
+            case awaitsSecondAnswer = "AwaitsSecondAnswer"
         }
     }
 

@@ -54,8 +54,9 @@ actor GitUpkeep {
         let waits = all.filter { !running.contains($0.id) }.map { (settings: $0, wait: wait(for: $0)) }
         let due = waits.filter { $0.wait <= .zero }.sorted { ($0.wait, $0.settings.id) < ($1.wait, $1.settings.id) }
         for (settings, _) in due.prefix(Limits.atOnce - running.count) {
+            let expectsChange = last[settings.id] == nil
             last[settings.id] = (clock.monotonic, Self.target(of: settings))
-            running.start(settings.id) { await self.work(on: settings) }
+            running.start(settings.id) { await self.work(on: settings, expectsChange: expectsChange) }
         }
         return waits.map(\.wait).filter { $0 > .zero }.min()
     }
@@ -74,11 +75,11 @@ actor GitUpkeep {
         [settings.upstream?.url, settings.upstream?.tags, settings.upstream?.apiURL, settings.branch, settings.folder]
     }
 
-    private nonisolated func work(on settings: StackSettings) async {
+    private nonisolated func work(on settings: StackSettings, expectsChange: Bool) async {
         do {
             if let upstream = settings.upstream, settings.preview == nil {
                 var look = try UpstreamLook(at: upstream, of: settings, host)
-                try await look.run()
+                try await look.run(expectsChange: expectsChange)
             } else {
                 try await host.remove(preview: settings.id)
             }

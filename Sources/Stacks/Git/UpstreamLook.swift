@@ -35,12 +35,13 @@ struct UpstreamLook {
         remote = try host.remote(upstream)
     }
 
-    mutating func run() async throws {
+    /// - Parameter expectsChange: whether the branch is fetched without asking for its commit first, which saves a connection.
+    mutating func run(expectsChange: Bool) async throws {
         // The failure of a commit stays until there is another one.
         if !upstream.hasCommitFailed { upstream.problem = nil }
         do {
             try await host.exclusively(stack) {
-                try await deployNewest()
+                try await deployNewest(expectsChange: expectsChange)
                 try await followPulls()
             }
         } catch {
@@ -49,17 +50,19 @@ struct UpstreamLook {
         try await save()
     }
 
-    private mutating func deployNewest() async throws {
+    private mutating func deployNewest(expectsChange: Bool) async throws {
         if !Files.exists(repository.path + "/HEAD") { try await repository.follow([]) }
         defer { upstream.knownHosts = upstream.knownHosts ?? remote.knownHosts }
-        let ref: (name: String, commit: String)
+        let ref: (name: String, commit: String?)
         if let pattern = upstream.tags {
-            ref = try await repository.newestTag(matching: pattern, at: remote)
+            let tag = try await repository.newestTag(matching: pattern, at: remote)
+            ref = (tag.name, tag.commit)
         } else {
-            ref = ("refs/heads/\(branch)", try await repository.head(of: branch, at: remote))
+            ref = ("refs/heads/\(branch)", expectsChange ? nil : try await repository.head(of: branch, at: remote))
         }
-        guard ref.commit != upstream.commit else { return }
+        guard ref.commit == nil || ref.commit != upstream.commit else { return }
         let commit = try await fetch(ref.name)
+        guard commit != upstream.commit else { return }
         var tree: String?
         if let folder = settings.folder {
             tree = try? await repository.git.lines(["rev-parse", "--verify", "--quiet", "\(commit):\(folder)"]).first

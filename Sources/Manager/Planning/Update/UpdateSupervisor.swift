@@ -311,6 +311,7 @@ struct UpdateSupervisor {
     func havePassedMonitor(_ tasks: [ClusterTask], _ draft: inout Draft) -> Bool {
         guard let startedAt = service.updateStatus?.startedAt else { return false }
         let new = tasks.filter { $0.createdAt >= startedAt }
+        guard !new.contains(where: { $0.status.containerStatus?.awaitsSecondAnswer == true }) else { return false }
         guard let last = new.map({ Self.start(of: $0, draft.now) }).max(), last + plan.monitor > draft.now else {
             return true
         }
