@@ -16,7 +16,7 @@ extension Worker {
         static let pauses = Backoff(from: .milliseconds(100), to: .seconds(2))
         /// The time limits of the requests. The first page of a program may be slow.
         static let times = Backoff(from: .seconds(2), to: .seconds(30))
-        /// From the first good answers to the second request. A server may answer once, and then load its program and hang.
+        /// The pause before the second request. A server may answer once, and then load its program and hang.
         static let second: Duration = .milliseconds(500)
         /// How long a task of an update may answer with status 500. 502 and 503 have no limit: they mean that it is still starting.
         static let errors: Duration = .seconds(60)

@@ -4,7 +4,7 @@ internal import Platform
 
 /// The credentials of a followed repository, which the API takes and never shows.
 extension StackSettings.Upstream {
-    /// As clients see it.
+    /// The settings without their credentials.
     var shown: Self {
         var shown = self
         shown.url = shownURL

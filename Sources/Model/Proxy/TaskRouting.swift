@@ -7,7 +7,7 @@ public struct TaskRouting: Codable, Sendable, Equatable {
 
     /// A request as the proxy would send it for a route.
     public struct Check: Codable, Sendable, Equatable {
-        /// As in `ports`.
+        /// The port, as `ports` has it.
         public var port: UInt16
         public var host: String
         public var path: String

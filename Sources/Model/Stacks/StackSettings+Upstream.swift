@@ -3,7 +3,7 @@ import Platform
 extension StackSettings {
     /// A repository elsewhere, whose branch the leader deploys whenever it changes.
     public struct Upstream: Codable, Sendable, Equatable {
-        /// With the password for the repository, if it needs one. The API hides that.
+        /// The address, with the password for the repository if it needs one. The API hides the password.
         public var url: String
         public var intervalSeconds: Int
         /// The access token with whose rights the branch is deployed. The API never shows it.
@@ -22,7 +22,7 @@ extension StackSettings {
         public var apiURL: String?
         /// The token for that API. The API of the cluster shows an empty text in its place.
         public var apiToken: String?
-        /// The last commit that was tried for each branch with an open pull request.
+        /// The last commit that was tried for each branch with an open pull request; empty after an interrupted attempt.
         public var pulls: [String: String]?
         /// Why the previews of some of these branches have failed.
         public var pullProblems: [String: String]?

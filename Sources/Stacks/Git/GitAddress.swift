@@ -8,9 +8,9 @@ package struct GitAddress: Equatable, Sendable {
     package let scheme: String
     /// The user, for HTTP with its password; nil if the address has none.
     private let login: String?
-    /// With its port, if the address names one.
+    /// The host, with its port if the address names one.
     private let authority: String
-    /// Without a slash at its beginning.
+    /// The path of the repository, without the slash that follows the host.
     private var path: String
     /// Whether it is written as `USER@HOST:PATH`, whose path may begin in the user's home.
     private let isShort: Bool
@@ -36,7 +36,7 @@ package struct GitAddress: Equatable, Sendable {
         else { return nil }
     }
 
-    /// In lower case, without a port.
+    /// The host in lower case, without a port.
     package var host: String {
         (authority.hasPrefix(bytes: "[") ? authority.cut(byte: "]").before + "]" : authority.cut(byte: ":").before)
             .lowercased()
@@ -51,7 +51,7 @@ package struct GitAddress: Equatable, Sendable {
         return names.hasSuffix(".git") ? String(names.dropLast(4)) : names
     }
 
-    /// With its password.
+    /// The whole address, with its password.
     var text: String {
         let server = (login.map { $0 + "@" } ?? "") + authority
         return isShort ? "\(server):\(path)" : "\(scheme)://\(server)/\(path)"

@@ -7,7 +7,7 @@ final class GitRemote: Sendable {
     static let urlVariable = "MARTLET_UPSTREAM"
 
     let url: String
-    /// For git, and for the program that deploys.
+    /// The environment for git, and for the program that deploys.
     let variables: [String: String]
     private let folder: String
 

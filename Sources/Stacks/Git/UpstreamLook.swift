@@ -97,20 +97,14 @@ struct UpstreamLook {
         let changed = open.filter {
             known[$0.key] != $0.value && (known[$0.key] != nil || known.count < Self.mostPreviews)
         }
-        guard let (branch, listed) = changed.min(by: { $0.key < $1.key }) else { return }
-        // A branch that cannot be fetched must not hold up the others.
-        upstream.pulls = known.merging([branch: listed]) { $1 }
+        // One whose last attempt was interrupted comes last, so that it cannot hold up the others.
+        let waiting = changed.keys.sorted()
+        guard let branch = waiting.first(where: { known[$0] != "" }) ?? waiting.first else { return }
+        upstream.pulls = known.merging([branch: ""]) { $1 }
         // The branch of the repository itself is fetched, so no answer of the API can bring in the code of a fork.
         let commit = try await fetch("refs/heads/\(branch)")
-        let failure: String?
-        do {
-            failure = try await deploy(
-                commit, as: PreviewName.make(of: stack, branch: branch), ["--preview", "--branch=\(branch)"])
-        } catch {
-            // It was interrupted. The next look tries it again, or removes what there is of it.
-            upstream.pulls?[branch] = ""
-            throw error
-        }
+        let failure = try await deploy(
+            commit, as: PreviewName.make(of: stack, branch: branch), ["--preview", "--branch=\(branch)"])
         upstream.pullProblems = upstream.pullProblems ?? [:]
         upstream.pullProblems?[branch] = failure
         upstream.pulls?[branch] = commit

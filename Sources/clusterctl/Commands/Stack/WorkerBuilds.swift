@@ -11,7 +11,7 @@ import Stacks
 enum WorkerBuilds {
     /// The images that were built.
     struct Result {
-        /// By the names of the images, as nodes list them.
+        /// Their digests, by the names under which nodes list them.
         var digests: [String: String] = [:]
         /// The TCP ports that they expose.
         var exposedPorts: [UInt16] = []
