@@ -29,6 +29,7 @@ public struct NodeVolumeRoutes: Sendable {
             try .json(try await takeSnapshots(try await $0.decode(ReleaseSnapshotRequest.self)))
         }
         router.change(.post, "/volumes/{name}/clone") { try await clone($0) }
+        router.change(.post, CloneRequest.path) { try await clone(try await $0.decode(CloneRequest.self)) }
         router.change(.delete, "/volumes/{name}") { request in
             let name = try request.capture("name")
             if NodeVolume.isFolder(name) {
@@ -113,28 +114,22 @@ public struct NodeVolumeRoutes: Sendable {
         return snapshots
     }
 
-    /// The clone shares its blocks with the snapshot, and has no standby copies.
     private func clone(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let (body, (volume, lineage)) = (try await request.decode(SnapshotRequest.self), try find(request))
-        var clone = volume.independent(named: body.name ?? "")
-        try Volume.check(name: clone.name)
-        let own = Identifier.randomHex(bytes: 16)
-        (clone.lineage, clone.createdAt) = (own, parts.loop.time.wall)
-        clone.options = volume.options.filter { $0.key == "size" }
-        do {
-            try await parts.pool.change(lineage) { original in
-                let source =
-                    try body.snapshot.map { original.path(of: try original.index.snapshot(called: $0).id) }
-                    ?? original.data
-                try await parts.pool.change(own, describedAs: NodeVolume(clone)) {
-                    try await $0.createData(from: source)
-                }
-            }
-            try await parts.volumes.install(clone, from: nil)
-        } catch {
-            try? await parts.pool.delete(own)
-            throw error
+        let (body, (volume, _)) = (try await request.decode(SnapshotRequest.self), try find(request))
+        let clone = volume.independent(named: body.name ?? "")
+        try await parts.create([VolumeParts.Clone(volume: clone, original: volume, snapshot: body.snapshot)])
+        return HTTPResponse(.created)
+    }
+
+    private func clone(_ request: CloneRequest) async throws -> HTTPResponse {
+        let clones = try request.clones.filter { parts.volumes.store.volume($0.name) == nil }.map { wanted in
+            _ = try lineageForSnapshot(of: wanted.source)
+            let original = try find(wanted.source).volume
+            var clone = original.independent(named: wanted.name)
+            clone.labels = wanted.labels
+            return VolumeParts.Clone(volume: clone, original: original)
         }
+        try await parts.create(clones)
         return HTTPResponse(.created)
     }
 }

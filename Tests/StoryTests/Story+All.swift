@@ -51,6 +51,7 @@ extension Story {
         Story("power-loss", seconds: 15, needs: "strace", "python3"),
         Story("engine-api", seconds: 15, needs: "docker", "python3"),
         Story("swarm-api", seconds: 25, needs: "docker", "dig"),
+        Story("preview-data", seconds: 40, needs: "git", "haproxy", "restic", "btrfs", "openssl"),
         Story("project-data", seconds: 20),
         Story("published-ports", seconds: 20, needs: "docker", "python3", "tcpdump", "wg", "wireguard-go"),
         Story("pushes", seconds: 10, needs: "docker"),

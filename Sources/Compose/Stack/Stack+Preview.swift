@@ -37,20 +37,26 @@ extension Stack {
     /// Makes the stack a preview, which shares nothing with other stacks: it has its own images, networks and empty volumes, no external
     /// secrets and configs, and no published ports. It keeps only the settings that `SettingTable` allows.
     ///
-    /// - Parameter host: its main host; nil leaves out all routes.
+    /// - Parameters:
+    ///   - host: its main host; nil leaves out all routes.
+    ///   - options: those of the stack that it belongs to.
+    ///   - hasData: whether it gets a copy of that stack's data. It then has no way out and no schedules.
     /// - Throws: `ComposeError` for a setting that cannot be separated.
-    public mutating func isolate(on host: String?, _ proxy: ProxySettings) throws(ComposeError) {
+    public mutating func isolate(
+        on host: String?, _ proxy: ProxySettings, _ options: StackSettings.PreviewOptions = .init(),
+        hasData: Bool = false
+    ) throws(ComposeError) {
+        if hasData { removeScheduledJobs() }
         let closed = convertTraefikRoutes(proxy)
         if let host { addRoute(on: host) }
-        let external = Set(files.filter(\.isExternal).map(\.spec.name))
-        let shared = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }
-        networks = shared.map { network in
+        let external = Set(files.filter(\.isExternal).map(\.spec.name)).subtracting(hasData ? options.shared : [])
+        networks = networks.filter { !NetworkAttachmentConfig.predefined.contains($0.name) }.map { network in
             var own = StackNetwork(name: scoped(network.name))
             (own.isInternal, own.hasIPv6, own.labels) = (network.isInternal, network.hasIPv6, [Self.nameLabel: name])
             return own
         }
-        files = files.filter { !$0.isExternal }
-        if let named = files.first(where: \.hasOwnName) {
+        files.removeAll { $0.isExternal && external.contains($0.spec.name) }
+        if let named = files.first(where: { $0.hasOwnName && !$0.isExternal }) {
             throw ComposeError(
                 "a preview cannot have the \(named.kind.rawValue) \(named.spec.name). Leave out its 'name'",
                 at: place(of: named.kind.rawValue, named.spec.name))
@@ -66,10 +72,12 @@ extension Stack {
                 throw ComposeError("service \(service.key): a preview cannot use \(obstacle)", at: service.place)
             }
             limitReplicas(of: &service)
-            separate(&service, from: external, images: images)
+            separate(&service, from: external, images: images, hasData: hasData)
             services[index] = service
         }
         moveRoutes(to: host, except: closed, proxy.listeners)
+        protectRoutes(options)
+        if hasData { closeWaysOut() }
         Self.groupByVolumes(&services)
         savesData = nil
     }
@@ -144,7 +152,9 @@ extension Stack {
         return kept
     }
 
-    private func separate(_ service: inout StackService, from external: Set<String>, images: [String: String]) {
+    private func separate(
+        _ service: inout StackService, from external: Set<String>, images: [String: String], hasData: Bool
+    ) {
         guard var container = service.spec.taskTemplate.containerSpec else { return }
         container.mounts = container.mounts?.map { mount in
             guard mount.type == .volume || mount.type == .cluster, let source = mount.source else { return mount }
@@ -152,6 +162,8 @@ extension Stack {
             own.volumeOptions = Mount.VolumeOptions()
             own.volumeOptions?.labels = [Self.nameLabel: name]
             own.volumeOptions?.noCopy = mount.volumeOptions?.noCopy
+            // An empty volume has no subpath.
+            own.volumeOptions?.subpath = hasData ? mount.volumeOptions?.subpath : nil
             return own
         }
         container.secrets?.removeAll { external.contains($0.name ?? "") }

@@ -84,6 +84,16 @@ extension Stack {
         }
     }
 
+    /// Gives all routes the protection that the owner of the stack has chosen, in place of that in the branch.
+    mutating func protectRoutes(_ options: StackSettings.PreviewOptions) {
+        for index in services.indices {
+            for list in RouteLabels.lists(in: services[index].spec.labels ?? [:]) {
+                if let ranges = options.allow { services[index].spec.labels?["\(list).allow"] = ranges }
+                if let users = options.auth { services[index].spec.labels?["\(list).auth"] = users }
+            }
+        }
+    }
+
     private static func host(for former: String, beside main: String, taken: Set<String>) -> String {
         guard !taken.isEmpty else { return main }
         let (name, domain) = main.cut(byte: ".")

@@ -218,10 +218,11 @@ extension DaemonConfiguration {
         },
         Flag(
             name: "http-proxy", value: "URL",
-            help: "Proxy for registries that use plain HTTP (default: $http_proxy)"
+            help: "Proxy for registries and git hosts that use plain HTTP (default: $http_proxy)"
         ) { $0.registries.httpProxy = PrivateURL($1) },
         Flag(
-            name: "https-proxy", value: "URL", help: "Proxy for registries and ACME directories (default: $https_proxy)"
+            name: "https-proxy", value: "URL",
+            help: "Proxy for registries, git hosts and ACME directories (default: $https_proxy)"
         ) { $0.registries.httpsProxy = PrivateURL($1) },
         Flag(
             name: "no-proxy", value: "LIST",

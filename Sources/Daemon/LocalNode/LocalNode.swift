@@ -3,6 +3,7 @@ import Builder
 import DockerAPI
 import Engine
 import HTTP
+import Images
 import Manager
 import Model
 import Names
@@ -84,7 +85,8 @@ actor LocalNode {
         self.loops = loops
         builder = ImageBuilder(engine: agent.engine)
         git = GitHost(
-            directory: configuration.dataDirectory + "/git", runDirectory: configuration.runDirectory, loop: loops.api)
+            directory: configuration.dataDirectory + "/git", runDirectory: configuration.runDirectory,
+            proxyVariables: configuration.registries.proxyVariables, loop: loops.api)
         doctor = NodeDoctor(loop: loops.api)
         containers = HTTPServer(
             loop: loops.cluster,

@@ -1,3 +1,4 @@
+import Model
 import Platform
 
 /// Anonymous volumes that pass from one container to the next of the same owner (`ContainerSpecification.volumeOwner`).
@@ -16,9 +17,9 @@ extension VolumeStore {
         all.first { $0.owner == owner && $0.labels[Volume.targetLabel]?.hasSameBytes(as: target) == true }
     }
 
-    /// The name of the owner's volume for a target. A new one has a name that two containers created at once agree on.
+    /// The name of the owner's volume for a target.
     func name(ownedBy owner: String, at target: String) -> String {
-        volume(ownedBy: owner, at: target)?.name ?? Digest.hex(Digest.sha256(Array("\(owner)\0\(target)".utf8)))
+        volume(ownedBy: owner, at: target)?.name ?? NodeVolume(ownedBy: owner, at: target).name
     }
 }
 

@@ -5,11 +5,11 @@ public import Platform
 /// A volume of this node: data that outlives containers.
 public struct Volume: Codable, Sendable, Equatable {
     /// Marks volumes that were made without a name (Engine API 1.42).
-    public static let anonymousLabel = "com.docker.volume.anonymous"
+    public static let anonymousLabel = NodeVolume.anonymousLabel
     /// On an anonymous volume that outlives its container: see `ContainerSpecification.volumeOwner`.
-    static let ownerLabel = "martlet.volume.owner"
+    static let ownerLabel = NodeVolume.ownerLabel
     /// On the same volume: where its owner's containers mount it.
-    static let targetLabel = "martlet.volume.target"
+    static let targetLabel = NodeVolume.targetLabel
 
     /// On a volume that was given another name: see `NodeVolume.SetAside`.
     static let setAsideLabel = "martlet.volume.set-aside"

@@ -39,6 +39,11 @@ public struct RegistrySettings: Sendable {
         withoutProxy = value("no_proxy")
     }
 
+    /// The proxies as the environment of another program.
+    public var proxyVariables: [String: String] {
+        ["http_proxy": httpProxy.withCredentials, "https_proxy": httpsProxy.withCredentials, "no_proxy": withoutProxy]
+    }
+
     /// Adds a mirror: `https://mirror.example` for Docker Hub, `ghcr.io=https://mirror.example` for another registry.
     /// Requests go to `/v2/` below the URL's path.
     public mutating func addMirror(_ text: String) throws(ImageError) {

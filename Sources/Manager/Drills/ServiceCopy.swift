@@ -18,8 +18,6 @@ struct ServiceCopy {
     private static let droppedPrefixes = ["martlet.", "traefik.", "com.docker.compose.", "SERVICE_"]
     /// Every node has these, and they say nothing about it.
     private static let timeZoneFiles: Set = ["/etc/localtime", "/etc/timezone", "/usr/share/zoneinfo"]
-    /// A container with only this name server knows the names of its networks. Other questions would leave through its node.
-    private static let ownResolver = "127.0.0.11"
     private static let restartDelay: Duration = .seconds(2)
     private static let stopGrace: Duration = .seconds(1)
 
@@ -44,9 +42,7 @@ struct ServiceCopy {
         } else {
             // A service without networks would get a way out.
             task.networks = networks.isEmpty ? [.init(target: NetworkAttachmentConfig.noNetwork)] : networks
-            var dns = task.containerSpec?.dnsConfig ?? DNSConfig()
-            dns.nameservers = [Self.ownResolver]
-            task.containerSpec?.dnsConfig = dns
+            task.containerSpec?.useOwnResolver()
         }
         for label in PolicyDirection.allCases.map(\.label) { labels[label] = labels[label].map(rules) }
         labels[Self.originalLabel] = name
@@ -63,8 +59,8 @@ struct ServiceCopy {
     }
 
     /// A way to its node that the copy would keep; nil if it has none.
-    static func reach(of service: Service, mounts: [Mount], _ snapshot: Snapshot) -> NodeReach? {
-        var spec = service.spec
+    static func reach(of original: ServiceSpec, mounts: [Mount], _ snapshot: Snapshot) -> NodeReach? {
+        var spec = original
         spec.taskTemplate.logDriver = nil
         spec.taskTemplate.containerSpec?.mounts = mounts.filter {
             $0.type == .bind && !($0.readOnly == true && timeZoneFiles.contains($0.source ?? ""))

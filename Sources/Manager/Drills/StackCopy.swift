@@ -125,7 +125,7 @@ struct StackCopy {
     /// Why a service cannot run in isolation; nil if it can.
     private func obstacle(to service: Service) -> String? {
         if service.spec.group != nil, main(of: service) == nil { return "its main service is not in the stack" }
-        return ServiceCopy.reach(of: service, mounts: mounts[service.id]?.mounts ?? [], snapshot).map {
+        return ServiceCopy.reach(of: service.spec, mounts: mounts[service.id]?.mounts ?? [], snapshot).map {
             "it needs \($0)"
         }
     }

@@ -90,6 +90,7 @@ struct ReleaseLoop: Sendable {
             if let data = release.data, data.savedAt == nil {
                 try await ReleaseSaver(release: release, spec: spec, api: api, clock: clock, report: report).run()
             }
+            try await PreviewCopier(release: release, stack: spec.stack, api: api, clock: clock, report: report).run()
             try await restoreData(of: release, within: spec.timeout ?? ConvergenceWatch.defaultTimeout)
             awaited = try await rollout.run()
             try await api.change(release) { present, transaction in

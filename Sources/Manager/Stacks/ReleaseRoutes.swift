@@ -255,6 +255,7 @@ struct ReleaseRoutes: Sendable {
     private func checkRights(to spec: ReleaseSpec) throws {
         let view = try api.view(for: request)
         try view.checkOwner(of: stack, request)
+        if let parent = view.snapshot.dataSource(ofPreview: stack) { try view.checkRight(toDataOf: parent, request) }
         if view.snapshot.releases(of: stack).isEmpty {
             try view.checkClaim(of: view.snapshot.get(StackSettings.self, stack))
         }

@@ -98,8 +98,17 @@ enum StackSettingsRoutes {
                 .invalid,
                 "the stack \(given.id) or its volumes exist, and are no preview of the branch \(preview.branch)")
         }
+        guard given.preview != nil || former.preview?.hasData != true else {
+            throw Refusal(.invalid, "the preview \(given.id) has data of another stack, and must stay a preview")
+        }
         var settings = given
         settings.createdAt = former.createdAt
+        settings.preview?.hasData =
+            stored == nil ? view.snapshot.copiesData(forPreviewsOf: given.preview?.parent) : former.preview?.hasData
+        if let parent = settings.preview?.dataSource { try view.checkRight(toDataOf: parent, request) }
+        if given.upstream?.approved ?? [:] != former.upstream?.approved ?? [:] {
+            try view.checkRight(toDataOf: given.id, request)
+        }
         settings.claimant = view.claimant(of: given, after: former)
         let secrets = [\StackSettings.variables, \.previewVariables].flatMap { variables in
             given[keyPath: variables].filter { $0.value.isSecret && former[keyPath: variables][$0.key] != $0.value }
@@ -145,15 +154,12 @@ extension StackSettings: LabelledObject {
 }
 
 extension Snapshot {
+    /// Nil for no.
+    fileprivate func copiesData(forPreviewsOf stack: String?) -> Bool? {
+        stack.flatMap { get(StackSettings.self, $0) }?.previewOptions?.copiesData == true ? true : nil
+    }
+
     fileprivate func gitSettings(at now: Timestamp) -> GitSettings {
         get(GitSettings.self, GitSettings.onlyID) ?? GitSettings(at: now)
-    }
-}
-
-extension StackSettings {
-    /// Whether it has a member that managers before level 14 would drop.
-    fileprivate var needsCurrentManagers: Bool {
-        [variables, previewVariables].joined().contains { $0.value.isHidden } || folder != nil || logins != nil
-            || upstream.map { $0.isSSH || $0.tags != nil || $0.apiURL != nil } == true
     }
 }

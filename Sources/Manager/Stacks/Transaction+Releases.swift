@@ -172,6 +172,7 @@ extension Transaction {
         try snapshot.refuseWhileRestoring(stack)
         let before = count
         for release in snapshot.releases(of: stack) { try remove(release) }
+        if snapshot.dataSource(ofPreview: stack) != nil { try cancelRestores(intoPreview: stack) }
         if keepsPreview, var settings = get(StackSettings.self, stack), let end = settings.preview?.expiresAt {
             settings.preview?.expiresAt = min(end, now + .seconds(30))
             try put(settings)

@@ -97,7 +97,7 @@ extension SettingTable {
         "StackSettings.labels": .init(.claims),
         "StackSettings.variables": .init(.runsCommand, preview: .drop),
         "StackSettings.previewVariables StackSettings.folder": .init(.runsCommand),
-        "StackSettings.logins": .init(.namesObject),
+        "StackSettings.logins StackSettings.previewOptions": .init(.namesObject),
         "StackSettings.branch StackSettings.previewSeconds": .init(preview: .drop),
         "StackSettings.upstream": .init(.runsCommand, .reachesNode, preview: .drop),
     ])

@@ -26,6 +26,10 @@ extension StackSettings {
         public var pulls: [String: String]?
         /// Why the previews of some of these branches have failed.
         public var pullProblems: [String: String]?
+        /// The commits of pull requests that wait for an approval, by their branches.
+        public var waiting: [String: String]?
+        /// For each of these branches: the commit that a user has allowed to run on a copy of the stack's data.
+        public var approved: [String: String]?
         /// The ID of the git tree that `StackSettings.folder` has in `commit`.
         public var tree: String?
         /// The last commits that were deployed from it, as many as a stack has releases.
@@ -66,6 +70,8 @@ extension StackSettings {
             case apiToken = "APIToken"
             case pulls = "Pulls"
             case pullProblems = "PullProblems"
+            case waiting = "Waiting"
+            case approved = "Approved"
             case deployed = "Deployed"
             case tree = "Tree"
             case commit = "Commit"

@@ -31,6 +31,8 @@ public struct StackSettings: ClusterObject {
         public var parent: String
         public var branch: String
         public var expiresAt: Timestamp
+        /// True if it starts with a copy of the parent's data, and is isolated for that reason. The leader sets it once.
+        public var hasData: Bool?
 
         public init(parent: String, branch: String, expiresAt: Timestamp) {
             self.parent = parent
@@ -42,6 +44,28 @@ public struct StackSettings: ClusterObject {
             case parent = "Parent"
             case branch = "Branch"
             case expiresAt = "ExpiresAt"
+            case hasData = "HasData"
+        }
+    }
+
+    /// The data of a stack's previews, and who may visit them. Needs `CommandLevel.gitHosts`.
+    public struct PreviewOptions: Codable, Sendable, Equatable {
+        /// Whether new previews start with a copy of the stack's data.
+        public var copiesData = false
+        /// The variables and external secrets of the stack that previews with its data get; sorted.
+        public var shared: [String] = []
+        /// The option `allow` of all their routes.
+        public var allow: String?
+        /// The option `auth` of all their routes: the name of a secret.
+        public var auth: String?
+
+        public init() {}
+
+        enum CodingKeys: String, CodingKey {
+            case copiesData = "CopiesData"
+            case shared = "Shared"
+            case allow = "Allow"
+            case auth = "Auth"
         }
     }
 
@@ -57,10 +81,11 @@ public struct StackSettings: ClusterObject {
     /// The branch that deploys the stack; nil for that of its last push, or at first `main` or `master`.
     public var branch: String?
     public var variables: [String: Variable] = [:]
-    /// Previews get these, and none of `variables`.
+    /// Previews get these in place of `variables`.
     public var previewVariables: [String: Variable] = [:]
     /// How long the preview of another branch stays after its last push; nil refuses other branches.
     public var previewSeconds: Int?
+    public var previewOptions: PreviewOptions?
     /// The folder of the repository that has the project; nil for its top.
     public var folder: String?
     /// `X-Registry-Auth` by registry or git host, for base images, the images of services and submodules.
@@ -79,6 +104,13 @@ public struct StackSettings: ClusterObject {
         updatedAt = now
     }
 
+    /// The variables that one of its previews may read. Copied data has the stack's own passwords, so shared variables win.
+    public func variables(of preview: Preview) -> [String: Variable] {
+        let shared = preview.hasData == true ? previewOptions?.shared ?? [] : []
+        return variables.filter { ["COMPOSE_FILE", "COMPOSE_PROFILES"].contains($0.key) }
+            .merging(previewVariables) { $1 }.merging(variables.filter { shared.contains($0.key) }) { $1 }
+    }
+
     enum CodingKeys: String, CodingKey {
         case id = "ID"
         case version = "Version"
@@ -89,6 +121,7 @@ public struct StackSettings: ClusterObject {
         case variables = "Variables"
         case previewVariables = "PreviewVariables"
         case previewSeconds = "PreviewSeconds"
+        case previewOptions = "PreviewOptions"
         case folder = "Folder"
         case logins = "Logins"
         case upstream = "Upstream"

@@ -70,3 +70,26 @@ public struct ReleaseSnapshotRequest: Codable, Sendable, Equatable {
         self.release = release
     }
 }
+
+/// The leader's request that a node clone volumes of the driver `martlet` as of one moment. Clones that exist stay as they are.
+/// Needs `DispatchLevel.folders`.
+public struct CloneRequest: Codable, Sendable, Equatable {
+    public static let path = "/clones"
+
+    /// A new volume, and the name of its original.
+    public struct Clone: Codable, Sendable, Equatable {
+        public var source: String
+        public var name: String
+        public var labels: [String: String]
+
+        public init(of source: String, name: String, labels: [String: String]) {
+            self.source = source
+            self.name = name
+            self.labels = labels
+        }
+    }
+
+    public var clones: [Clone]
+
+    public init(_ clones: [Clone]) { self.clones = clones }
+}

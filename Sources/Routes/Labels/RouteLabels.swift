@@ -13,6 +13,11 @@ public enum RouteLabels {
     /// Whether a service has any of these labels.
     public static func areIn(_ labels: [String: String]?) -> Bool { labels?.keys.contains(where: isLabel) ?? false }
 
+    /// The names of those of these labels that list routes, and are no options.
+    public static func lists(in labels: [String: String]) -> [String] {
+        labels.keys.filter { parts(of: $0)?.list == $0 }.sorted()
+    }
+
     /// Moves these labels from the containers to the service, whose own labels win.
     public static func moveToService(in spec: inout ServiceSpec) {
         guard let own = spec.taskTemplate.containerSpec?.labels, areIn(own) else { return }

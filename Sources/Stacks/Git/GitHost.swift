@@ -48,6 +48,7 @@ package final class GitHost: Sendable {
     package let stackChanges = Signal()
     let directory: String
     let loop: EventLoop
+    let proxyVariables: [String: String]
     private let runDirectory: String
     private let api = Mutex<HTTPHandler?>(nil)
     private let stateSource = Mutex<(@Sendable () async -> ClusterState?)?>(nil)
@@ -57,7 +58,9 @@ package final class GitHost: Sendable {
     /// The number of deployments that run or wait, by stack.
     private let busy = Mutex<[String: Int]>([:])
 
-    package init(directory: String, runDirectory: String, loop: EventLoop) {
+    /// - Parameter proxyVariables: the daemon's settings as `http_proxy`, `https_proxy` and `no_proxy`.
+    package init(directory: String, runDirectory: String, proxyVariables: [String: String], loop: EventLoop) {
+        self.proxyVariables = proxyVariables.filter { !$0.value.isEmpty }
         self.directory = directory
         self.runDirectory = runDirectory
         self.loop = loop
@@ -230,15 +233,13 @@ package final class GitHost: Sendable {
     private static let hook =
         "#!/bin/sh\nexport MARTLET_SHALLOW=${GIT_SHALLOW_FILE:+1}\nunset GIT_SHALLOW_FILE\nexec clusterctl git deploy --hook -- \"$MARTLET_STACK\"\n"
 
-    /// All that children get of the daemon's environment. `clusterctl` is looked for beside the daemon first.
+    /// The environment of children. `clusterctl` is looked for beside the daemon first.
     private var environment: [String: String] {
         var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = max(0, readlink("/proc/self/exe", &buffer, buffer.count))
         let own = Files.parent(of: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self))
-        var environment = ["PATH": "\(own):\(own)/../bin:/usr/local/bin:/usr/bin:/bin", "LC_ALL": "C"]
-        for name in ["https_proxy", "http_proxy", "no_proxy", "HTTPS_PROXY", "NO_PROXY"] {
-            environment[name] = getenv(name).map { String(cString: $0) }
+        return proxyVariables.merging(["PATH": "\(own):\(own)/../bin:/usr/local/bin:/usr/bin:/bin", "LC_ALL": "C"]) {
+            $1
         }
-        return environment
     }
 }

@@ -1,5 +1,4 @@
 import APIClient
-import Glibc
 import Model
 import Platform
 import Transfers
@@ -25,9 +24,10 @@ struct GitHostAPI: Sendable {
     /// The URL of the repository in the API.
     let base: String
     private let token: String?
+    private let proxyVariables: [String: String]
 
     /// Nil if the stack names no API, or one of an unknown kind.
-    init?(_ upstream: StackSettings.Upstream) {
+    init?(_ upstream: StackSettings.Upstream, proxyVariables: [String: String] = [:]) {
         guard let url = upstream.apiURL, let address = WebAddress(url), let project = GitAddress(upstream.url)?.project
         else {
             return nil
@@ -36,6 +36,7 @@ struct GitHostAPI: Sendable {
         guard let kind = address.host == "api.github.com" ? .github : kinds[String(url.suffix(7))] else { return nil }
         self.kind = kind
         token = upstream.apiToken
+        self.proxyVariables = proxyVariables
         // Gitea may be served below a path, which is part of the repository's address.
         base =
             kind == .gitlab
@@ -94,11 +95,9 @@ struct GitHostAPI: Sendable {
             [("Content-Type", "application/json")] + (token.map { [("Authorization", "Bearer \($0)")] } ?? [])
         request.timeout = Limits.time
         request.limit = Limits.answerBytes
-        let variable = { (name: String) in (getenv(name) ?? getenv(name.uppercased())).map { String(cString: $0) } ?? ""
-        }
         var settings = TransferSettings()
-        settings.proxy = PrivateURL(variable("\(address.scheme)_proxy"))
-        settings.withoutProxy = variable("no_proxy")
+        settings.proxy = PrivateURL(proxyVariables["\(address.scheme)_proxy"] ?? "")
+        settings.withoutProxy = proxyVariables["no_proxy"] ?? ""
         let response = try await TransferPool().send(request, settings)
         guard response.isSuccess else {
             let advice = [401, 403, 404].contains(response.status) ? ". Give a token for it with --api-token-file" : ""

@@ -29,7 +29,7 @@ struct UpstreamLook {
         self.upstream = upstream
         stored = upstream
         repository = host.repository(of: settings.id)
-        api = GitHostAPI(upstream)
+        api = GitHostAPI(upstream, proxyVariables: host.proxyVariables)
         caller = GitHost.Caller(
             peer: HTTPPeer(entrance: .secured(nil)), authorization: "Bearer \(upstream.token ?? "")")
         remote = try host.remote(upstream)
@@ -94,8 +94,8 @@ struct UpstreamLook {
             upstream.pullProblems?[branch] = nil
         }
         let known = upstream.pulls ?? [:]
-        let changed = open.filter {
-            known[$0.key] != $0.value && (known[$0.key] != nil || known.count < Self.mostPreviews)
+        let changed = await approved(among: open.filter { known[$0.key] != $0.value }).filter {
+            known[$0.key] != nil || known.count < Self.mostPreviews
         }
         // One whose last attempt was interrupted comes last, so that it cannot hold up the others.
         let waiting = changed.keys.sorted()
@@ -109,6 +109,24 @@ struct UpstreamLook {
         upstream.pullProblems?[branch] = failure
         upstream.pulls?[branch] = commit
         if changed.count > 1 { host.requestLook(at: stack) }
+    }
+
+    /// The pull requests that may be deployed. One whose preview has the stack's data waits until a user has approved its commit.
+    ///
+    /// - Parameter pulls: their commits by their branches.
+    private mutating func approved(among pulls: [String: String]) async -> [String: String] {
+        let all = await host.clusterState?.settings ?? []
+        let waiting = pulls.filter { branch, commit in
+            let preview = all.first { $0.id == PreviewName.make(of: stack, branch: branch) }?.preview
+            return upstream.approved?[branch] != commit
+                && preview.map { $0.hasData == true } ?? (settings.previewOptions?.copiesData == true)
+        }
+        for (branch, commit) in waiting.sorted(by: { $0.key < $1.key }) where upstream.waiting?[branch] != commit {
+            await report(
+                .pending, of: commit, as: stack, "Waiting for 'clusterctl stack approve \(stack) \(commit.prefix(12))'")
+        }
+        upstream.waiting = waiting.isEmpty ? nil : waiting
+        return pulls.filter { waiting[$0.key] == nil }
     }
 
     private func fetch(_ ref: String) async throws -> String {
@@ -170,6 +188,7 @@ struct UpstreamLook {
             present.upstream?.tree = upstream.tree
             present.upstream?.pulls = upstream.pulls
             present.upstream?.pullProblems = upstream.pullProblems
+            present.upstream?.waiting = upstream.waiting
             present.upstream?.problem = upstream.problem
             present.upstream?.hasCommitFailed = upstream.hasCommitFailed
         }

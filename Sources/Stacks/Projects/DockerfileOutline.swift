@@ -32,7 +32,13 @@ struct DockerfileOutline {
         case "run":
             for options in words.compactMap({ $0.after(bytes: "--mount=")?.split(byte: ",") })
             where options.contains("type=secret") {
-                secrets.formUnion(options.compactMap { $0.after(bytes: "id=").map(String.init) })
+                let value = { (keys: [String]) in
+                    options.map { $0.cut(byte: "=") }.last { keys.contains(String($0.before)) }?.after
+                }
+                // Without an ID, the name of the target file is the ID.
+                let id =
+                    value(["id", "source", "src"]) ?? value(["target", "dst", "destination"])?.split(byte: "/").last
+                if let id { secrets.insert(String(id)) }
             }
         default: break
         }

@@ -143,12 +143,15 @@ struct GeneratedDockerfile {
         guard isRails else {
             return end(with: project.has("config.ru") ? #"exec bundle exec rackup --host 0.0.0.0 --port "$PORT""# : nil)
         }
-        if ["propshaft", "sprockets"].contains(where: { project.text("Gemfile.lock").cut(bytes: $0).after != nil }),
-            !project.list("app/assets").isEmpty
+        if let assets { install(assets) }
+        let hasGem = { [gems = project.text("Gemfile.lock")] (name: String) in gems.cut(bytes: name).after != nil }
+        if ["propshaft", "sprockets"].contains(where: hasGem) && !project.list("app/assets").isEmpty
+            || ["vite_ruby", "shakapacker", "webpacker"].contains(where: hasGem)
         {
-            if let assets { install(assets) }
             declare()
             run(#"SECRET_KEY_BASE="${SECRET_KEY_BASE:-unused}" bundle exec ruby bin/rails assets:precompile"#)
+        } else if let assets {
+            run("\(assets.manager) run build")
         }
         end(with: #"exec bundle exec ruby bin/rails server --binding 0.0.0.0 --port "$PORT""#)
     }
@@ -187,8 +190,11 @@ struct GeneratedDockerfile {
         }
         // The pyproject.toml of an application often describes no package that could be installed.
         let notInstalled = "echo 'The project itself is not installed. Its files are in /app'"
+        // Without a plain list of dependencies, the failure of pip stands.
         let dependencies =
-            #"import tomllib; print(*tomllib.load(open('pyproject.toml', 'rb')).get('project', {}).get('dependencies', []), sep='\n')"#
+            #"import sys, tomllib; p = tomllib.load(open('pyproject.toml', 'rb')); "#
+            + #"sys.exit(1) if 'dependencies' in p.get('project', {}).get('dynamic', []) or 'project' not in p and 'build-system' in p "#
+            + #"else print(*p.get('project', {}).get('dependencies', []), sep='\n')"#
         switch manifest {
         case "requirements.txt": run("\(pip) -r requirements.txt", caching: "/root/.cache")
         case "Pipfile": run("\(pip) pipenv && pipenv install --system", caching: "/root/.cache")

@@ -65,8 +65,9 @@ package struct PushedProject {
                 try Self.build($0, of: service, with: variables, checkout)
             }
         }
-        if settings.stack.preview != nil {
-            try stack.isolate(on: host, settings.proxy)
+        if let preview = settings.stack.preview {
+            try stack.isolate(
+                on: host, settings.proxy, settings.stack.previewOptions ?? .init(), hasData: preview.hasData == true)
         } else if let host {
             stack.addRoute(on: host)
         }

@@ -48,10 +48,14 @@ extension EngineClient {
     @discardableResult
     package func editSettings(of stack: String, _ edit: (inout StackSettings) throws -> Void) async throws -> Bool {
         try await Retry.outOfSequence {
-            let former = try await settings(of: stack).stack
-            var edited = former
+            let former = try await settings(of: stack)
+            var edited = former.stack
             try edit(&edited)
-            guard edited != former else { return false }
+            guard edited != former.stack else { return false }
+            // Managers before version 0.4.0 send no listeners, and would drop the setting without an error.
+            guard former.listeners != nil || !edited.needsCurrentManagers else {
+                throw Failure("the managers do not support this setting yet", hint: "Upgrade all managers first.")
+            }
             try await call(.post, ["cluster", "stacks", stack, "settings"], json: edited)
             return true
         }

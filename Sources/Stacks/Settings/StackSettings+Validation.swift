@@ -1,7 +1,9 @@
 package import APIClient
 import Compose
+import DockerAPI
 package import Model
 import Platform
+import Routes
 
 extension StackSettings {
     /// Bounds of the settings.
@@ -48,6 +50,23 @@ extension StackSettings {
             throw Failure("the folder must be a path in the repository, such as apps/web")
         }
         try upstream.map(Self.validate)
+        try previewOptions.map(Self.validate)
+    }
+
+    /// Whether it has a member that managers before version 0.4.0 would drop.
+    package var needsCurrentManagers: Bool {
+        [variables, previewVariables].joined().contains { $0.value.isHidden } || folder != nil || logins != nil
+            || previewOptions != nil || upstream.map { $0.isSSH || $0.tags != nil || $0.apiURL != nil } == true
+    }
+
+    private static func validate(_ options: PreviewOptions) throws(Failure) {
+        if let name = (options.shared + [options.auth].compactMap(\.self)).first(where: {
+            !isVariableName($0) && !ObjectName.isValid($0)
+        }) {
+            throw Failure("'\(name.prefix(80))' is no name of a variable or a secret")
+        }
+        guard let words = options.allow?.split(byte: ",").map({ String($0).trimmed }) else { return }
+        do { _ = try RouteValue.ranges(words.isEmpty ? [""] : words) } catch { throw Failure(error.description) }
     }
 
     private static func validate(_ upstream: Upstream) throws(Failure) {

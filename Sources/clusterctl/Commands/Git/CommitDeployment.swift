@@ -28,22 +28,41 @@ struct CommitDeployment {
             hadReleases = !releases.isEmpty
             var settings = try await session.engine.settings(of: stack)
             var variables = settings.stack.variables
-            if let name = settings.stack.preview?.parent {
-                let parent = try await session.engine.settings(of: name).stack
-                let choices = parent.variables.filter { ["COMPOSE_FILE", "COMPOSE_PROFILES"].contains($0.key) }
-                variables = choices.merging(parent.previewVariables) { $1 }
+            let source = try await choose(releases, attempt > 1)
+            if let preview = settings.stack.preview {
+                let parent = try await session.engine.settings(of: preview.parent).stack
+                variables = parent.variables(of: preview)
                 settings.stack.folder = parent.folder
                 settings.stack.logins = parent.logins
+                settings.stack.previewOptions = parent.previewOptions
+                if preview.hasData == true { try admit(source, to: preview, of: parent, having: variables) }
             }
             do {
                 let basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)
-                return try await deploy(try await choose(releases, attempt > 1), settings, variables, basis)
+                return try await deploy(source, settings, variables, basis)
             } catch let error as EngineError where error.status == 412 && attempt < Retry.attempts {
                 session.console.line("\(stack) was changed during the build")
             } catch let error as EngineError where (502...504).contains(error.status) {
                 throw Failure(error.plainMessage, hint: "Try again.", exitStatus: GitHost.interruptedStatus)
             }
         }
+    }
+
+    /// Checks that a commit may run on a copy of a stack's data, and names the secrets that it does not get.
+    private func admit(
+        _ source: StackRelease.Source, to preview: StackSettings.Preview, of parent: StackSettings,
+        having variables: [String: StackSettings.Variable]
+    ) throws {
+        // The branch or the settings may have changed since the leader has looked at the pull request.
+        guard reason != "follow" || parent.upstream?.approved?[preview.branch] == source.commit else {
+            throw Failure(
+                "the commit \(source.commit.prefix(12)) is not approved", exitStatus: GitHost.interruptedStatus)
+        }
+        let withheld = parent.variables.filter { $0.value.isSecret && variables[$0.key]?.value != $0.value.value }.keys
+        guard !withheld.isEmpty, parent.previewOptions?.shared.isEmpty != false else { return }
+        session.console.warn(
+            "the preview has the data of \(parent.id), but not its secrets \(withheld.sorted().joined(separator: ", ")). If one is the "
+                + "password of that data, run 'clusterctl stack configure \(parent.id) --preview-share NAME'")
     }
 
     /// Creates the preview of a branch or extends its time, and has `deploy` deploy the stack of that name.

@@ -21,6 +21,19 @@ enum StackConfigure: Command {
         .value(
             "api-token-file", "FILE", "A token of the git host, for private pull requests and the statuses of commits"),
     ]
+    private static let previewOptions: [Syntax.Option] = [
+        .value(
+            "previews", "DURATION",
+            "Deploy other branches as previews, which stay this long after their last push; or off"),
+        .value("preview-data", "MODE", "The volumes of new previews: empty (default), or copy of the stack's data"),
+        .repeated(
+            "preview-share", "NAME",
+            "Variable or external secret of the stack that previews with its data get, such as the password of its database"
+        ),
+        .repeated("preview-share-rm", "NAME", "Variable or secret that they no longer get"),
+        .value("preview-allow", "RANGES", "The only addresses that may visit previews, separated by commas; or off"),
+        .value("preview-auth", "SECRET", "Secret with the users who may visit previews, from 'htpasswd -nB'; or off"),
+    ]
     /// The APIs of the public git hosts.
     private static let knownAPIs = [
         "github.com": "https://api.github.com", "gitlab.com": "https://gitlab.com/api/v4",
@@ -41,9 +54,6 @@ enum StackConfigure: Command {
                 "Branch that deploys the stack (default that of the last push, at first main or master)"),
             .repeated("label", short: "l", "KEY=VALUE", "Label for all objects of the stack, such as that of a team"),
             .repeated("label-rm", "KEY", "Label to remove"),
-            .value(
-                "previews", "DURATION",
-                "Deploy other branches as previews, which stay this long after their last push; or off"),
             .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
             .repeated(
                 "login", "[USER@]SERVER",
@@ -54,7 +64,7 @@ enum StackConfigure: Command {
             .value(
                 "token-file", "FILE",
                 "With --follow: the access token whose rights the deployments have, or - for standard input"),
-        ] + upstreamOptions,
+        ] + upstreamOptions + previewOptions,
         examples: [
             .init("clusterctl stack configure shop --previews 72h", "Give each pushed branch a preview for three days"),
             .init(
@@ -74,9 +84,7 @@ enum StackConfigure: Command {
             settings.labels.merge(try arguments.pairs("label") ?? [:]) { $1 }
             if arguments.flag("label"), settings.claimant != nil { settings.claimant = "" }
             for label in arguments.values("label-rm") { settings.labels[label] = nil }
-            if let text = arguments.value("previews") {
-                settings.previewSeconds = text == "off" ? nil : try seconds("previews", arguments)
-            }
+            try setPreviews(of: &settings, arguments)
             let removed = arguments.values("login-rm").map(RegistryName.of(login:))
             let kept = (settings.logins ?? [:]).filter { !removed.contains($0.key) }.merging(logins) { $1 }
             settings.logins = kept.isEmpty ? nil : kept
@@ -109,6 +117,21 @@ enum StackConfigure: Command {
         guard case .table = session.format else { return try session.show([try JSONValue(encoding: shown.stack)]) }
         // The deploy key must stay on one line.
         session.console.write(FieldList.text(rows(shown).map { [$0 + ":", Terminal.harmless($1)] }))
+    }
+
+    private static func setPreviews(of settings: inout StackSettings, _ arguments: Arguments) throws {
+        if let text = arguments.value("previews") {
+            settings.previewSeconds = text == "off" ? nil : try seconds("previews", arguments)
+        }
+        var options = settings.previewOptions ?? .init()
+        if let mode = try arguments.choice("preview-data", of: ["empty", "copy"]) {
+            options.copiesData = mode == "copy"
+        }
+        options.shared = Set(options.shared + arguments.values("preview-share"))
+            .subtracting(arguments.values("preview-share-rm")).sorted()
+        if let ranges = arguments.value("preview-allow") { options.allow = ranges == "off" ? nil : ranges }
+        if let secret = arguments.value("preview-auth") { options.auth = secret == "off" ? nil : secret }
+        settings.previewOptions = options == .init() ? nil : options
     }
 
     private static func logins(_ arguments: Arguments, _ session: Session) async throws -> [String: String] {
@@ -159,8 +182,10 @@ enum StackConfigure: Command {
         if let preview = settings.preview {
             return [
                 ("Preview of", "\(preview.parent), branch \(preview.branch)"), ("Removed at", "\(preview.expiresAt)"),
+                ("Data", preview.hasData == true ? "a copy of that of \(preview.parent)" : "its own"),
             ]
         }
+        let previews = settings.previewOptions ?? .init()
         let rows: [(String, String?)] = [
             (
                 "Branch",
@@ -173,6 +198,9 @@ enum StackConfigure: Command {
             ),
             ("Labels chosen by", settings.claimant.map { "token \($0)" }),
             ("Previews", settings.previewSeconds.map { "stay for \(time($0))" } ?? "off"),
+            ("Preview data", previews.copiesData ? "copy" : nil),
+            ("Previews share", previews.shared.isEmpty ? nil : previews.shared.joined(separator: ", ")),
+            ("Previews allow", previews.allow), ("Preview users", previews.auth),
             ("Folder", settings.folder), ("Logins", settings.logins?.keys.sorted().joined(separator: ", ")),
             ("Follows", upstream.map { "\($0.url), every \(time($0.intervalSeconds))" }), ("Tags", upstream?.tags),
             ("Deploy key", upstream?.isSSH == true ? upstream?.deployKey : nil),
@@ -194,6 +222,7 @@ enum StackConfigure: Command {
             + (upstream?.pullProblems ?? [:]).sorted { $0.key < $1.key }.map {
                 ("Problem", "the preview of \($0): \($1)")
             }
+            + (upstream?.waiting ?? [:]).sorted { $0.key < $1.key }.map { ("Needs approval", "\($0), commit \($1)") }
     }
 
     /// The keys of a `known_hosts` file, as git hosts publish them.

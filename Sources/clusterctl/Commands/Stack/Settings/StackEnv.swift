@@ -59,10 +59,6 @@ enum StackEnv: Command {
             return try session.show(listing(try await session.engine.settings(of: stack).stack[keyPath: path]))
         }
         let values = action == "set" ? try valuesOfFile(arguments) + values(words, arguments) : []
-        // Managers before version 0.4.0 would store an ordinary secret without a word. They send no listeners.
-        if arguments.flag("as-variable"), try await session.engine.settings(of: stack).listeners == nil {
-            throw Failure("the managers do not support --as-variable yet", hint: "Upgrade all managers first.")
-        }
         let hasChanged = try await session.engine.editSettings(of: stack) { settings in
             for (name, value) in values {
                 // A secret stays one, and keeps its form, so that a forgotten option does not show it.
