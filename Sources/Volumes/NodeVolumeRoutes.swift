@@ -117,19 +117,19 @@ public struct NodeVolumeRoutes: Sendable {
     private func clone(_ request: HTTPRequest) async throws -> HTTPResponse {
         let (body, (volume, _)) = (try await request.decode(SnapshotRequest.self), try find(request))
         let clone = volume.independent(named: body.name ?? "")
-        try await parts.create([VolumeParts.Clone(volume: clone, original: volume, snapshot: body.snapshot)])
+        try await parts.create(VolumeParts.Clone(volume: clone, original: volume, snapshot: body.snapshot))
         return HTTPResponse(.created)
     }
 
     private func clone(_ request: CloneRequest) async throws -> HTTPResponse {
-        let clones = try request.clones.filter { parts.volumes.store.volume($0.name) == nil }.map { wanted in
+        let clones = try request.clones.map { wanted in
             _ = try lineageForSnapshot(of: wanted.source)
             let original = try find(wanted.source).volume
             var clone = original.independent(named: wanted.name)
             clone.labels = wanted.labels
             return VolumeParts.Clone(volume: clone, original: original)
         }
-        try await parts.create(clones)
+        try await parts.ensure(clones)
         return HTTPResponse(.created)
     }
 }

@@ -199,7 +199,8 @@ public actor NodeVolumeWork {
     private func standbys(among indexes: [String: SnapshotIndex]) -> [String: SnapshotIndex] {
         let own = Set(parts.volumes.store.all.compactMap(\.lineage))
         return indexes.filter {
-            !own.contains($0.key) && (!$0.value.snapshots.isEmpty || !Files.exists(parts.pool.data(of: $0.key)))
+            !own.contains($0.key) && !$0.value.isUnfinishedClone
+                && (!$0.value.snapshots.isEmpty || !Files.exists(parts.pool.data(of: $0.key)))
         }
     }
 

@@ -55,6 +55,13 @@ extension Stack {
             (own.isInternal, own.hasIPv6, own.labels) = (network.isInternal, network.hasIPv6, [Self.nameLabel: name])
             return own
         }
+        for file in files where hasData && file.kind == .secret && external.contains(file.spec.name) {
+            notices.append(
+                Notice(
+                    "a preview gets it only with --preview-share \(file.spec.name)",
+                    subject: "secret \(file.spec.name)",
+                    at: place(of: "secret", file.spec.name)))
+        }
         files.removeAll { $0.isExternal && external.contains($0.spec.name) }
         if let named = files.first(where: { $0.hasOwnName && !$0.isExternal }) {
             throw ComposeError(
@@ -92,8 +99,11 @@ extension Stack {
         let spec = service.spec
         guard let container = spec.taskTemplate.containerSpec else { return nil }
         if spec.isOnHostNetwork { return "the network of its node" }
-        if let mount = container.mounts?.first(where: { $0.type == .bind && relativeSources[$0.source ?? ""] == nil }) {
-            return "the node's path \(mount.source ?? "")"
+        let ofNode = container.mounts?.first {
+            $0.type == .bind && !$0.isTimeZone && relativeSources[$0.source ?? ""] == nil
+        }
+        if let ofNode {
+            return "the node's path \(ofNode.source ?? ""). Use a named volume or a relative path"
         }
         let routeFiles = [AccessPolicy.Kind.secret, .config].flatMap { kind in
             RouteLabels.files(kind, in: spec.labels?.filter { !$0.key.hasSuffix(".certificate") })

@@ -153,6 +153,14 @@ struct VolumeOperationRoutes: VolumeRecordRoutes {
             return HTTPResponse(.noContent)
         }
         if let record = try? record(rules), record.volume.isFolder { return try await forget(record) }
+        // Its node does not know it, and no task waits for it.
+        if let record = try? record(rules), record.state == .missing, record.volume.isLost != true,
+            record.awaitedBackup == nil,
+            api.snapshot.isUp(record.nodeID), record.slots.allSatisfy({ api.snapshot.service(ofSlot: $0) == nil })
+        {
+            try await api.update { $0.delete(ClusterVolume.self, record.id) }
+            return HTTPResponse(.noContent)
+        }
         guard (try? record(rules, for: .read)) == nil,
             let copies = try? rules.copies(named: try request.capture("name"), on: request.query["node"])
         else { return try await ask(try record(rules), .delete, []) }

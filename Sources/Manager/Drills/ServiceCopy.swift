@@ -16,8 +16,6 @@ struct ServiceCopy {
         ])
     /// Labels with which the managers, proxies or catalogs would take the copy for the service itself.
     private static let droppedPrefixes = ["martlet.", "traefik.", "com.docker.compose.", "SERVICE_"]
-    /// Every node has these, and they say nothing about it.
-    private static let timeZoneFiles: Set = ["/etc/localtime", "/etc/timezone", "/usr/share/zoneinfo"]
     private static let restartDelay: Duration = .seconds(2)
     private static let stopGrace: Duration = .seconds(1)
 
@@ -62,9 +60,7 @@ struct ServiceCopy {
     static func reach(of original: ServiceSpec, mounts: [Mount], _ snapshot: Snapshot) -> NodeReach? {
         var spec = original
         spec.taskTemplate.logDriver = nil
-        spec.taskTemplate.containerSpec?.mounts = mounts.filter {
-            $0.type == .bind && !($0.readOnly == true && timeZoneFiles.contains($0.source ?? ""))
-        }
+        spec.taskTemplate.containerSpec?.mounts = mounts.filter { $0.type == .bind && !$0.isTimeZone }
         return ServiceReach(view: AccessView(whole: snapshot)).outline(of: spec, guessesNames: false).reach.first
     }
 

@@ -98,6 +98,7 @@ enum StackSettingsRoutes {
                 .invalid,
                 "the stack \(given.id) or its volumes exist, and are no preview of the branch \(preview.branch)")
         }
+        try view.snapshot.refuseLeftData(of: former)
         guard given.preview != nil || former.preview?.hasData != true else {
             throw Refusal(.invalid, "the preview \(given.id) has data of another stack, and must stay a preview")
         }

@@ -89,6 +89,12 @@ struct VolumeInventory {
     func noteAbsence(of record: ClusterVolume, in transaction: inout Transaction) throws {
         switch record.state {
         case .missing where record.slots.isEmpty: transaction.delete(ClusterVolume.self, record.id)
+        // A report during a removal finds the volume without its data.
+        case .missing where record.volume.isLost == true && !isFirst: transaction.delete(ClusterVolume.self, record.id)
+        case .missing where record.volume.isLost == true:
+            var record = record
+            record.volume.isLost = nil
+            try transaction.put(record)
         case .requested, .missing: break
         case .expected: if !transaction.snapshot.counts(record) { transaction.delete(ClusterVolume.self, record.id) }
         case .present where isFirst && !record.slots.isEmpty:

@@ -71,7 +71,7 @@ public struct ReleaseSnapshotRequest: Codable, Sendable, Equatable {
     }
 }
 
-/// The leader's request that a node clone volumes of the driver `martlet` as of one moment. Clones that exist stay as they are.
+/// The leader's request that a node clone volumes of the driver `martlet` as of one moment. It does nothing if all clones exist.
 /// Needs `DispatchLevel.folders`.
 public struct CloneRequest: Codable, Sendable, Equatable {
     public static let path = "/clones"

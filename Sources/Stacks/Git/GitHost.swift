@@ -117,8 +117,8 @@ package final class GitHost: Sendable {
     func releases(of stack: String, as caller: Caller) async throws -> [StackRelease] {
         let engine = engine(as: caller)
         _ = try await engine.settings(of: stack)
-        let previews = try await engine.fetch([StackRelease].self, ["cluster", "stacks"]).filter { release in
-            release.source?.branch.map { PreviewName.make(of: stack, branch: $0) } == release.stack
+        let previews = try await engine.fetch([StackRelease].self, ["cluster", "stacks"]).filter {
+            $0.isPreview(of: stack)
         }
         return try await engine.releases(of: stack) + previews
     }

@@ -1,3 +1,4 @@
+package import Model
 import Platform
 
 /// Names the preview of a branch.
@@ -12,5 +13,12 @@ package enum PreviewName {
         guard plain != branch else { return "\(stack)-pr-\(plain)" }
         let start = plain.prefix(limit - 7).split(byte: "-").map { $0 + "-" }.joined()
         return "\(stack)-pr-\(start)\(Digest.hex(Digest.sha256(branch).prefix(3)))"
+    }
+}
+
+extension StackRelease {
+    /// Whether it is a release of a preview of that stack.
+    package func isPreview(of parent: String) -> Bool {
+        source?.branch.map { PreviewName.make(of: parent, branch: $0) } == stack
     }
 }

@@ -12,8 +12,33 @@ extension VolumeParts {
         var snapshot: String?
     }
 
-    /// Creates clones of one moment. The containers are paused if there are several originals.
-    func create(_ wanted: [Clone]) async throws {
+    /// Creates clones of one moment, unless all exist. If only some exist, an earlier attempt has left them, and they are replaced.
+    func ensure(_ clones: [Clone]) async throws {
+        await cloneTurn.enter()
+        defer { cloneTurn.leave() }
+        let present = clones.map(\.volume.name).filter { volumes.store.volume($0) != nil }
+        guard present.count < clones.count else { return }
+        for name in present { try await volumes.remove(name) }
+        try await make(clones)
+    }
+
+    /// Creates a clone, whose name must be free.
+    func create(_ clone: Clone) async throws {
+        await cloneTurn.enter()
+        defer { cloneTurn.leave() }
+        try await make([clone])
+    }
+
+    /// Deletes the data of clones that a crash has left without their volumes.
+    func removeUnfinishedClones() async throws {
+        guard try await pool.indexes().values.contains(where: \.isUnfinishedClone) else { return }
+        await cloneTurn.enter()
+        defer { cloneTurn.leave() }
+        try await settleClones()
+    }
+
+    /// The containers are paused if there are several originals.
+    private func make(_ wanted: [Clone]) async throws {
         let clones = try wanted.map { given in
             try Volume.check(name: given.volume.name)
             var clone = given
@@ -25,17 +50,18 @@ extension VolumeParts {
         do {
             // The pool may have to grow, which must not lengthen the pause.
             for clone in clones {
-                try await pool.change(clone.volume.lineage ?? "", describedAs: NodeVolume(clone.volume)) { _ in }
+                var unfinished = NodeVolume(clone.volume)
+                unfinished.labels = [SnapshotIndex.unfinishedCloneLabel: ""]
+                try await pool.change(clone.volume.lineage ?? "", describedAs: unfinished) { _ in }
             }
             let copyAll = { @Sendable in for clone in clones { try await copyData(to: clone) } }
             try await clones.count > 1 ? pause.during(volumes: clones.map(\.original.name), copyAll) : copyAll()
             for clone in clones { try await volumes.install(clone.volume, from: nil) }
         } catch {
-            for clone in clones.map(\.volume) where volumes.store.volume(clone.name)?.lineage != clone.lineage {
-                try? await pool.delete(clone.lineage ?? "")
-            }
+            try? await settleClones()
             throw error
         }
+        try await settleClones()
     }
 
     private func copyData(to clone: Clone) async throws {
@@ -44,4 +70,23 @@ extension VolumeParts {
             try await pool.change(clone.volume.lineage ?? "") { try await $0.createData(from: source ?? original.data) }
         }
     }
+
+    /// Gives each unfinished clone the description of its volume, or deletes it if it has none.
+    private func settleClones() async throws {
+        for (lineage, index) in try await pool.indexes() where index.isUnfinishedClone {
+            if let volume = volumes.store.all.first(where: { $0.lineage == lineage }) {
+                try await pool.change(lineage, describedAs: NodeVolume(volume)) { _ in }
+            } else {
+                try await pool.delete(lineage)
+            }
+        }
+    }
+}
+
+extension SnapshotIndex {
+    /// It is in the description, because that is written with the first index.
+    fileprivate static let unfinishedCloneLabel = "martlet.volume.unfinished-clone"
+
+    /// Whether it belongs to a clone whose volume may not be installed yet.
+    var isUnfinishedClone: Bool { volume.labels?[Self.unfinishedCloneLabel] != nil }
 }

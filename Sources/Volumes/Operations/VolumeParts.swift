@@ -12,6 +12,7 @@ struct VolumeParts: Sendable {
     let host: VolumeHost
     let loop: EventLoop
     let pauseTurn = Gate(width: 1)
+    let cloneTurn = Gate(width: 1)
     let gatewayPort = GatewayPort()
 
     var folders: NodeFolders { NodeFolders(containers: containers, host: host, loop: loop) }

@@ -16,6 +16,7 @@ struct VolumeUpkeep: Sendable {
         }
         await attempt(parts.leases.ensureGuard)
         await attempt(removeAbandonedTransfers)
+        await attempt(parts.removeUnfinishedClones)
         let leased = Set(parts.leases.lineages)
         for volume in parts.volumes.store.all {
             guard let lineage = volume.lineage else { continue }

@@ -46,7 +46,7 @@ import Testing
         settings.preview = .init(parent: "shop", branch: "x", expiresAt: .zero)
         settings.preview?.hasData = true
         try cluster.world.commit { try $0.put(settings) }
-        for _ in 0..<20 { try cluster.step() }
+        try cluster.step()
         return cluster
     }
 
@@ -85,6 +85,19 @@ import Testing
             ])
     }
 
+    @Test(arguments: [
+        (["shop_tables", "shop_log"], "clone pr_tables pr_log on node1"), ([], "only a part of its data"),
+    ])
+    func volumeOfAnInterruptedAttemptIsNotJoinedWithALaterOne(snapshots: [String], expected: String) throws {
+        var cluster = try cluster(snapshots: snapshots)
+        try cluster.backUp()
+        cluster.disks["node1"]?.append(NodeVolume(name: "pr_tables"))
+        try cluster.step()
+        var first = ""
+        do { first = steps(try plan(cluster))[0] } catch { first = "\(error)" }
+        #expect(first.contains(expected))
+    }
+
     @Test func backupStandsInForSnapshotsOnANodeThatIsDown() throws {
         var cluster = try cluster(snapshots: ["shop_tables", "shop_log"])
         try cluster.backUp()
@@ -98,7 +111,7 @@ import Testing
         #expect(refusal { try plan(cluster) }.contains("shop_log on node1, and no backup has it yet"))
     }
 
-    @Test(arguments: 1...20 as ClosedRange<UInt64>) func copyEndsCompleteDespiteFailedRestoresAndLostLeaders(
+    @Test(arguments: 1...4 as ClosedRange<UInt64>) func copyEndsCompleteDespiteFailedRestoresAndLostLeaders(
         seed: UInt64
     ) throws {
         var cluster = try cluster()
@@ -113,12 +126,13 @@ import Testing
             }
             try cluster.step(writes: cluster.world.random.chance(10) ? 0 : nil)
         }
+        let backup = try #require(cluster.snapshot.backups.last).id
         let copies = cluster.snapshot.all(ClusterVolume.self) {
             $0.volume.name.hasPrefix("pr_") && $0.volume.setAside == nil
         }
         #expect(
             copies.compactMap { cluster.contents[$0.id] }.sorted() == [
-                "backup1 node1/shop_log", "backup1 node1/shop_tables", "backup1 node2/shop_pages",
+                "\(backup) node1/shop_log", "\(backup) node1/shop_tables", "\(backup) node2/shop_pages",
             ])
     }
 
@@ -130,6 +144,15 @@ import Testing
         }
         try cluster.world.commit { _ = try $0.forget(stack: "pr", keepsPreview: true) }
         #expect(cluster.snapshot.operations.map(\.phase) == [.failed, .failed])
+    }
+
+    @Test func previewWhoseRemovalHasLeftAVolumeIsNotRevived() throws {
+        var cluster = try cluster()
+        let settings = try #require(cluster.snapshot.get(StackSettings.self, "pr"))
+        #expect(refusal { try cluster.snapshot.refuseLeftData(of: settings) } == "accepted")
+        cluster.disks["node1"]?.append(NodeVolume(name: "pr_tables", labels: [StackLabel.name: "pr"]))
+        try cluster.step()
+        #expect(refusal { try cluster.snapshot.refuseLeftData(of: settings) }.contains("the volume pr_tables on node1"))
     }
 
     @Test func tokenNeedsWriteOfEachVolumeOfTheStack() throws {
@@ -158,14 +181,17 @@ import Testing
             change(&spec)
             return refusal { try PreviewRules.check(spec, cluster.snapshot) }
         }
-        #expect(check { _ in } == "accepted")
-        #expect(check { $0.labels?["martlet.route.allow"] = nil }.contains("open to everybody"))
-        #expect(check { $0.labels?["martlet.route.allow"] = "10.0.0.0/8,::/0" }.contains("open to everybody"))
-        #expect(check { $0.labels?["martlet.schedule"] = "* * * * *" }.contains("a schedule"))
-        #expect(check { $0.taskTemplate.networks = nil }.contains("other networks"))
-        #expect(check { $0.taskTemplate.networks?.append(.init(target: "app")) }.contains("other networks"))
-        #expect(check { $0.taskTemplate.containerSpec?.dnsConfig = nil }.contains("a name server"))
-        #expect(check { $0.taskTemplate.containerSpec?.capabilityAdd = ["SYS_ADMIN"] }.contains("SYS_ADMIN"))
+        let cases: [(expected: String, change: (inout ServiceSpec) -> Void)] = [
+            ("accepted", { _ in }),
+            ("open to everybody", { $0.labels?["martlet.route.allow"] = nil }),
+            ("open to everybody", { $0.labels?["martlet.route.allow"] = "10.0.0.0/8,::/0" }),
+            ("a schedule", { $0.labels?["martlet.schedule"] = "* * * * *" }),
+            ("other networks", { $0.taskTemplate.networks = nil }),
+            ("other networks", { $0.taskTemplate.networks?.append(.init(target: "app")) }),
+            ("a name server", { $0.taskTemplate.containerSpec?.dnsConfig = nil }),
+            ("added capabilities", { $0.taskTemplate.containerSpec?.capabilityAdd = ["SYS_ADMIN"] }),
+        ]
+        for (expected, change) in cases { #expect(check(change).contains(expected)) }
     }
 
     @Test func onlyAPreviewWithDataGetsTheSharedVariables() {

@@ -39,6 +39,17 @@ import Testing
         #expect(world.running("db").count == 1 && world.nodes("db") != ["node2"])
     }
 
+    @Test(arguments: [false, true]) func volumeWithoutDataIsForgottenOnlyIfACommandRemovesIt(afterRestart: Bool) throws
+    {
+        var world = try World.withDatabase()
+        var lost = data
+        lost.isLost = true
+        try world.report([lost], from: "node2")
+        try world.report([], from: "node2", isFirst: afterRestart)
+        try world.report([], from: "node2")
+        #expect(world.snapshot.volumes(named: "data").contains { $0.state == .missing } == afterRestart)
+    }
+
     @Test func aTaskWaitsIfItsNodeReturnsWithoutTheVolume() throws {
         var world = try World.withDatabase()
         try world.report([], from: "node2", isFirst: true)

@@ -56,7 +56,7 @@ struct DataRollbackPlan {
                     + more)
                     .joined(separator: "; ")
                     + (restored.isEmpty ? ". " : ". With --partial, these stay as they are. ")
-                    + Self.backupAdvice(for: target)
+                    + Self.backupAdvice(for: target, snapshot)
             )
         }
         recoveries = try RestorePlan(rows, rules).operations
@@ -88,14 +88,17 @@ struct DataRollbackPlan {
                 "no data was saved before release \(number). Only a deployment that changes an image saves data. "
                     + (next.map {
                         "With '--to \($0.number - 1)', the data returns to the moment before release \($0.number)"
-                    } ?? backupAdvice(for: target)))
+                    } ?? backupAdvice(for: target, snapshot)))
         }
         throw Refusal(.invalid, "no release has changed \(target.stack) since release \(target.number)")
     }
 
     /// In this order, the later image never runs on the earlier data.
-    private static func backupAdvice(for target: StackRelease) -> String {
-        "To use a backup, run 'clusterctl stack rollback \(target.stack) --to \(target.number)', and then "
+    private static func backupAdvice(for target: StackRelease, _ snapshot: Snapshot) -> String {
+        guard snapshot.dataSource(ofPreview: target.stack) == nil else {
+            return "For a fresh copy of the data, run 'clusterctl stack rm \(target.stack)', and push again"
+        }
+        return "To use a backup, run 'clusterctl stack rollback \(target.stack) --to \(target.number)', and then "
             + "'clusterctl backup restore --stack \(target.stack)'"
     }
 

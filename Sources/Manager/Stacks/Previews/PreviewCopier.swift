@@ -10,6 +10,8 @@ internal import Store
 struct PreviewCopier {
     private enum Limits {
         static let rounds = Backoff(from: .milliseconds(100), to: .seconds(2))
+        /// Between two lines that say what the release waits for.
+        static let reminder: Duration = .seconds(30)
         /// How long a node may refuse a clone, as during a move, or take to report it.
         static let clone: Duration = .seconds(120)
     }
@@ -29,6 +31,7 @@ struct PreviewCopier {
         var restores: [String] = []
         var firstAttempts: [String: Duration] = [:]
         var pauses = Limits.rounds
+        var lastLine = clock.monotonic
         while true {
             let plan = try await api.change(release) { _, transaction in
                 try Self.checkOutcome(of: restores, in: transaction.snapshot)
@@ -48,6 +51,10 @@ struct PreviewCopier {
                 firstAttempts[name] = since
                 try await clone(request, on: nodeID, isLastAttempt: clock.monotonic - since > Limits.clone)
             }
+            if clock.monotonic - lastLine > Limits.reminder {
+                lastLine = clock.monotonic
+                for case .wait(let reason) in plan.steps { report(.init(reason, isProgress: true)) }
+            }
             try await clock.pause(for: pauses.next())
         }
     }
@@ -59,7 +66,7 @@ struct PreviewCopier {
         throw Refusal(.invalid, "the restore of \(names) has failed: \(failed.error ?? "")")
     }
 
-    /// The node keeps clones that exist, so the request is repeated until the state shows them.
+    /// The node does nothing once it has the clones, so the request is repeated until the state shows them.
     private func clone(_ request: CloneRequest, on nodeID: String, isLastAttempt: Bool) async throws {
         let hostname = api.snapshot.hostname(of: nodeID)
         var cause = "it does not report them"

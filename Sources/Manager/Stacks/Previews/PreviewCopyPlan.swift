@@ -10,8 +10,8 @@ struct PreviewCopyPlan {
     enum Step {
         case clone(CloneRequest, nodeID: String)
         case restore(VolumeOperation)
-        /// An operation works on the volumes, or their node has yet to report.
-        case wait
+        /// An operation works on the volumes, or their node has yet to report. The text tells the user.
+        case wait(String)
     }
 
     private(set) var steps: [Step] = []
@@ -19,6 +19,8 @@ struct PreviewCopyPlan {
     private(set) var lines: [String] = []
     /// For the user: the volumes that start empty.
     private(set) var warnings: [String] = []
+    /// Whether the preview has no service yet, so that nothing has used its volumes.
+    private let isNew: Bool
     private let snapshot: Snapshot
     private let selection: BackupSelection
     private let rules: OperationRules
@@ -28,43 +30,62 @@ struct PreviewCopyPlan {
         self.rules = rules
         snapshot = rules.view.snapshot
         selection = BackupSelection(snapshot)
-        for site in PreviewVolumes(of: stack, from: parent, snapshot).sites { try plan(site) }
+        isNew = !snapshot.contains(Service.self) { $0.spec.stack == stack.name }
+        let volumes = PreviewVolumes(of: stack, from: parent, snapshot)
+        for site in volumes.sites { try plan(site, of: stack.name) }
+        guard isNew else { return }
+        warnings += volumes.unmatched.filter { selection.coverage(of: $0) != .noData }.map {
+            "the preview does not get the data of \($0.title), because none of its volumes has that name or path"
+        }
     }
 
-    private mutating func plan(_ site: PreviewVolumes.Site) throws {
+    private mutating func plan(_ site: PreviewVolumes.Site, of stack: String) throws {
         let names = site.copies.map(\.volume.name)
-        let isBusy = snapshot.operations.contains { operation in
-            operation.volumes.contains { names.contains($0.name) } && operation.phase != .done
-                && snapshot.awaits(operation.targetID, in: operation) && snapshot.isUp(operation.targetID)
+        if let restore = snapshot.operations.first(where: { isWorking($0, on: names) }) {
+            let host = snapshot.hostname(of: restore.targetID)
+            return steps.append(
+                .wait(
+                    "\(host) is restoring \(restore.volumes.map(\.shortName).joined(separator: ", ")). It waits as long as it does not "
+                        + "reach the target of the backups"))
         }
-        guard !isBusy else { return steps.append(.wait) }
-        // Later pushes keep the data. A volume that one of them adds goes to the node of the others.
         let present = names.flatMap(snapshot.volumes(named:))
-        let missing = site.copies.filter { copy in !present.contains { $0.volume.name == copy.volume.name } }
+        let isMissing = { (copy: PreviewVolumes.Copy) in !present.contains { $0.volume.name == copy.volume.name } }
+        // Later pushes keep the data. A volume that one of them adds goes to the node of the others.
+        let open = isNew ? site.copies : site.copies.filter(isMissing)
         let nodes = snapshot.all(Node.self) { node in
             node.isActive && snapshot.isUp(node.id) && node.id == present.first?.nodeID ?? node.id
                 && node.reaches(dispatchLevel: DispatchLevel.folders)
                 && site.services.allSatisfy { ConstraintEnforcer.fits($0, on: node) }
         }
-        for copy in missing { try rules.view.check(.write, copy.source) }
         let canClone = { (copy: PreviewVolumes.Copy) in
             copy.source.volume.lineage != nil && copy.source.state == .present
                 && nodes.contains { $0.id == copy.source.nodeID }
         }
         var wanted: [PreviewVolumes.Copy] = []
-        for copy in missing {
-            guard !canClone(copy), let reason = reasonForNoBackup(of: copy.source) else {
+        for copy in open {
+            try rules.view.check(.write, copy.source)
+            if isMissing(copy), !canClone(copy), let reason = reasonForNoBackup(of: copy.source) {
+                warnings.append("\(copy.volume.shortName) starts without the data of \(copy.source.title): \(reason)")
+            } else {
                 wanted.append(copy)
-                continue
             }
-            warnings.append("\(copy.volume.shortName) starts without the data of \(copy.source.title): \(reason)")
         }
-        guard let first = wanted.first else { return }
+        guard let first = wanted.first(where: isMissing) else { return }
+        // An interrupted attempt may have left some volumes. The node clones all again, so that they are of one moment.
         if wanted.allSatisfy({ canClone($0) && $0.source.nodeID == first.source.nodeID }) {
-            clone(wanted, on: first.source.nodeID)
-        } else {
-            try restore(wanted, onOneOf: nodes)
+            return clone(wanted, on: first.source.nodeID)
         }
+        guard wanted.allSatisfy(isMissing) else {
+            throw Refusal(
+                .invalid, "the preview has only a part of its data. Run 'clusterctl stack rm \(stack)', and push again")
+        }
+        try restore(wanted, onOneOf: nodes)
+    }
+
+    /// Whether an operation fills one of these volumes, or has failed and is not cleaned up.
+    private func isWorking(_ operation: VolumeOperation, on names: [String]) -> Bool {
+        operation.volumes.contains { names.contains($0.name) } && operation.phase != .done
+            && snapshot.awaits(operation.targetID, in: operation) && snapshot.isUp(operation.targetID)
     }
 
     /// Why backups never have a place; nil if they should.
@@ -77,8 +98,12 @@ struct PreviewCopyPlan {
         }
     }
 
+    private mutating func wait(for nodeID: String) {
+        steps.append(.wait("the preview waits for \(snapshot.hostname(of: nodeID))"))
+    }
+
     private mutating func clone(_ copies: [PreviewVolumes.Copy], on nodeID: String) {
-        guard snapshot.read(Node.self, nodeID, \.status.state) == .ready else { return steps.append(.wait) }
+        guard snapshot.read(Node.self, nodeID, \.status.state) == .ready else { return wait(for: nodeID) }
         let clones = copies.map {
             CloneRequest.Clone(of: $0.source.volume.name, name: $0.volume.name, labels: $0.volume.labels ?? [:])
         }
@@ -97,7 +122,7 @@ struct PreviewCopyPlan {
                 "no node can take the copy of \(copies[0].source.title). It must be active, fulfil the constraints of the services, "
                     + "and have the package restic and this version of clusterd")
         }
-        guard node.status.state == .ready else { return steps.append(.wait) }
+        guard node.status.state == .ready else { return wait(for: node.id) }
         var volumes: [NodeVolume] = []
         var ids: [String: String] = [:]
         for (var copy, row) in zip(copies, rows) {

@@ -7,6 +7,9 @@ internal import Store
 
 /// The rules for the services of a preview that has a copy of real data: they cannot reach customers, and strangers cannot reach them.
 enum PreviewRules {
+    /// Wider ranges, such as the two halves of all addresses, keep nobody out. fc00::/7 is the widest private one.
+    private static let shortestPrefix = 7
+
     /// - Throws: `Refusal` for a service of such a preview that is not isolated.
     static func check(_ spec: ServiceSpec, _ snapshot: Snapshot) throws(Refusal) {
         guard let parent = spec.stack.flatMap(snapshot.dataSource(ofPreview:)) else { return }
@@ -16,7 +19,7 @@ enum PreviewRules {
         throw Refusal(
             .invalid,
             "the route \(open.place) is open to everybody, and \(subject) needs auth or allow. Run 'clusterctl stack configure "
-                + "\(parent)' with --preview-auth SECRET or --preview-allow RANGES")
+                + "\(parent)' with --preview-auth SECRET or --preview-allow RANGES, none wider than /\(shortestPrefix)")
     }
 
     private static func breach(in spec: ServiceSpec, _ snapshot: Snapshot) -> String? {
@@ -39,7 +42,9 @@ enum PreviewRules {
 
     private static func isOpen(_ route: WebRoute) -> Bool {
         route.reachesTasks && route.files.users == nil && route.options.login == nil
-            && route.options.allowedRanges?.contains { $0.hasSuffix("/0") } ?? true
+            && route.options.allowedRanges?.contains {
+                $0.cut(byte: "/").after.flatMap { Int($0) } ?? 0 < shortestPrefix
+            } ?? true
     }
 }
 
@@ -52,6 +57,17 @@ extension Snapshot {
     /// The stack whose data a preview has a copy of; nil for all other stacks.
     func dataSource(ofPreview stack: String) -> String? {
         read(StackSettings.self, stack) { $0.preview?.dataSource } ?? nil
+    }
+
+    /// Refuses to revive a preview whose removal has left volumes. It would start on their old data, and not on a fresh copy.
+    func refuseLeftData(of settings: StackSettings) throws(HTTPError) {
+        guard settings.preview?.hasData == true, releases(of: settings.id).isEmpty,
+            let left = all(ClusterVolume.self, where: { $0.volume.labels?[StackLabel.name] == settings.id }).first
+        else { return }
+        throw HTTPError(
+            .conflict,
+            "the removal of \(settings.id) has not reached \(left.title) yet. Run 'clusterctl stack rm \(settings.id)', and push again"
+        )
     }
 }
 

@@ -23,6 +23,8 @@ struct PreviewVolumes {
     private let users: MountingServices
     private let places: [ClusterVolume]
     private(set) var sites: [Site] = []
+    /// The places that the counterparts of its services write to, and that none of its volumes gets.
+    private(set) var unmatched: [ClusterVolume] = []
 
     init(of stack: Stack, from parent: String, _ snapshot: Snapshot) {
         preview = stack.name
@@ -45,6 +47,12 @@ struct PreviewVolumes {
             }
         }
         sites = parts.map(\.site).filter { !$0.copies.isEmpty }
+        let copied = Set(sites.flatMap(\.copies).map(\.source.volume.name))
+        let originals = Set(stack.services.map { parent + $0.name.dropFirst(stack.name.count) })
+        unmatched = places.filter { [users] record in
+            !copied.contains(record.volume.name)
+                && users.uses(of: record).contains { $0.writes && originals.contains($0.service.name ?? "") }
+        }
     }
 
     /// Of replicas that have one volume on each node, the first one counts.

@@ -35,7 +35,8 @@ struct CommitDeployment {
                 settings.stack.folder = parent.folder
                 settings.stack.logins = parent.logins
                 settings.stack.previewOptions = parent.previewOptions
-                if preview.hasData == true { try admit(source, to: preview, of: parent, having: variables) }
+                try checkApproval(of: source, in: preview, parent)
+                if releases.current == nil { explainVariables(of: preview, parent) }
             }
             do {
                 let basis = ReleaseSpec.Basis(settings.stack, newest: releases.last)
@@ -48,21 +49,31 @@ struct CommitDeployment {
         }
     }
 
-    /// Checks that a commit may run on a copy of a stack's data, and names the secrets that it does not get.
-    private func admit(
-        _ source: StackRelease.Source, to preview: StackSettings.Preview, of parent: StackSettings,
-        having variables: [String: StackSettings.Variable]
+    /// Refuses the commit of a pull request on a copy of the data, unless a user has approved it. The branch or the settings may have
+    /// changed since the leader has looked at the pull request.
+    private func checkApproval(
+        of source: StackRelease.Source, in preview: StackSettings.Preview, _ parent: StackSettings
     ) throws {
-        // The branch or the settings may have changed since the leader has looked at the pull request.
-        guard reason != "follow" || parent.upstream?.approved?[preview.branch] == source.commit else {
-            throw Failure(
-                "the commit \(source.commit.prefix(12)) is not approved", exitStatus: GitHost.interruptedStatus)
+        guard preview.hasData == true, reason == "follow", parent.upstream?.approved?[preview.branch] != source.commit
+        else { return }
+        throw Failure("the commit \(source.commit.prefix(12)) is not approved", exitStatus: GitHost.interruptedStatus)
+    }
+
+    /// Names the variables of a stack that its preview does not get.
+    private func explainVariables(of preview: StackSettings.Preview, _ parent: StackSettings) {
+        let given = parent.variables(of: preview)
+        let lacking = parent.variables.keys.filter { given[$0] == nil }.sorted()
+        if !lacking.isEmpty {
+            session.console.line(
+                "The preview lacks these variables of \(parent.id): \(lacking.joined(separator: ", ")). "
+                    + "'clusterctl stack env set \(parent.id) --previews' gives it its own")
         }
-        let withheld = parent.variables.filter { $0.value.isSecret && variables[$0.key]?.value != $0.value.value }.keys
-        guard !withheld.isEmpty, parent.previewOptions?.shared.isEmpty != false else { return }
+        guard preview.hasData == true, parent.previewOptions?.shared.isEmpty != false,
+            parent.variables.contains(where: { $0.value.isSecret && given[$0.key]?.value != $0.value.value })
+        else { return }
         session.console.warn(
-            "the preview has the data of \(parent.id), but not its secrets \(withheld.sorted().joined(separator: ", ")). If one is the "
-                + "password of that data, run 'clusterctl stack configure \(parent.id) --preview-share NAME'")
+            "The copied data keeps its passwords. 'clusterctl stack configure \(parent.id) --preview-share NAME' gives one to previews"
+        )
     }
 
     /// Creates the preview of a branch or extends its time, and has `deploy` deploy the stack of that name.
@@ -79,9 +90,12 @@ struct CommitDeployment {
         do { _ = try await keep(.seconds(seconds + 3_600)) } catch let error as EngineError where error.status == 403 {
             throw Failure(
                 "cannot create the preview \(name): \(error.plainMessage)",
-                hint:
-                    "Previews need a token with a team's label, and that label from 'clusterctl stack configure \(parent.id) --label'."
+                hint: parent.labels.isEmpty
+                    ? "Previews need a token with a team's label, and that label from 'clusterctl stack configure \(parent.id) --label'."
+                    : nil
             )
+        } catch let error as EngineError where error.status == 409 {
+            throw Failure(error.plainMessage, exitStatus: GitHost.interruptedStatus)
         }
         try await deploy(name)
         _ = try await keep(.seconds(seconds))
@@ -132,6 +146,7 @@ struct CommitDeployment {
         var deployment = StackDeployment(release, files: .all, Arguments(path: []))
         (deployment.buildsOnWorker, deployment.refreshesImages) = (true, pulls)
         deployment.logins = logins
+        deployment.getsData = settings.stack.preview?.hasData == true
         if project.needsExposedPorts {
             deployment.withExposedPorts = {
                 try PushedProject(checkout, settings: settings, variables: variables, exposedPorts: $0).stack

@@ -30,13 +30,17 @@ struct ProjectFiles {
         "For mounts with relative paths: send the files, or use those of each node (default send if the daemon is remote)"
     )
 
+    private let getsData: Bool
     /// The archives that no node has yet, by the names of their images.
     private var missing: [String: ProjectArchive] = [:]
     /// The images that the stack uses at present.
     private var known: [PinnedImage] = []
 
     /// Turns bind mounts of a stack into mounts of images and volumes. Images with new content lack their digest until `send`.
-    init(in stack: inout Stack, _ choice: Choice, _ session: Session) async throws {
+    ///
+    /// - Parameter getsData: whether the stack is a preview whose volumes get copies of other data.
+    init(in stack: inout Stack, _ choice: Choice, getsData: Bool = false, _ session: Session) async throws {
+        self.getsData = getsData
         guard choice != .none, !stack.relativeSources.isEmpty,
             try await session.engine.releasesIfKept(of: stack.name) != nil
         else { return }
@@ -137,7 +141,7 @@ struct ProjectFiles {
         }
         for volume in places.volumes {
             let seed = try await seed(of: volume, in: stack.name, places) { session.console.warn(of: [$0]) }
-            if !volume.exists, volume.presentSeed == nil {
+            if !volume.exists, volume.presentSeed == nil, !getsData {
                 let start = seed.image == nil ? "empty" : "with the files of the project"
                 session.console.line(
                     Terminal.harmless("\(volume.path) becomes the volume \(volume.name), which begins \(start)"))

@@ -16,6 +16,8 @@ struct StackDeployment {
     var buildsAll = false
     /// Whether all images are built, on a worker if there is one.
     var buildsOnWorker = false
+    /// Whether the stack is a preview with a copy of data.
+    var getsData = false
     /// Whether all tags are looked up again.
     var refreshesImages = false
     /// `X-Registry-Auth` by registry. They take the place of the user's own logins.
@@ -65,7 +67,7 @@ struct StackDeployment {
         for image in stack.services.map(\.spec.pinnedImage) {
             if let login = logins[RegistryName.of(image: image.name)] { release.logins[image.familiarName] = login }
         }
-        let layers = try await ProjectFiles(in: &release.stack, files, session)
+        let layers = try await ProjectFiles(in: &release.stack, files, getsData: getsData, session)
         // Problems with the cluster are told before anything is built.
         var check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
             let changes = try StackChanges(stack, from: state) { _ in refreshesImages }

@@ -35,6 +35,10 @@ enum StackRemove: Command {
             }
             let volumes = arguments.flag("volumes") ? try await agreedVolumes(of: stack, arguments, session) : []
             try await remove(stack, timeout, session, volumes: volumes)
+            let releases = (try? await session.engine.fetch([StackRelease].self, ["cluster", "stacks"])) ?? []
+            for release in releases where release.isPreview(of: stack) {
+                session.console.line("the preview \(release.stack) stays until its time is over")
+            }
         }
     }
 

@@ -111,12 +111,24 @@ enum StackConfigure: Command {
             settings.upstream = followed
         }
         var shown = try await session.engine.settings(of: stack)
+        let secrets = arguments.values("preview-share").filter { shown.stack.variables[$0] == nil }
+        await warnOfUnknown(
+            secrets + [arguments.value("preview-auth")].compactMap(\.self).filter { $0 != "off" }, session)
         shown.stack.variables = [:]
         shown.stack.previewVariables = [:]
         shown.stack.logins = shown.stack.logins?.mapValues { _ in "" }
         guard case .table = session.format else { return try session.show([try JSONValue(encoding: shown.stack)]) }
         // The deploy key must stay on one line.
         session.console.write(FieldList.text(rows(shown).map { [$0 + ":", Terminal.harmless($1)] }))
+    }
+
+    /// They may be created later, so they are no error.
+    private static func warnOfUnknown(_ names: [String], _ session: Session) async {
+        guard !names.isEmpty, let secrets = try? await session.engine.fetch([StoredFile].self, ["secrets"]) else {
+            return
+        }
+        let unknown = names.filter { name in !secrets.contains { $0.spec.name == name } }
+        session.console.warn(of: unknown.map { "no secret is called \($0), or your token may not read it" })
     }
 
     private static func setPreviews(of settings: inout StackSettings, _ arguments: Arguments) throws {

@@ -60,6 +60,11 @@ enum StackEnv: Command {
         }
         let values = action == "set" ? try valuesOfFile(arguments) + values(words, arguments) : []
         let hasChanged = try await session.engine.editSettings(of: stack) { settings in
+            if let parent = settings.preview?.parent, action == "set" {
+                throw Failure(
+                    "\(stack) is a preview, which has no variables of its own",
+                    hint: "Run 'clusterctl stack env set \(parent) --previews', and push again.")
+            }
             for (name, value) in values {
                 // A secret stays one, and keeps its form, so that a forgotten option does not show it.
                 let former = settings[keyPath: path][name]

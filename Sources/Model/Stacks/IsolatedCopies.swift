@@ -12,3 +12,11 @@ extension ContainerSpec {
         dnsConfig?.nameservers = Self.ownResolver
     }
 }
+
+extension Mount {
+    /// Whether it only reads the node's time zone. Every node has these files, so isolated copies of a stack may keep them.
+    package var isTimeZone: Bool {
+        type == .bind && readOnly == true
+            && ["/etc/localtime", "/etc/timezone", "/usr/share/zoneinfo"].contains(source ?? "")
+    }
+}
