@@ -38,6 +38,10 @@ package struct NodeReport: Codable, Sendable, Equatable {
     package var programs: [String: String] = [:]
     /// `ufw` or `firewalld`, if one is installed.
     package var firewall: String?
+    /// Nil if the host has none.
+    package var publicAddresses: [String]?
+    /// The ports that are open at these addresses; nil if that is not known.
+    package var openPorts: [OpenPort]?
     package var findings: [Finding] = []
 
     package init(name: String, version: String, system: String, ports: Ports, addresses: [Address]) {

@@ -27,6 +27,8 @@ public struct NodeEngine: Sendable {
         public var apiSockets: [String] = []
         /// The cgroup above all of the node's containers.
         public var cgroupParent: String
+        /// Nil lets containers take all memory and processes.
+        public var reserve: SystemReserve?
         /// The daemon's own volume drivers, by name.
         public var volumeDrivers: [String: any VolumeDriver] = [:]
         /// Bytes that one image may unpack to.
@@ -88,6 +90,8 @@ public struct NodeEngine: Sendable {
             dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
             cgroupParent: configuration.cgroupParent)
         engine.runtime = configuration.runtime
+        engine.reserve = configuration.reserve
+        configuration.reserve?.apply(to: configuration.cgroupParent)
         engine.requiresUserNamespace = configuration.requiresUserNamespace
         engine.volumeDrivers = configuration.volumeDrivers
         engine.conmon = configuration.conmon

@@ -66,6 +66,50 @@ import Testing
         #expect(error?.kind == .validation && error?.description == "no answer")
     }
 
+    @Test func checkThatStaysPendingShowsItsError() async throws {
+        let (error, _) = try await fail(with: [Answer(body: Self.order), Self.authorization("pending")])
+        #expect(error?.kind == .temporary && error?.description == "the check has not passed yet: no answer")
+    }
+
+    /// The example of RFC 9773, 4.1.
+    @Test func identifierOfACertificateHasItsSerialNumberAsDER() throws {
+        let key = try #require(Base64URL.bytes("aYhba4dGQEHhs3uEe6CuLN4ByNQ"))
+        #expect(
+            RenewalAdvice.identifier(authorityKey: key, serial: [0x87, 0x65, 0x43, 0x21])
+                == "aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE")
+    }
+
+    @Test func adviceOnRenewalIsReadOrRefused() async throws {
+        let address = try #require(WebAddress("https://ca.test/"))
+        let text = #"{"suggestedWindow":{"start":"2025-01-02T04:00:00Z","end":"2025-01-03T04:00:00Z"}}"#
+        let response = TransferResponse(
+            address: address, status: 200, headers: [("retry-after", "1")], body: Array(text.utf8))
+        let advice = try RenewalAdvice(response, now: .zero)
+        #expect(advice.window.upperBound - advice.window.lowerBound == .seconds(86_400) && advice.pause == .seconds(60))
+        try await Mutator([Array(text.utf8)], spice: [Array("9999".utf8), Array("null".utf8)], seed: 31).feed {
+            bytes, _ in
+            do { _ = try RenewalAdvice(TransferResponse(address: address, status: 200, body: bytes), now: .zero) } catch
+            {
+                #expect(error is ACMEError)
+            }
+        }
+    }
+
+    @Test(arguments: [("b.example.", "b.example."), ("x\nupdate delete example.", "_acme-challenge.shop.example.com.")])
+    func recordOfAChallengeIsSetAtTheTargetOfItsAlias(alias: String, name: String) async throws {
+        let loop = try EventLoop(name: "acme")
+        defer { loop.stop() }
+        let scripts = Mutex<[String]>([])
+        var environment = ACMEEnvironment(proxy: "", withoutProxy: "", loop: loop)
+        environment.aliasTarget = { ["_acme-challenge.shop.example.com.": alias][$0] }
+        environment.run = { _, _, input in scripts.withLock { $0.append(input) } }
+        var settings = ProxySettings()
+        settings.dnsDelay = 0
+        let host = try #require(RouteHost("*.shop.example.com"))
+        try await ChallengeRecord(for: host, answer: "a", settings, environment).whileSet(time: SystemTime()) {}
+        #expect(scripts.withLock { $0.map { $0.contains(" \(name) ") } } == [true, true])
+    }
+
     /// The clock shows 22:13:20 of that day.
     @Test(arguments: [("7200", 7200), ("Tue, 14 Nov 2023 23:13:20 GMT", 3600), ("-5", 0), ("99999999999", 7 * 86_400)])
     func rateLimitKeepsItsRetryAfter(header: String, seconds: Int) async throws {

@@ -58,6 +58,7 @@ extension Story {
         Story("recovery", seconds: 50),
         Story("registry", seconds: 15, needs: "docker", "docker-registry", "python3", "openssl"),
         Story("releases", seconds: 60, needs: "docker"),
+        Story("rented-hosts", seconds: 25, needs: "nft", "ss"),
         Story("requests", seconds: 65, needs: "python3"),
         Story("restarts", seconds: 15, needs: "docker"),
         Story("roles", seconds: 40, needs: "docker", "openssl"),

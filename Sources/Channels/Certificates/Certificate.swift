@@ -82,6 +82,16 @@ public final class Certificate: Sendable {
     /// SHA-256 of the DER, 32 bytes: what a join token pins a root by.
     public var digest: [UInt8] { Digest.sha256(der) }
 
+    /// The identifier of the key that has signed it; nil without that extension.
+    public var authorityKeyID: [UInt8]? { X509_get0_authority_key_id(pointer).map { Self.bytes(of: $0) } }
+
+    /// The serial number, most significant byte first.
+    public var serialBytes: [UInt8] { X509_get0_serialNumber(pointer).map { Self.bytes(of: $0) } ?? [] }
+
+    private static func bytes(of string: UnsafePointer<ASN1_STRING>) -> [UInt8] {
+        Array(UnsafeBufferPointer(start: ASN1_STRING_get0_data(string), count: Int(ASN1_STRING_length(string))))
+    }
+
     /// The node that it speaks of: cluster (O), role (OU: `manager` or `worker`) and node id (CN), each exactly once, as
     /// SwarmKit has them, and its incarnation (serialNumber), absent for the first; nil if it speaks of something else.
     public var node: PeerIdentity? {

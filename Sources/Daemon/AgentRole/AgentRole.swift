@@ -53,13 +53,14 @@ actor AgentRole {
         }
         let configuration = environment.configuration
         let engine = environment.agent.engine
-        let network = try NodeNetwork(
-            NodeNetworkConfiguration(
-                nodeID: identity.nodeID, runDirectory: configuration.runDirectory, dataPathAddress: dataPath,
-                dataPathPort: identity.dataPathPort, wireGuardPort: configuration.wireGuardPort,
-                wireGuardCgroup: "\(engine.configuration.cgroupParent)/wireguard",
-                gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers,
-                relayLaunch: engine.configuration.relay))
+        var networks = NodeNetworkConfiguration(
+            nodeID: identity.nodeID, runDirectory: configuration.runDirectory, dataPathAddress: dataPath,
+            dataPathPort: identity.dataPathPort, wireGuardPort: configuration.wireGuardPort,
+            wireGuardCgroup: "\(engine.configuration.cgroupParent)/wireguard",
+            gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers,
+            relayLaunch: engine.configuration.relay)
+        networks.publicAddresses = configuration.publicAddresses
+        let network = try NodeNetwork(networks)
         let resolver = engine.resolver
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
         var facts = HostFacts.current.nodeDescription(
@@ -205,6 +206,8 @@ actor AgentRole {
 
     /// Compares the node's networks with the desired state now, and repairs them.
     func repairNetwork() async throws -> NetworkReport { try await network.repair() }
+
+    var publicAddresses: [String]? { get async { await network.hostNetwork?.publicAddresses } }
 
     func unlistedConnections() async -> [UnlistedConnection] { await network.unlistedConnections() }
 

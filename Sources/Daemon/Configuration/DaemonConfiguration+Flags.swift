@@ -99,6 +99,28 @@ extension DaemonConfiguration {
             $0.dataPathAddress = value
         },
         Flag(
+            name: "public-addr", value: "IP[,IP...]",
+            help:
+                "Addresses at which visitors reach this host, as behind NAT (default: the public addresses of its interfaces)"
+        ) { configuration, list in
+            configuration.publicAddresses = try list.split(byte: ",").map { String($0).trimmed }.map { text in
+                guard let address = IPv4Address(text)?.description ?? IPv6Address(text)?.description else {
+                    throw ConfigurationError("--public-addr must list IP addresses, not '\(text)'")
+                }
+                return address
+            }
+        },
+        Flag(
+            name: "system-memory", value: "SIZE",
+            help:
+                "Memory that all containers together leave to the system and the daemon, or 0 (default 5 %, from 256M to 2G)"
+        ) {
+            guard let bytes = $1 == "0" ? 0 : Quantity.bytes($1) else {
+                throw ConfigurationError("--system-memory must be a size such as 512M, not '\($1)'")
+            }
+            $0.systemMemory = bytes
+        },
+        Flag(
             name: "data-path-port", value: "PORT",
             help: "UDP port for overlay network traffic; must be the same on all nodes (default 4789)"
         ) {

@@ -21,6 +21,10 @@ public struct DaemonConfiguration: Sendable {
     public var advertiseAddress: SocketAddress?
     /// Where other nodes' VXLAN devices send to; nil means the advertised address.
     public var dataPathAddress: IPv4Address?
+    /// The addresses at which the internet reaches the host; empty for those of its interfaces.
+    public var publicAddresses: [String] = []
+    /// The bytes that containers leave to the system and the daemon; nil for the default, and zero for none.
+    public var systemMemory: Int64?
     public var dataPathPort: UInt16 = 4789
     /// Where this node receives the packets of encrypted networks.
     public var wireGuardPort: UInt16 = 4788

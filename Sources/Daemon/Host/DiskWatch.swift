@@ -10,6 +10,9 @@ actor DiskWatch {
         static let bytes: UInt64 = 2 << 30
     }
 
+    private typealias Space = (free: UInt64, total: UInt64)
+
+    private var forecast = DiskForecast()
     private let directory: String
     private let time: any TimeSource
     private var listener: Signal?
@@ -27,7 +30,10 @@ actor DiskWatch {
     /// Runs until it is cancelled.
     func run() async {
         await ControlLoop(to: "check the disk", on: time).run {
-            if case let present = await Self.problem(of: directory), present != problem {
+            let space = await Self.space(of: directory)
+            if let space { forecast.note(free: space.free, at: time.monotonic) }
+            let present = Self.problem(of: directory, space, isFilling: forecast.isFilling)
+            if present != problem {
                 problem = present
                 listener?.wake()
             }
@@ -37,15 +43,24 @@ actor DiskWatch {
 
     /// The warning about the directory's disk; nil if it has enough space, or its size is unknown.
     static func problem(of directory: String) async -> String? {
-        let isFull = try? await runOnThread(named: "disk-space") { () -> Bool in
-            var volume = statvfs()
-            guard statvfs(directory, &volume) == 0 else { return false }
-            let block = UInt64(volume.f_frsize)
-            return isNearlyFull(free: UInt64(volume.f_bavail) &* block, of: UInt64(volume.f_blocks) &* block)
-        }
-        guard isFull == true else { return nil }
+        problem(of: directory, await space(of: directory), isFilling: false)
+    }
+
+    private static func problem(of directory: String, _ space: Space?, isFilling: Bool) -> String? {
+        let isFull = space.map { isNearlyFull(free: $0.free, of: $0.total) } ?? false
+        guard isFull || isFilling else { return nil }
         return
-            "the disk of \(directory) is full or nearly full. Free some space; 'clusterctl system df' on that node shows what uses it"
+            "the disk of \(directory) \(isFull ? "is full or nearly full" : "will be full within a day or two at its present rate"). "
+            + "Free some space; 'clusterctl system df' on that node shows what uses it"
+    }
+
+    private static func space(of directory: String) async -> Space? {
+        try? await runOnThread(named: "disk-space") { () -> Space? in
+            var volume = statvfs()
+            guard statvfs(directory, &volume) == 0 else { return nil }
+            let block = UInt64(volume.f_frsize)
+            return (UInt64(volume.f_bavail) &* block, UInt64(volume.f_blocks) &* block)
+        }
     }
 
     static func isNearlyFull(free: UInt64, of total: UInt64) -> Bool {

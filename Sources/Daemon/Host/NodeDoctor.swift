@@ -87,8 +87,30 @@ final class NodeDoctor: Sendable {
             report.isConnected = false
             report.add(.error, .nodes, "this manager is locked", advice: "Run 'clusterctl unlock' on it.")
         }
-        if let agent = await membership?.agent { await checkMember(agent, of: node, &report) }
+        if let agent = await membership?.agent {
+            await checkMember(agent, of: node, &report)
+            report.publicAddresses = await agent.publicAddresses
+        }
+        if report.publicAddresses != nil { report.openPorts = await openPorts(of: node, report.ports) }
         return report
+    }
+
+    /// The daemon holds the sockets of the cluster and of all published ports, so these are named by their use.
+    private func openPorts(of node: LocalNode, _ own: NodeReport.Ports) async -> [OpenPort]? {
+        var uses = [
+            "\(own.cluster)/tcp": "the cluster", "\(own.dataPath)/udp": "overlay networks",
+            "\(own.wireGuard)/udp": "encrypted networks",
+        ]
+        for container in await node.agent.engine.containers.list() {
+            for port in container.publishedPorts {
+                uses["\(port.hostPort)/\(port.transport)"] = "the container \(container.name)"
+            }
+        }
+        return await OpenPort.all(loop: loop)?.map { open in
+            var named = open
+            named.owner = uses[open.port] ?? open.owner
+            return named
+        }
     }
 
     private func checkNames(of node: LocalNode, _ report: inout NodeReport) async {

@@ -58,6 +58,7 @@ actor LocalNode {
         settings.registries = configuration.registries
         if let directories = configuration.deviceDirectories { settings.deviceDirectories = directories }
         settings.requiresUserNamespace = configuration.requiresUserNamespace
+        settings.reserve = SystemReserve(ofMemory: HostFacts.current.memoryBytes, reserving: configuration.systemMemory)
         let resolver = try AgentRole.resolverLaunch(below: settings.cgroupParent)
         settings.resolver = resolver
         if configuration.publishesOnIPv6 {

@@ -28,7 +28,9 @@ public struct AppArmor: Sendable, Equatable {
         do {
             var parser = Program("apparmor_parser", package: "apparmor")
             parser.timeout = .seconds(30)
-            try await parser.output(["--replace", "--skip-cache"], input: Array(profile.utf8), loop: loop)
+            // Without a fixed ABI, `network,` does not cover Unix sockets from Linux 6.17 on. AppArmor 2 lacks the file and the keyword.
+            let abi = Files.exists("/etc/apparmor.d/abi/3.0") ? "abi <abi/3.0>,\n" : ""
+            try await parser.output(["--replace", "--skip-cache"], input: Array((abi + profile).utf8), loop: loop)
             return AppArmor(hasUsualProfile: true)
         } catch {
             Logger("containers").warning("containers run without an AppArmor profile", ["error": "\(error)"])

@@ -93,6 +93,7 @@ extension ContainerEngine {
         }
         if let appArmor { try await findProfile(appArmor.profile(of: record.specification.hostOptions), appArmor) }
         let cgroup = monitorCgroupPath(id)
+        configuration.reserve?.restore(in: configuration.cgroupParent)
         let runtime = try runtimes.wanted(by: record.specification)
         let made = try await Phase.create.measure {
             try await conmon.create(record, by: runtime, paths: paths, cgroup: cgroup)

@@ -22,6 +22,8 @@ public actor ContainerEngine {
         public var apiSockets: [String] = []
         /// The cgroup above all of the node's, from the hierarchy's root: carries the node's id.
         public var cgroupParent: String
+        /// The limits of that group; nil for none.
+        public var reserve: SystemReserve?
         /// The daemon's own drivers, by name.
         public var volumeDrivers: [String: any VolumeDriver] = [:]
         /// Containers that are made at the same time.

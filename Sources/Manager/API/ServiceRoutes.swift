@@ -182,7 +182,8 @@ struct ServiceRoutes: Sendable {
     private func warnings(of serviceID: String) -> [String]? {
         let snapshot = api.store.snapshot
         guard let service = snapshot.get(Service.self, serviceID) else { return nil }
-        var warnings = ServiceWarnings.list(for: service, after: nil) + Self.routerWarnings(of: service, snapshot)
+        var warnings =
+            ServiceWarnings.list(for: service, after: nil, snapshot) + Self.routerWarnings(of: service, snapshot)
         if let member = service.spec.group,
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
@@ -233,7 +234,8 @@ struct ServiceRoutes: Sendable {
             try volumes.checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
-                ServiceWarnings.list(for: kept, after: service) + Self.routerWarnings(of: kept, transaction.snapshot)
+                ServiceWarnings.list(for: kept, after: service, transaction.snapshot)
+                + Self.routerWarnings(of: kept, transaction.snapshot)
                 + volumes.lostBinding + volumes.dataWarnings
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [

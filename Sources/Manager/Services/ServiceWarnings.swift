@@ -4,6 +4,7 @@ internal import Platform
 internal import Policies
 internal import Routes
 internal import Scheduler
+internal import Store
 
 /// Finds settings that are accepted but have no effect. Most of them are typing errors.
 enum ServiceWarnings {
@@ -15,11 +16,14 @@ enum ServiceWarnings {
         $0.hasPrefix(bytes: "martlet.") && !$0.hasPrefix(bytes: ServiceSpec.stackNotePrefix)
     }
 
-    /// - Parameter former: the service before the change; nil for a new one.
-    static func list(for service: Service, after former: Service?) -> [String] {
+    /// - Parameters:
+    ///   - former: the service before the change; nil for a new one.
+    ///   - snapshot: for the warnings that depend on the nodes.
+    static func list(for service: Service, after former: Service?, _ snapshot: Snapshot? = nil) -> [String] {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
             + canaries(service, after: former) + stopsFirst(service.spec)
             + PolicyValidation.warnings(about: service.spec) + DatabaseVersion.warnings(for: service, after: former)
+            + (snapshot.map { OpenDatabases.warnings(for: service, after: former, $0) } ?? [])
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {

@@ -8,6 +8,11 @@ public struct HostNetwork: Codable, Sendable, Equatable {
     public var takenPorts: [TakenPort]
     /// Other problems of the node's networks, one sentence each.
     public var problems: [String]
+    /// The addresses at which the internet reaches the host, IPv4 first; nil if none is known.
+    public var publicAddresses: [String]?
+
+    /// The most public addresses of a host.
+    public static let addressLimit = 32
 
     public init(subnets: [IPv4Prefix] = [], takenPorts: [TakenPort] = [], problems: [String] = []) {
         self.subnets = subnets
@@ -19,6 +24,7 @@ public struct HostNetwork: Codable, Sendable, Equatable {
         case subnets = "Subnets"
         case takenPorts = "TakenPorts"
         case problems = "Problems"
+        case publicAddresses = "PublicAddresses"
     }
 
     /// A published port that does not lead to its service on this node.

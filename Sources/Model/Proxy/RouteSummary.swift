@@ -5,6 +5,8 @@ public struct RouteListing: Codable, Sendable, Equatable {
     public var routes: [RouteSummary]
     /// What needs a person: routes that are not served, certificates that fail, proxies that do not run.
     public var warnings: [String]
+    /// The addresses that the hosts must have in DNS; nil if all hosts are local names.
+    public var addresses: [String]?
 
     public init(routes: [RouteSummary], warnings: [String]) {
         self.routes = routes
@@ -14,6 +16,7 @@ public struct RouteListing: Codable, Sendable, Equatable {
     enum CodingKeys: String, CodingKey {
         case routes = "Routes"
         case warnings = "Warnings"
+        case addresses = "Addresses"
     }
 }
 

@@ -10,6 +10,8 @@ public struct SiteCertificate: ClusterObject {
         public var directory: String?
         public var notBefore: Timestamp
         public var notAfter: Timestamp
+        /// A moment in the window in which the authority wants it renewed (RFC 9773); nil if it has named none.
+        public var suggestedRenewal: Timestamp?
 
         public init(pem: [UInt8], directory: String?, notBefore: Timestamp, notAfter: Timestamp) {
             self.pem = Base64Bytes(pem)
@@ -18,8 +20,8 @@ public struct SiteCertificate: ClusterObject {
             self.notAfter = notAfter
         }
 
-        /// After two thirds of the lifetime.
-        public var renewal: Timestamp { notBefore + (notAfter - notBefore) * 2 / 3 }
+        /// When the authority suggests, or else after two thirds of the lifetime.
+        public var renewal: Timestamp { suggestedRenewal ?? notBefore + (notAfter - notBefore) * 2 / 3 }
     }
 
     /// An ACME order under way. It is stored so that the next leader completes it.
@@ -44,6 +46,8 @@ public struct SiteCertificate: ClusterObject {
         public var message: String
         /// Attempts in a row that failed.
         public var count: Int
+        /// Those of them that the authority has not counted, such as outages; nil for none.
+        public var outages: Int?
         public var retryAt: Timestamp
         /// Where the name pointed, if its validation failed and none of the addresses is a node's.
         public var wrongAddresses: [String]?

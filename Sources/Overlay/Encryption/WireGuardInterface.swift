@@ -64,9 +64,7 @@ struct WireGuardInterface: Sendable {
 
     /// The node's public key. It gets a private one if it has none.
     func publicKey() throws -> String {
-        _ = try privateKey()
-        let file = try Files.open(keyPath, O_RDONLY)
-        return try Self.checkedKey(run(["pubkey"], input: file.rawValue))
+        try Self.checkedKey(run(["pubkey"], input: try privateKey() + "\n"))
     }
 
     private func privateKey() throws -> String {
@@ -178,7 +176,7 @@ struct WireGuardInterface: Sendable {
         let next = "\(settingsPath).new"
         try Files.unlink(next)
         try Files.write(next, Array(text.utf8), mode: 0o600)
-        _ = try run(["syncconf", name, next])
+        _ = try run(["syncconf", name, "/dev/stdin"], input: text)
         try Files.rename(next, to: settingsPath)
         return true
     }
@@ -214,15 +212,15 @@ struct WireGuardInterface: Sendable {
     // MARK: wg(8)
 
     /// In the interface's namespace: the kernel's own is found there only.
-    private func run(_ arguments: [String], input: Int32? = nil) throws -> String {
+    private func run(_ arguments: [String], input: String = "") throws -> String {
         guard namespace.exists else { return try Self.wg(arguments, input: input) }
         return try namespace.run { try Self.wg(arguments, input: input) }
     }
 
-    private static func wg(_ arguments: [String], input: Int32? = nil) throws -> String {
-        var command = ChildProcess.Command("wg", arguments)
-        if let input { command.descriptors[0] = input }
-        let (status, output) = try ChildProcess.output(of: command, limit: outputLimit)
+    /// Ubuntu's AppArmor profile lets `wg` read no file outside of /etc/wireguard, so its input is a pipe.
+    private static func wg(_ arguments: [String], input: String = "") throws -> String {
+        let (status, output) = try ChildProcess.output(
+            of: .init("wg", arguments), input: Array(input.utf8), limit: outputLimit)
         guard status.isSuccess else {
             throw OverlayError(
                 .encryptionUnavailable,

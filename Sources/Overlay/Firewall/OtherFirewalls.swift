@@ -24,6 +24,11 @@ enum OtherFirewalls {
         )
     }
 
+    /// Whether one of them decides on the IPv4 packets that the host itself gets or sends.
+    static func filterOwnPackets() throws -> Bool {
+        try LegacyFirewall.isInUse || PacketFilter().hasForeignHostRules(besides: NodeNetworkConfiguration.tablePrefix)
+    }
+
     /// Removes the rules.
     static func withdraw(_ bridges: [String]) throws {
         try PacketFilter().withdraw(Set(bridges.flatMap(rules).compactMap(\.comment)))

@@ -53,6 +53,31 @@ extension PacketFilter {
         }
     }
 
+    /// Whether a foreign chain that filters the host's own IPv4 packets has a rule, or drops them all.
+    ///
+    /// - Parameter own: the start of the names of our tables.
+    func hasForeignHostRules(besides own: String) throws -> Bool {
+        let hooks = [FilterTable.Hook.input, .output].map(\.rawValue.bigEndian)
+        for family in [NFPROTO_IPV4, NFPROTO_INET].map({ UInt8($0) }) {
+            for chain in try list(NFT_MSG_GETCHAIN, family: family, "list chains")
+            where chain.text(NFTA_CHAIN_TYPE) == "filter" {
+                guard let table = chain.text(NFTA_CHAIN_TABLE), !table.hasPrefix(own),
+                    let name = chain.text(NFTA_CHAIN_NAME),
+                    let hook: UInt32 = try chain.nested(NFTA_CHAIN_HOOK)?.number(NFTA_HOOK_HOOKNUM),
+                    hooks.contains(hook)
+                else { continue }
+                let policy: UInt32? = chain.number(NFTA_CHAIN_POLICY)
+                if policy == UInt32(NF_DROP).bigEndian { return true }
+                let rules = try list(NFT_MSG_GETRULE, family: family, "list rules") {
+                    $0.text(NFTA_RULE_TABLE, table)
+                    $0.text(NFTA_RULE_CHAIN, name)
+                }
+                if !rules.isEmpty { return true }
+            }
+        }
+        return false
+    }
+
     /// The tables that decide on forwarded packets, with their chains by name.
     func foreignTables() throws -> [(table: ForeignTable, chains: [String: ForeignChain])] {
         let request = FilterEncoder.request(NFT_MSG_GETCHAIN, family: UInt8(NFPROTO_UNSPEC), "list chains") { _ in }

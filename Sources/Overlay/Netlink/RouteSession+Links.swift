@@ -54,6 +54,7 @@ extension RouteSession {
                     $0.value(IFLA_VXLAN_ID, parameters.vni)
                     $0.content(IFLA_VXLAN_LOCAL, parameters.local.bytes)
                     $0.value(IFLA_VXLAN_PORT, parameters.port.bigEndian)
+                    $0.content(IFLA_VXLAN_PORT_RANGE, sourcePorts.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] })
                     $0.value(IFLA_VXLAN_LEARNING, UInt8(0))
                     $0.value(IFLA_VXLAN_PROXY, UInt8(1))
                 }
@@ -212,6 +213,10 @@ extension RouteSession {
             alias: attributes.text(IFLA_IFALIAS),
             group: attributes.number(IFLA_GROUP).flatMap(InterfaceGroup.init(rawValue:)))
     }
+
+    /// The first and last source port of VXLAN packets. They spread flows over processors and links. Each port costs a connection entry
+    /// for each peer where the packets are tracked, so the range is far smaller than the kernel's default.
+    private static let sourcePorts: [UInt16] = [49_152, 49_216]
 
     private static func vxlan(_ attributes: NetlinkAttributes) -> VXLANParameters? {
         guard let vni: UInt32 = attributes.number(IFLA_VXLAN_ID), let port: UInt16 = attributes.number(IFLA_VXLAN_PORT)

@@ -10,6 +10,8 @@ struct HostRules: Sendable, Equatable {
     /// clients from outside with such an address come to it under the bridge's.
     var overlays: [IPv4Prefix] = []
     var dataPathPort: UInt16
+    /// Whether VXLAN flows get connection entries. A firewall that allows the port for `state NEW` drops untracked packets.
+    var tracksDataPath = false
     /// Ordered by transport and port.
     var ports: [Port]
 
@@ -67,8 +69,8 @@ struct HostRules: Sendable, Equatable {
                         comment: "came while the rules were replaced, and is sent again"),
                 ]),
             .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, protection),
-            .init("raw-prerouting", .filter, .prerouting, priority: FilterTable.Priority.raw, martians + [untracked]),
-            .init("raw-output", .filter, .output, priority: FilterTable.Priority.raw, [untracked]),
+            .init("raw-prerouting", .filter, .prerouting, priority: FilterTable.Priority.raw, martians + untracked),
+            .init("raw-output", .filter, .output, priority: FilterTable.Priority.raw, untracked),
         ]
         return table
     }
@@ -122,9 +124,10 @@ struct HostRules: Sendable, Equatable {
         ]
     }
 
-    private var untracked: FilterTable.Rule {
-        .init(
+    private var untracked: [FilterTable.Rule] {
+        let rule = FilterTable.Rule(
             .transport(Self.udp, destinationPort: dataPathPort) + [.notrack],
             comment: "VXLAN flows need no connection entry")
+        return tracksDataPath ? [] : [rule]
     }
 }

@@ -6,10 +6,15 @@ extension NodeNetwork {
     /// Wakes this one from now on when `hostNetwork` has changed.
     public func report(to listener: Signal) { self.listener = listener }
 
-    /// Looks which subnets the host uses now. Those of the cluster stay as they are.
-    func observeSubnets() throws {
+    /// Reads the host's subnets, its public addresses, and whether it has a firewall. The cluster's subnets stay as they are.
+    func observeHost() throws {
         let configuration = configuration
         hostSubnets = try configuration.host.run { try HostSubnet.all(nameServers: configuration.nameServers()) }
+        let own = try configuration.host.run { try Underlay.publicAddresses() }
+        // The outer address of a one-to-one NAT is on no interface.
+        let outer = dataPathAddress.isPublic && !own.contains("\(dataPathAddress)") ? ["\(dataPathAddress)"] : []
+        publicAddresses = configuration.publicAddresses.isEmpty ? outer + own : configuration.publicAddresses
+        hasInputFirewall = try configuration.host.run { try OtherFirewalls.filterOwnPackets() }
     }
 
     /// The networks of the state that overlap a subnet of the host, one sentence each.
@@ -33,9 +38,12 @@ extension NodeNetwork {
 
     /// Tells the managers what is new.
     func describeHost(takenPorts: [PortReservations.Key], problems: [String]) {
-        let current = HostNetwork(
+        var current = HostNetwork(
             subnets: hostSubnets.map(\.prefix),
             takenPorts: takenPorts.map { .init(transport: $0.transport, port: $0.port) }, problems: problems)
+        if !publicAddresses.isEmpty {
+            current.publicAddresses = Array(publicAddresses.prefix(HostNetwork.addressLimit))
+        }
         guard current != hostNetwork else { return }
         hostNetwork = current
         listener?.wake()

@@ -58,7 +58,7 @@ extension NodeNetwork {
             report.repaired += try ensureGateway()
             report.removed += try removeStrayPorts()
         }
-        if isRepair || hostNetwork == nil { try observeSubnets() }
+        if isRepair || hostNetwork == nil { try observeHost() }
         try measureUnderlay(state, isRepair: isRepair)
         try removeRouter(unlessIn: state)
         report.add(try removeOrphans(state))
@@ -128,6 +128,7 @@ extension NodeNetwork {
         // A route that changes is found by the next repair.
         if peers == measuredPeers && !isRepair { return }
         measuredPeers = peers
+        sourceAddress = try configuration.host.run { try Underlay.source(for: own) }
         mtu = try configuration.host.run { try Underlay.overlayMTU(from: own, to: peers) }
     }
 
@@ -213,7 +214,8 @@ extension NodeNetwork {
         let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
         return Segment.Desire(
             tunnel: VXLANParameters(
-                vni: network.deviceVNI, local: dataPathAddress, port: configuration.dataPathPort),
+                vni: network.deviceVNI, local: network.isEncrypted ? dataPathAddress : sourceAddress,
+                port: configuration.dataPathPort),
             gateway: IPv4Prefix(address: network.gateway, length: network.subnet.length), subnets: network.subnets,
             mtu: min(max(network.mtu ?? usual, smallest), Underlay.largestMTU), remotes: remotes, ports: ports)
     }
@@ -243,6 +245,7 @@ extension NodeNetwork {
         let rules = HostRules(
             table: configuration.hostTable, gatewayBridge: configuration.gatewayBridge, gateway: gateway.address,
             overlays: state.networks.map(\.subnet.network).sorted(), dataPathPort: configuration.dataPathPort,
+            tracksDataPath: hasInputFirewall,
             ports: ports(state.publishedPorts, ingress: ingress).filter { port in
                 let key = PortReservations.Key(transport: port.transport, port: port.port)
                 // Where nobody serves a port, all packets to it are refused: the answers to a client as well.

@@ -59,6 +59,11 @@ public actor NodeNetwork {
     private var tableWatch: TableWatch?
     /// This node's address on the underlay at present.
     private(set) var dataPathAddress: IPv4Address
+    /// See `Underlay.source(for:)`.
+    var sourceAddress = IPv4Address.any
+    var publicAddresses: [String] = []
+    /// Whether a firewall of the host decides on the packets that the host itself gets and sends.
+    var hasInputFirewall = false
 
     /// A sandbox as this process made or found it.
     struct AttachedSandbox: Sendable {
@@ -126,6 +131,7 @@ public actor NodeNetwork {
     public func move(to address: IPv4Address) throws {
         guard address != dataPathAddress else { return }
         dataPathAddress = address
+        measuredPeers = nil
         if let state { _ = try reconcile(state, isRepair: false) }
     }
 

@@ -11,6 +11,8 @@ public struct NodeNetworkConfiguration: Sendable {
     public var hostNamespace: NetworkNamespace?
     /// This node's address on the underlay, where its VXLAN traffic comes from.
     public var dataPathAddress: IPv4Address
+    /// The addresses at which the internet reaches the host; empty for those of its interfaces.
+    public var publicAddresses: [String] = []
     /// UDP port of VXLAN, the same on all nodes.
     public var dataPathPort: UInt16
     /// UDP port of encrypted tunnels, which other nodes hear of.

@@ -1,3 +1,4 @@
+import Model
 import Platform
 
 /// The network below the overlays: the largest packet on the way to the peers.
@@ -24,9 +25,30 @@ enum Underlay {
             guard let (link, mtu) = try? route.path(to: peer), let device = mtus[link] else { continue }
             smallest = min(smallest ?? .max, min(mtu ?? device, device))
         }
-        if smallest == nil, let link = try route.addresses().first(where: { $0.prefix.address == own })?.link {
+        // Behind a one-to-one NAT, no interface has the address. The route to it leads through the host's uplink.
+        if smallest == nil, let link = try link(with: own, route) ?? (try? route.path(to: own))?.0 {
             smallest = mtus[link]
         }
         return min(max((smallest ?? 1500), smallestMTU + overhead) - overhead, largestMTU)
+    }
+
+    /// The address that VXLAN packets are sent from: the node's own, or any if that is the outer address of a one-to-one NAT.
+    static func source(for own: IPv4Address) throws -> IPv4Address {
+        try link(with: own, try RouteSession()) == nil ? .any : own
+    }
+
+    private static func link(with address: IPv4Address, _ route: RouteSession) throws -> Int32? {
+        try route.addresses().first { $0.prefix.address == address }?.link
+    }
+
+    /// The addresses of this host at which visitors from the internet may reach it, IPv4 first.
+    static func publicAddresses() throws -> [String] {
+        let route = try RouteSession()
+        let links = Set(try route.links().filter { !HostNetwork.isLocalInterface($0.name) }.map(\.index))
+        let ipv4 = try route.addresses().filter { links.contains($0.link) && $0.prefix.address.isPublic }
+        let ipv6 = try route.ipv6Addresses(areLasting: true).filter {
+            links.contains($0.link) && $0.prefix.address.isPublic
+        }
+        return ipv4.map { "\($0.prefix.address)" }.sorted() + ipv6.map { "\($0.prefix.address)" }.sorted()
     }
 }

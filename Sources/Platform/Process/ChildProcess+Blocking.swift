@@ -8,12 +8,14 @@ extension ChildProcess {
     /// - Returns: how it ended, and what it wrote to its standard output and error.
     /// - Throws: `SystemError`: ENOENT where there is no such program, ETIMEDOUT where it was killed for taking too long.
     public static func output(
-        of command: Command, limit: Int, timeout: Duration = .seconds(30)
+        of command: Command, input: [UInt8] = [], limit: Int, timeout: Duration = .seconds(30)
     ) throws -> (status: ExitStatus, text: String) {
+        var command = command
+        if !input.isEmpty { command.descriptors[0] = try pipe(holding: input) }
+        defer { if !input.isEmpty, let descriptor = command.descriptors[0] { _ = close(descriptor) } }
         var ends: [Int32] = [-1, -1]
         try checked(cl_pipe2(&ends, O_CLOEXEC), "pipe2")
         let reader = Descriptor(owning: ends[0])
-        var command = command
         command.descriptors[1] = ends[1]
         command.descriptors[2] = ends[1]
         let started = Result { try start(command) }
@@ -56,5 +58,22 @@ extension ChildProcess {
             if count != 0 && !(count < 0 && errno == EINTR) { return true }
             if count == 0 { return false }
         }
+    }
+
+    /// The reading end of a pipe that is enlarged to hold all these bytes. The caller closes it.
+    private static func pipe(holding bytes: [UInt8]) throws -> Int32 {
+        // F_SETPIPE_SZ, which glibc declares only for _GNU_SOURCE.
+        let setSize: Int32 = 1031
+        var ends: [Int32] = [-1, -1]
+        try checked(cl_pipe2(&ends, O_CLOEXEC), "pipe2")
+        defer { _ = close(ends[1]) }
+        do {
+            try checked(fcntl(ends[1], setSize, Int32(clamping: bytes.count)), "fcntl", "F_SETPIPE_SZ")
+            try Files.write(ends[1], bytes)
+        } catch {
+            _ = close(ends[0])
+            throw error
+        }
+        return ends[0]
     }
 }

@@ -9,7 +9,7 @@ extension ChildProcess {
     /// How a process ended and what it said.
     public struct Output: Sendable {
         public let status: ExitStatus
-        public let stdout: [UInt8]
+        public var stdout: [UInt8]
         public var stderr: [UInt8]
         /// Some of the output was beyond the bound and is lost.
         public let isTruncated: Bool

@@ -66,6 +66,13 @@ public struct ACMEClient: Sendable {
         return #"{"crv":"P-256","kty":"EC","x":"\#(Base64URL.text(x))","y":"\#(Base64URL.text(y))"}"#
     }
 
+    /// Reads a resource that needs no account.
+    func get(_ url: String) async throws -> TransferResponse {
+        let response = try await Self.send(.get, url, settings, environment)
+        guard response.isSuccess else { throw Self.failure(response, now: time.wall) }
+        return response
+    }
+
     /// - Parameter payload: JSON; empty to read a resource.
     /// - Throws: `ACMEError` for an answer that is an error.
     mutating func post(_ url: String, _ payload: String = "") async throws -> TransferResponse {

@@ -12,6 +12,9 @@ public struct ACMEEnvironment: Sendable {
     /// The addresses of a host name; none if it has none, or no name server answers.
     public var lookUp: @Sendable (String) async -> [String]
 
+    /// The target of the CNAME record of a name; nil if it has none, or `dig` is missing.
+    var aliasTarget: @Sendable (String) async -> String?
+
     private static let programLimit: Duration = .seconds(600)
 
     /// The real network and real programs.
@@ -37,6 +40,12 @@ public struct ACMEEnvironment: Sendable {
                 throw ACMEError(
                     "\(program) failed with \(output.status): \((output.stderrText + output.stdoutText).trimmed)")
             }
+        }
+        aliasTarget = { name in
+            let command = ChildProcess.Command(
+                "dig", ["-r", "+short", "+time=3", "+tries=2", "-t", "CNAME", "-q", name])
+            let output = try? await ChildProcess.run(command, timeout: Self.programLimit, outputLimit: 4096, loop: loop)
+            return output?.status.isSuccess == true ? output?.stdoutText.trimmed.lines.last.map(String.init) : nil
         }
         lookUp = { host in Set(((try? await HostLookup.addresses(of: host, port: 80)) ?? []).map(\.hostText)).sorted() }
     }

@@ -11,6 +11,7 @@ enum ACME {
         let newNonce: String
         let newAccount: String
         let newOrder: String
+        let renewalInfo: String?
         let meta: Meta?
     }
 

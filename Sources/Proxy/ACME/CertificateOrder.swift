@@ -24,10 +24,14 @@ public struct CertificateOrder: Sendable {
         (self.host, self.client, self.record) = (host, client, record)
     }
 
-    /// - Parameter begun: an order that an earlier attempt, or an earlier leader, did not complete.
+    /// - Parameters:
+    ///   - begun: an order that an earlier attempt, or an earlier leader, did not complete.
+    ///   - former: the certificate of this authority that the new one replaces.
     /// - Throws: `ACMEError`, or what `record` throws.
-    public mutating func run(resuming begun: SiteCertificate.Order?) async throws -> SiteCertificate.Issued {
-        var (state, order) = try await open(begun)
+    public mutating func run(resuming begun: SiteCertificate.Order?, replacing former: SiteCertificate.Issued? = nil)
+        async throws -> SiteCertificate.Issued
+    {
+        var (state, order) = try await open(begun, replacing: former.flatMap(client.identifier))
         let key = try PrivateKey(pem: state.key.bytes)
         if order.status == "pending" || order.status == "invalid" {
             for url in order.authorizations.prefix(2) { try await authorize(url, &state) }
@@ -48,15 +52,24 @@ public struct CertificateOrder: Sendable {
         return try issued(try await client.post(url).body, key)
     }
 
-    private mutating func open(_ begun: SiteCertificate.Order?) async throws -> (SiteCertificate.Order, ACME.Order) {
+    private mutating func open(_ begun: SiteCertificate.Order?, replacing former: String?) async throws
+        -> (SiteCertificate.Order, ACME.Order)
+    {
         if let begun, begun.account == client.accountURL {
             // An order that has expired is replaced.
             do { return (begun, try ACMEClient.decode(try await client.post(begun.url))) } catch let error as ACMEError
                 where error.kind == .refused && error.retryAfter == nil
             {}
         }
-        let response = try await client.post(
-            client.directory.newOrder, #"{"identifiers":[{"type":"dns","value":"\#(host)"}]}"#)
+        let replaces = former.map { #","replaces":"\#($0)""# } ?? ""
+        let response: TransferResponse
+        do {
+            response = try await client.post(
+                client.directory.newOrder, #"{"identifiers":[{"type":"dns","value":"\#(host)"}]\#(replaces)}"#)
+        } catch let error as ACMEError where former != nil && error.kind == .refused && error.retryAfter == nil {
+            // Another account has ordered it, or an order that has failed counts as its replacement.
+            return try await open(nil, replacing: nil)
+        }
         let state = SiteCertificate.Order(
             url: try ACMEClient.location(of: response), account: client.accountURL ?? "", key: PrivateKey.generate().pem
         )
@@ -76,7 +89,7 @@ public struct CertificateOrder: Sendable {
             else { throw ACMEError("the authority offers no valid challenge \(type) for \(host)", .refused) }
             let answer = client.keyAuthorization(for: token)
             if usesDNS {
-                let record = ChallengeRecord(for: host, answer: answer, client.settings, client.environment)
+                let record = await ChallengeRecord(for: host, answer: answer, client.settings, client.environment)
                 authorization = try await record.whileSet(time: client.time) { try await validate(challenge, of: url) }
             } else {
                 state.answer = answer
@@ -103,10 +116,24 @@ public struct CertificateOrder: Sendable {
                 }
             }
         }
-        return try await poll(url) { (authorization: ACME.Authorization) in authorization.status != "pending" }
+        var detail: String?
+        do {
+            return try await poll(url) { (authorization: ACME.Authorization) in
+                let present = authorization.challenges?.first { $0.url == challenge.url }
+                detail = present?.error?.detail
+                // Some authorities leave a failed challenge pending, and check again only when they are asked (RFC 8555, 8.2).
+                if authorization.status == "pending", present?.status == "pending", let detail {
+                    throw ACMEError(detail)
+                }
+                return authorization.status != "pending"
+            }
+        } catch let error as ACMEError where error.kind == .temporary && detail != nil {
+            throw ACMEError("the check has not passed yet: \(detail ?? "")", retryAfter: error.retryAfter)
+        }
     }
 
-    private mutating func poll<Object: Decodable>(_ url: String, until isDone: (Object) -> Bool) async throws -> Object
+    private mutating func poll<Object: Decodable>(_ url: String, until isDone: (Object) throws -> Bool) async throws
+        -> Object
     {
         let time = client.time
         let end = time.monotonic + Limits.step
@@ -114,7 +141,7 @@ public struct CertificateOrder: Sendable {
         while true {
             let response = try await client.post(url)
             let object: Object = try ACMEClient.decode(response)
-            if isDone(object) { return object }
+            if try isDone(object) { return object }
             let wait = max(polls.next(), ACMEClient.retryAfter(in: response, now: time.wall) ?? .zero)
             guard time.monotonic + wait < end else {
                 throw ACMEError("the authority is still working on the order", retryAfter: wait)

@@ -7,15 +7,27 @@ struct ChallengeRecord {
     /// Seconds for the zone's other name servers to get the record.
     private static let defaultDelay = 30
 
+    /// The longest chain of aliases that is followed.
+    private static let aliasLimit = 8
+
     private let name: String
+    /// The name that `name` is an alias of; nil if it is none.
+    private var target: String?
     private let value: String
     private let settings: ProxySettings
     private let environment: ACMEEnvironment
 
-    init(for host: RouteHost, answer: String, _ settings: ProxySettings, _ environment: ACMEEnvironment) {
+    init(for host: RouteHost, answer: String, _ settings: ProxySettings, _ environment: ACMEEnvironment) async {
         name = "_acme-challenge.\(host.text.after(bytes: "*.") ?? host.text[...])."
         value = Base64URL.text(Digest.sha256(answer))
         (self.settings, self.environment) = (settings, environment)
+        for _ in 0..<Self.aliasLimit {
+            // The answer becomes a word of a script for nsupdate.
+            guard let next = await environment.aliasTarget(target ?? name), next.hasSuffix("."),
+                next.utf8.allSatisfy({ $0.isAlphanumeric || "-_.".utf8.contains($0) }), !next.hasPrefix(bytes: "-")
+            else { break }
+            target = next
+        }
     }
 
     /// Sets the record, waits for it to spread, runs `body` and removes the record. After a cancellation it stays for the next leader.
@@ -34,7 +46,8 @@ struct ChallengeRecord {
     private func change(isPresent: Bool) async throws {
         do {
             if let command = settings.dnsCommand {
-                return try await environment.run(command, [isPresent ? "present" : "cleanup", name, value], "")
+                return try await environment.run(
+                    command, [isPresent ? "present" : "cleanup", name, value] + [target].compactMap(\.self), "")
             }
             try await environment.run("nsupdate", ["-v", "-t", "30"], script(isPresent: isPresent))
         } catch let error as SystemError where error.errno == ENOENT {
@@ -50,6 +63,7 @@ struct ChallengeRecord {
             text.lastIndex(byte: ":").map { "\(text[..<$0]) \(text[$0...].dropFirst())" } ?? text
         }
         let server = halves(settings.dnsServer ?? "").filter { $0 != "[" && $0 != "]" }
+        let name = target ?? name
         let key = settings.dnsKey.map { "key \(halves($0))\n" } ?? ""
         return
             "server \(server)\n\(key)update \(isPresent ? "add \(name) 60" : "delete \(name)") TXT \"\(value)\"\nsend\n"

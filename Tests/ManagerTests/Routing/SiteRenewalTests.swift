@@ -30,6 +30,27 @@ import Testing
         #expect(attempts[6] - attempts[5] == day / 2)
     }
 
+    @Test func outagesDoNotLengthenThePauseAfterAFailedCheck() {
+        var failure: SiteCertificate.Failure?
+        for _ in 0..<10 { failure = RenewalPolicy.failure(ACMEError("down"), after: failure, at: start) }
+        failure = RenewalPolicy.failure(ACMEError("no answer", .validation), after: failure, at: start)
+        #expect(failure?.retryAt == start + .seconds(300))
+    }
+
+    @Test func renewalFollowsTheWindowOfTheAuthorityWithinLimits() {
+        var issued = SiteCertificate.Issued(pem: [], directory: "a", notBefore: start, notAfter: start + day * 90)
+        let renewal = { [start, day] (issued: SiteCertificate.Issued, first: Int, last: Int) in
+            RenewalPolicy.renewal(of: issued, in: (start + day * first)...(start + day * last), share: 0.5) - start
+        }
+        #expect(renewal(issued, 70, 72) == day * 71)
+        #expect(renewal(issued, 200, 300) == day * 81)
+        #expect(renewal(issued, -9, -8) == .seconds(7_200))
+        issued.suggestedRenewal = start + day * 70
+        #expect(renewal(issued, 70, 72) == day * 70)
+        #expect(renewal(issued, 10, 12) == day * 11)
+        #expect(!RenewalPolicy.isDue(issued, from: "a", at: start + day * 69))
+    }
+
     @Test func retryAfterLengthensThePause() {
         #expect(RenewalPolicy.failure(ACMEError("busy"), after: nil, at: start).retryAt == start + .seconds(5))
         #expect(RenewalPolicy.failure(ACMEError("busy", retryAfter: day), after: nil, at: start).retryAt == start + day)

@@ -66,12 +66,12 @@ struct UpdateRehearsal {
             let note =
                 "the tasks of \(service.name ?? "") are not shown: a plan places at most \(RehearsalBudget.tasks)"
             return ServicePlan(
-                steps: [], warnings: ServiceWarnings.list(for: service, after: former) + warnings + [note],
+                steps: [], warnings: ServiceWarnings.list(for: service, after: former, before) + warnings + [note],
                 image: service.spec.taskTemplate.containerSpec?.image)
         }
         return ServicePlan(
             steps: steps(to: stage.state, promotion: stage.promotion),
-            warnings: ServiceWarnings.list(for: service, after: former) + warnings
+            warnings: ServiceWarnings.list(for: service, after: former, before) + warnings
                 + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state),
             image: service.spec.taskTemplate.containerSpec?.image)
     }

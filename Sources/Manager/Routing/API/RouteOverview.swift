@@ -25,9 +25,20 @@ struct RouteOverview {
     func listing(of serviceIDs: Set<String>?) -> RouteListing {
         let services = services.filter { serviceIDs?.contains($0.service.id) != false }
         let entries = services.flatMap(\.routes) + (serviceIDs == nil ? dashboard : [])
-        return RouteListing(
+        var listing = RouteListing(
             routes: entries.map(summary).sorted { ($0.id, $0.service) < ($1.id, $1.service) },
             warnings: alerts(about: services, entries, withDownNodes: true).map(\.reason))
+        if entries.contains(where: { $0.route.host.isPublic }) { listing.addresses = addresses }
+        return listing
+    }
+
+    /// The addresses of the proxies that the caller may see: the public ones if any has one.
+    private var addresses: [String] {
+        let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter {
+            view.shows($0) && snapshot.isUp($0.id)
+        }
+        let reachable = nodes.filter { $0.description.hostNetwork?.publicAddresses != nil }
+        return Set((reachable.isEmpty ? nodes : reachable).flatMap(\.visitorAddresses)).sorted()
     }
 
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
@@ -170,10 +181,9 @@ struct RouteOverview {
 
     private func words(of failure: SiteCertificate.Failure, _ host: RouteHost, next: Timestamp) -> String {
         guard let wrong = failure.wrongAddresses else { return "\(failure.message). The next attempt is at \(next)" }
-        let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter(view.shows).compactMap(
-            \.status.address)
+        let nodes = addresses
         return (wrong.isEmpty ? "\(host) has no address in DNS" : "\(host) points to \(Self.list(wrong))")
-            + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes.sorted()))")
+            + (nodes.isEmpty ? "" : ", and the proxies are at \(Self.list(nodes))")
             + ". The authority says: \(failure.message). The next attempt is at \(next), or when the name is corrected"
     }
 

@@ -35,6 +35,8 @@ actor CertificateLoop {
     private let jobs: KeyedJobs<RouteHost>
     /// When a host is next looked at, whatever its row says: its last attempt may not have been stored.
     private var pauses: [RouteHost: Duration] = [:]
+    /// When the authority is next asked about the renewal of a host's certificate.
+    private var adviceTimes: [RouteHost: Duration] = [:]
 
     /// - Parameter environment: nil orders nothing from outside.
     init(store: Store, proposer: any Proposer, clock: any TimeSource, proxies: Proxies, environment: ACMEEnvironment?) {
@@ -52,6 +54,10 @@ actor CertificateLoop {
             guard let wanted = await proxies.wantedHosts() else { return nil }
             for host in due(among: wanted).prefix(Limits.ordersAtOnce - jobs.count) {
                 jobs.start(host) { await self.attend(to: host) }
+            }
+            // One at a time, and never beside an order.
+            if jobs.count == 0, let host = dueForAdvice(among: wanted) {
+                jobs.start(host) { await self.askForAdvice(on: host) }
             }
             try await keepRows(for: wanted)
             return timeToRenewal(of: wanted)
@@ -108,6 +114,22 @@ actor CertificateLoop {
             }
         }
         return toOrder + toLookUp
+    }
+
+    private func dueForAdvice(among wanted: [RouteHost]) -> RouteHost? {
+        let snapshot = store.snapshot
+        let directory = snapshot.proxySettings.directoryURL
+        adviceTimes = adviceTimes.filter { $0.value > clock.monotonic }
+        return wanted.first { host in
+            orders != nil && adviceTimes[host] == nil
+                && !RenewalPolicy.isDue(
+                    snapshot.get(SiteCertificate.self, host.text)?.issued, from: directory, at: clock.wall)
+        }
+    }
+
+    private func askForAdvice(on host: RouteHost) async {
+        guard let pause = await orders?.followAdvice(on: host) else { return }
+        adviceTimes[host] = clock.monotonic + pause
     }
 
     private func attend(to host: RouteHost) async {

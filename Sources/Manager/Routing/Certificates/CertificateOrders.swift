@@ -33,7 +33,8 @@ struct CertificateOrders: Sendable {
         }
         do {
             var order = CertificateOrder(for: host, by: try await client(settings)) { try await record($0, of: host) }
-            let issued = try await order.run(resuming: row?.order)
+            let former = row?.issued?.directory == settings.directoryURL ? row?.issued : nil
+            let issued = try await order.run(resuming: row?.order, replacing: former)
             try await change(host) { ($0.issued, $0.order, $0.failure) = (issued, nil, nil) }
             log.info("obtained a certificate", ["host": host, "until": issued.notAfter])
         } catch {
@@ -43,6 +44,27 @@ struct CertificateOrders: Sendable {
             try? await note(error as? ACMEError ?? ACMEError("\(error)"), of: host, settings)
         }
         return true
+    }
+
+    /// Asks the authority when to renew a certificate, and stores that.
+    ///
+    /// - Returns: the time until the next question.
+    func followAdvice(on host: RouteHost) async -> Duration {
+        guard let issued = store.snapshot.get(SiteCertificate.self, host.text)?.issued else {
+            return RenewalAdvice.usualPause
+        }
+        do {
+            let client = try await ACMEClient(store.snapshot.proxySettings, account: nil, environment, time: clock)
+            guard let advice = try await client.advice(on: issued) else { return RenewalAdvice.usualPause }
+            let renewal = RenewalPolicy.renewal(of: issued, in: advice.window, share: .random(in: 0..<1))
+            if renewal != issued.suggestedRenewal {
+                try await change(host) { if $0.issued?.pem == issued.pem { $0.issued?.suggestedRenewal = renewal } }
+            }
+            return advice.pause
+        } catch {
+            log.info("cannot ask when to renew a certificate", ["host": host, "error": "\(error)"])
+            return RenewalAdvice.usualPause
+        }
     }
 
     private func client(_ settings: ProxySettings) async throws -> ACMEClient {
@@ -97,8 +119,11 @@ struct CertificateOrders: Sendable {
         }.revision
     }
 
-    /// As far as the managers know them. Behind a load balancer or NAT, a correct name has none of them.
+    /// As far as the managers know them. Behind a load balancer, or a NAT without `public-addr`, a correct name has none of them.
     private var nodeAddresses: Set<String> {
-        Set(store.snapshot.presentNodes.flatMap { [$0.status.address, $0.dataPathAddress].compactMap(\.self) })
+        Set(
+            store.snapshot.presentNodes.flatMap {
+                [$0.status.address, $0.dataPathAddress].compactMap(\.self) + $0.visitorAddresses
+            })
     }
 }

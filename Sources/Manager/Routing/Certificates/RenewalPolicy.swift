@@ -33,13 +33,30 @@ enum RenewalPolicy {
     static func failure(_ error: ACMEError, after former: SiteCertificate.Failure?, at now: Timestamp)
         -> SiteCertificate.Failure
     {
-        let count = former?.count ?? 0
+        let (count, outages) = (former?.count ?? 0, former?.outages ?? 0)
         let isCounted = error.kind == .validation || error.kind == .refused
         let pause =
-            isCounted
-            ? pauses[min(count, pauses.count - 1)]
-            : temporaryPauses.pause(after: count)
-        return .init(message: error.description, count: count + 1, retryAt: now + max(pause, error.retryAfter ?? .zero))
+            isCounted ? pauses[min(max(0, count - outages), pauses.count - 1)] : temporaryPauses.pause(after: outages)
+        var failure = SiteCertificate.Failure(
+            message: error.description, count: count + 1, retryAt: now + max(pause, error.retryAfter ?? .zero))
+        failure.outages = isCounted ? former?.outages : outages + 1
+        return failure
+    }
+
+    /// The moment of renewal in the window that the authority suggests. A moment that is still in the window stays.
+    ///
+    /// - Parameter share: from 0 to 1. A random one spreads the authority's load.
+    static func renewal(of issued: SiteCertificate.Issued, in window: ClosedRange<Timestamp>, share: Double)
+        -> Timestamp
+    {
+        // Whatever the authority says, there must be time for failed attempts, and a new certificate must not be due at once.
+        let lifetime = issued.notAfter - issued.notBefore
+        let clamp = { (time: Timestamp) in
+            min(max(time, issued.notBefore + min(lifetime / 10, .seconds(7_200))), issued.notAfter + lifetime / -10)
+        }
+        let (first, last) = (clamp(window.lowerBound), clamp(window.upperBound))
+        if let present = issued.suggestedRenewal, (first...last).contains(present) { return present }
+        return first + (last - first) * share
     }
 
     /// Whether a name that pointed elsewhere was corrected, so that the pause can end. Names of a CDN change their addresses all the time.

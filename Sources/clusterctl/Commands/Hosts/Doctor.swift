@@ -26,6 +26,7 @@ enum Doctor: Command {
         progress?.clear()
         let findings = Finding.Check.allCases.flatMap { check in examination.findings.filter { $0.check == check } }
         if case .table = session.format {
+            session.console.write(await openPorts(of: examination, in: session))
             session.console.write(text(findings, nodes: examination.examined.count))
         } else {
             try session.show(findings.map(JSONValue.init(encoding:)))
@@ -52,6 +53,27 @@ enum Doctor: Command {
             }
         }
         return try await Examination(ofOwnNode: swarm, engine: session.engine, time: SystemTime())
+    }
+
+    /// What each node with public addresses has open there.
+    private static func openPorts(of examination: Examination, in session: Session) async -> String {
+        let reports = examination.examined.map(\.report).filter { $0.publicAddresses != nil }
+        guard !reports.isEmpty else { return "" }
+        var services: [String: String] = [:]
+        for service in (try? await session.engine.fetch([Service].self, ["services"])) ?? [] {
+            for port in service.endpoint.ports ?? [] {
+                services["\(port.publishedPort ?? 0)/\((port.transport ?? .tcp).rawValue)"] =
+                    "the service \(service.name ?? "")"
+            }
+        }
+        return reports.map { report in
+            let rows = report.openPorts?.map {
+                ["    " + $0.port, services[$0.port] ?? $0.owner].map(Terminal.harmless)
+            }
+            let addresses = (report.publicAddresses ?? []).joined(separator: ", ")
+            return Terminal.harmless("Open on \(report.name) (\(addresses)), unless a firewall blocks it:") + "\n"
+                + (rows.map(FieldList.text) ?? "    not known. Install the package iproute2 there\n") + "\n"
+        }.joined()
     }
 
     private static func text(_ findings: [Finding], nodes: Int) -> String {

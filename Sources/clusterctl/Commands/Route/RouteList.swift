@@ -16,6 +16,9 @@ enum RouteList: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let answer = try await session.routes(of: arguments.positionals)
         try session.show(listing(answer, now: session.now))
+        if case .table = session.format, let addresses = answer.value.addresses, !addresses.isEmpty {
+            session.console.warn(Terminal.harmless("Addresses for DNS: \(addresses.joined(separator: ", "))"))
+        }
         session.console.warn(of: answer.value.warnings)
     }
 
