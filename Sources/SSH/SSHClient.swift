@@ -36,14 +36,20 @@ package final class SSHClient: Sendable {
     /// - Throws: `Failure` that names the host and says what to do.
     package func logIn(to host: SSHHost) async throws -> SSHLogin {
         let connection = try await connect(to: host)
-        let login = { SSHLogin(host: host, connection: connection, privilege: $0, loop: self.loop) }
-        let identity = try await login(.root).run("id -u; command -v sudo").stdoutText.lines
-        if identity.first == "0" { return login(.root) }
+        let plain = { SSHLogin(host: host, connection: connection, privilege: $0, loop: self.loop) }
+        let identity = try await plain(.root).run("id -u; command -v sudo").stdoutText.trimmed.lines
+        if identity.first == "0" { return plain(.root) }
         guard identity.count > 1 else {
             throw Failure(
                 "\(host): the user is not root, and sudo is missing", hint: "Log in as root, or install sudo.")
         }
-        if try await login(.sudo).run("true").status.isSuccess { return login(.sudo) }
+        if try await plain(.sudo).run("true").status.isSuccess { return plain(.sudo) }
+        let needsTerminal =
+            try await plain(.root).run("sudo -n true").stderrText.cut(bytes: "must have a tty").after != nil
+        let login = {
+            SSHLogin(host: host, connection: connection, privilege: $0, loop: self.loop, needsTerminal: needsTerminal)
+        }
+        if needsTerminal, try await login(.sudo).run("true").status.isSuccess { return login(.sudo) }
         guard let prompt else {
             throw Failure(
                 "\(host): sudo needs a password, or does not allow this user",

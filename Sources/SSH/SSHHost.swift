@@ -6,7 +6,9 @@ package import Platform
 package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
     package static let scheme = "ssh://"
     /// Without these, `ssh` would wait for hours for a host that has lost its power or its network.
-    static let timeLimits = ["-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"]
+    private static let timeLimits = ["-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=10"]
+    /// A configuration may ask for forwarded ports or a command in every session.
+    static let commonOptions = timeLimits + ["-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"]
 
     package let user: String?
     /// A host name, an address, or an alias from the configuration of `ssh`.
@@ -21,13 +23,15 @@ package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
     package init?(_ text: some StringProtocol) {
         let text = String(text)
         let (authority, path) = (text.after(bytes: Self.scheme) ?? text[...]).cut(byte: "/")
-        let (first, second) = authority.cut(byte: "@")
-        let (user, place) = second.map { (Substring?(first), $0) } ?? (nil, first)
+        // Users of a directory service have names such as `jane@corp.example` and `CORP\jane`.
+        let at = authority.lastIndex(byte: "@")
+        let (user, place) = (at.map { authority[..<$0] }, at.map { authority[$0...].dropFirst() } ?? authority)
         let isBracketed = place.hasPrefix(bytes: "[")
         let (name, rest) = isBracketed ? place.dropFirst().cut(byte: "]") : place.cut(byte: ":")
         guard !isBracketed || rest == "" || rest?.hasPrefix(bytes: ":") == true else { return nil }
         let port = isBracketed ? rest.flatMap { $0.isEmpty ? nil : $0.dropFirst() } : rest
-        guard Self.isPlain(name, besides: isBracketed ? ":" : ""), user.map({ Self.isPlain($0) }) ?? true,
+        guard Self.isPlain(name, besides: isBracketed ? ":" : ""),
+            user.map({ Self.isPlain($0, besides: "@\\") }) ?? true,
             port.map({ UInt16($0) ?? 0 > 0 && Self.isPlain($0) }) ?? true,
             path.map({ $0.isEmpty || Self.isPlain($0, besides: "/") }) ?? true
         else { return nil }
@@ -59,8 +63,14 @@ package struct SSHHost: Sendable, Hashable, CustomStringConvertible {
     }
 
     /// Connects to the host's `clusterd` with a new run of `ssh`, which writes its own errors to standard error.
-    package func connect(loop: EventLoop) throws -> SocketStream {
-        try Self.start(command(dialCommand, options: Self.timeLimits), errors: STDERR_FILENO, loop: loop).stream
+    package func connect(loop: EventLoop) async throws -> SocketStream {
+        let stream = try Self.start(
+            command(dialCommand, options: Self.commonOptions), errors: STDERR_FILENO, loop: loop
+        ).stream
+        // The first answer shows where the output of the login ends. A key may be limited to `dialCommand`, so that cannot say it.
+        try? await stream.write(Array("HEAD /_ping HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8))
+        if await stream.skip(through: "HTTP/1.1 ") { await stream.skip(through: "\r\n\r\n") }
+        return stream
     }
 
     static func start(_ command: ChildProcess.Command, errors: Int32?, loop: EventLoop) throws -> (

@@ -14,6 +14,10 @@ package struct SSHLogin: Sendable {
 
     /// The status with which `ssh` reports an error of its own.
     private static let connectionLost = ExitStatus.exited(255)
+    private static let firstLine = SocketStream.greeting + "\n"
+    /// Runs the command `$1` with a terminal, which is none of its inputs or outputs. That of `ssh -t` would change their bytes.
+    private static let withTerminal =
+        #"exec 3<&0 4>&1 5>&2; SHELL=/bin/sh exec script -qec "$1 <&3 >&4 2>&5" /dev/null </dev/null >/dev/null"#
     /// sshd allows ten sessions on a connection.
     private static let apiConnections = 4
 
@@ -21,6 +25,8 @@ package struct SSHLogin: Sendable {
     let connection: SharedConnection
     let privilege: Privilege
     let loop: EventLoop
+    /// Whether `sudo` runs only on a terminal (`requiretty`).
+    var needsTerminal = false
 
     /// Whether the user of the login is not root.
     package var usesSudo: Bool { if case .root = privilege { false } else { true } }
@@ -32,7 +38,7 @@ package struct SSHLogin: Sendable {
     package func run(
         _ script: String, _ arguments: [String] = [], input: [UInt8] = [], timeout: Duration = .seconds(120)
     ) async throws -> ChildProcess.Output {
-        let output: ChildProcess.Output
+        var output: ChildProcess.Output
         do {
             output = try await ChildProcess.run(
                 command(script, arguments), input: passwordLine + input, timeout: timeout, loop: loop)
@@ -44,6 +50,7 @@ package struct SSHLogin: Sendable {
                 "the connection to \(host) was lost. \(output.stderrText.lastLines)".trimmed,
                 exitStatus: Failure.Exit.unreachable, isOutcomeUnknown: true)
         }
+        output.stdout.removeFirst(output.stdout.firstRange(of: Self.firstLine.utf8)?.upperBound ?? 0)
         return output
     }
 
@@ -71,6 +78,7 @@ package struct SSHLogin: Sendable {
     ) {
         let started = try SSHHost.start(command(#"exec "$@""#, words), errors: errors, loop: loop)
         if !passwordLine.isEmpty { try await started.stream.write(passwordLine) }
+        await started.stream.skip(through: Self.firstLine)
         return started
     }
 
@@ -111,6 +119,10 @@ package struct SSHLogin: Sendable {
             case .password: ["sudo", "-S", "-k", "-p", "", "--"]
             }
         let surroundings = "export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin\n"
-        return host.command(sudo + ["sh", "-c", surroundings + script, "sh"] + arguments, options: connection.options)
+        var words = sudo + ["sh", "-c", "echo \(SocketStream.greeting)\n" + surroundings + script, "sh"] + arguments
+        if needsTerminal {
+            words = ["sh", "-c", Self.withTerminal, "sh", words.map(\.quotedForShell).joined(separator: " ")]
+        }
+        return host.command(words, options: connection.options)
     }
 }

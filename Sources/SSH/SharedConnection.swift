@@ -6,11 +6,6 @@ import Platform
 ///
 /// Its remote command reads standard input, so it also ends when this process is killed.
 final class SharedConnection: Sendable {
-    private enum Limits {
-        /// Bytes that a login script may print before the greeting.
-        static let noise = 64 << 10
-    }
-
     /// `ssh` could not log in.
     struct Refusal: Error {
         /// The last lines that `ssh` wrote.
@@ -22,17 +17,12 @@ final class SharedConnection: Sendable {
         }
     }
 
-    private static let greeting = "martlet-ready"
-    /// A configuration may ask for forwarded ports or a command in every session.
-    private static let commonOptions =
-        SSHHost.timeLimits + ["-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none"]
-
     private let folder: String
     private let stream: SocketStream
 
     /// The options with which `ssh` uses this connection.
     var options: [String] {
-        ["-S", folder + "/socket", "-o", "ControlMaster=no", "-o", "BatchMode=yes"] + Self.commonOptions
+        ["-S", folder + "/socket", "-o", "ControlMaster=no", "-o", "BatchMode=yes"] + SSHHost.commonOptions
     }
 
     /// - Parameter mayAsk: whether `ssh` may ask on the terminal.
@@ -44,11 +34,11 @@ final class SharedConnection: Sendable {
         do {
             let errors = try Files.open(folder + "/errors", O_WRONLY | O_CREAT | O_APPEND, mode: 0o600)
             let options =
-                ["-M", "-S", folder + "/socket", "-o", "ControlPersist=no"] + Self.commonOptions
+                ["-M", "-S", folder + "/socket", "-o", "ControlPersist=no"] + SSHHost.commonOptions
                 + (mayAsk ? [] : ["-o", "BatchMode=yes"])
-            let command = host.command(["sh", "-c", "echo \(Self.greeting); exec cat"], options: options)
+            let command = host.command(["sh", "-c", "echo \(SocketStream.greeting); exec cat"], options: options)
             let (child, stream) = try SSHHost.start(command, errors: errors.rawValue, loop: loop)
-            guard await Self.isGreeted(by: stream) else {
+            guard await stream.skip(through: SocketStream.greeting) else {
                 stream.close()
                 _ = await child.wait()
                 throw Refusal(reason: try Files.readText(folder + "/errors").lastLines)
@@ -62,15 +52,6 @@ final class SharedConnection: Sendable {
     }
 
     deinit { close() }
-
-    private static func isGreeted(by stream: SocketStream) async -> Bool {
-        var received: [UInt8] = []
-        while received.count < Limits.noise, let piece = try? await stream.read(upTo: 4096), !piece.isEmpty {
-            received += piece
-            if received.firstRange(of: greeting.utf8) != nil { return true }
-        }
-        return false
-    }
 
     func close() {
         stream.close()

@@ -106,7 +106,9 @@ enum Clusterctl {
             switch endpoint.way {
             case .socket(let address): return HTTPClient(address, loop: loop)
             case .ssh(let host):
-                return HTTPClient(host: "localhost", name: "\(endpoint)", loop: loop) { try host.connect(loop: loop) }
+                return HTTPClient(host: "localhost", name: "\(endpoint)", loop: loop) {
+                    try await host.connect(loop: loop)
+                }
             }
         }
         let address = try endpoint.securedAddress()

@@ -6,6 +6,8 @@ import Testing
 @Suite struct SSHHostTests {
     @Test(arguments: [
         ("prod", "-T -- prod clusterctl"), ("jane@m.example:2222/", "-T -l jane -p 2222 -- m.example clusterctl"),
+        ("jane@corp.example@prod", "-T -l jane@corp.example -- prod clusterctl"),
+        (#"CORP\jane@prod"#, #"-T -l CORP\jane -- prod clusterctl"#),
         ("[2001:db8::1]:22/run/a.sock", "-T -p 22 -- 2001:db8::1 clusterctl --host unix:///run/a.sock"),
     ])
     func anAddressBecomesArgumentsOfSSH(text: String, arguments: String) throws {

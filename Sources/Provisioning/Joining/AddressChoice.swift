@@ -1,14 +1,10 @@
 import APIClient
 import Diagnosis
+import Model
 package import Platform
 
 /// Chooses the address at which other nodes reach a host. Private networks come first, because overlay traffic is not encrypted.
 package struct AddressChoice: Sendable {
-    /// Interfaces of loopback, containers and virtual machines begin like this.
-    private static let localInterfaces = ["lo", "docker", "br-", "virbr", "lxcbr", "lxdbr", "cni", "podman", "mgw-"]
-    private static let privateRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]
-        .compactMap { IPv4Prefix($0) }
-
     private let network: IPv4Prefix?
 
     /// - Parameter network: the range in which the addresses must be.
@@ -19,13 +15,15 @@ package struct AddressChoice: Sendable {
     func addresses(of hosts: [NodeReport], beside members: [IPv4Address]) throws(Failure) -> [IPv4Address] {
         let all = hosts.map(candidates(of:))
         let parties = all.map { $0.map(\.address) } + members.map { [$0] }
-        let isAllPrivate = parties.allSatisfy { $0.contains(where: Self.isPrivate) }
-        let preferences: [(IPv4Prefix) -> Bool] = [
-            { Self.isPrivate($0.address) == isAllPrivate },
-            { subnet in parties.allSatisfy { $0.contains(where: subnet.contains) } },
-        ]
+        let isAllPrivate = parties.allSatisfy { $0.contains(where: \.isPrivate) }
         var chosen: [IPv4Address] = []
         for (host, candidates) in zip(hosts, all) {
+            let preferences: [(IPv4Prefix) -> Bool] = [
+                { $0.address.isPrivate == isAllPrivate },
+                { subnet in members.allSatisfy(subnet.contains) },
+                { !Self.isOnPublicInterface($0, of: host) },
+                { subnet in parties.allSatisfy { $0.contains(where: subnet.contains) } },
+            ]
             let best = preferences.reduce(candidates) { $0.contains(where: $1) ? $0.filter($1) : $0 }
             // Further addresses in the same subnet are aliases.
             guard let first = best.first, best.allSatisfy({ first.contains($0.address) }) else {
@@ -44,10 +42,13 @@ package struct AddressChoice: Sendable {
     private func candidates(of host: NodeReport) -> [IPv4Prefix] {
         if let address = host.configuredAddress { return [IPv4Prefix(address: address, length: 32)] }
         return host.addresses.filter { entry in
-            network?.contains(entry.prefix.address) ?? !Self.localInterfaces.contains(
-                where: entry.interface.hasPrefix(bytes:))
+            network?.contains(entry.prefix.address) ?? !HostNetwork.isLocalInterface(entry.interface)
         }.map(\.prefix)
     }
 
-    private static func isPrivate(_ address: IPv4Address) -> Bool { privateRanges.contains { $0.contains(address) } }
+    /// A private address beside a public one may only be the anchor of a floating address, as at DigitalOcean.
+    private static func isOnPublicInterface(_ prefix: IPv4Prefix, of host: NodeReport) -> Bool {
+        let interface = host.addresses.first { $0.prefix == prefix }?.interface
+        return host.addresses.contains { $0.interface == interface && $0.prefix.address.isPublic }
+    }
 }

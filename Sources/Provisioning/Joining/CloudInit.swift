@@ -1,18 +1,23 @@
 import FoundationEssentials
-import Platform
+package import Platform
 import SSH
 
 /// User data with which a new machine joins a cluster at its first boot.
 package enum CloudInit {
     private static let folder = "/run/martlet-join"
-    /// The managers, or the machine's private network, may not be reachable at once.
-    private static let attempts = 30
 
     /// The `#cloud-config` document.
     ///
-    /// - Parameter repository: nil for a machine that has Martlet installed.
-    package static func userData(token: String, managers: [String], repository: AptRepository?) -> String {
-        var script = ["#!/bin/sh", "set -e", "trap 'rm -rf \(folder)' EXIT"]
+    /// - Parameters:
+    ///   - end: when the token expires. Until then, a step that fails is repeated: a new machine's network may come up late.
+    ///   - repository: nil for a machine that has Martlet installed.
+    package static func userData(token: String, until end: Timestamp, managers: [String], repository: AptRepository?)
+        -> String
+    {
+        var script = [
+            "#!/bin/sh", "set -e", "trap 'rm -rf \(folder)' EXIT",
+            #"again() { [ "$(date +%s)" -lt \#(end.seconds) ] || exit 1; sleep 10; }"#,
+        ]
         var files = [("token", token)]
         if let repository {
             files += [
@@ -20,7 +25,7 @@ package enum CloudInit {
                 ("key", Data(repository.key).base64EncodedString()),
             ]
             let arguments = repository.scriptArguments.map(\.quotedForShell).joined(separator: " ")
-            script.append("base64 -d \(folder)/key | sh \(folder)/install \(arguments)")
+            script.append("until base64 -d \(folder)/key | sh \(folder)/install \(arguments); do again; done")
         }
         // All nodes use one port, as with `node add`, so that one rule of a firewall serves them.
         if let setting = managers.first.flatMap({ SocketAddress.parse($0)?.port }).flatMap(PortPlan.setting) {
@@ -31,12 +36,8 @@ package enum CloudInit {
         }
         script += [
             "systemctl start clusterd",
-            "for attempt in $(seq \(attempts)); do",
-            "    if clusterctl join --token-file \(folder)/token \(managers.map(\.quotedForShell).joined(separator: " ")); then exit 0; fi",
-            "    if [ -e /var/lib/clusterd/identity.json ]; then exit 0; fi",
-            "    sleep 10",
-            "done",
-            "exit 1",
+            "until clusterctl join --token-file \(folder)/token \(managers.map(\.quotedForShell).joined(separator: " ")) ||",
+            "    [ -e /var/lib/clusterd/identity.json ]; do again; done",
         ]
         files.append(("join", script.joined(separator: "\n")))
         let entries = files.flatMap { name, content in

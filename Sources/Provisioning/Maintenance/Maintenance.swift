@@ -22,10 +22,10 @@ package struct Maintenance: Sendable {
     package var user: String?
     /// The limit of each wait.
     package var timeout: Duration = .seconds(600)
-    private let cluster: EngineClient
+    let cluster: EngineClient
     private let ssh: SSHClient
-    private let progress: HostProgress
-    private let time: any TimeSource
+    let progress: HostProgress
+    let time: any TimeSource
 
     package init(cluster: EngineClient, ssh: SSHClient, progress: HostProgress, time: any TimeSource) {
         (self.cluster, self.ssh, self.progress, self.time) = (cluster, ssh, progress, time)
@@ -119,7 +119,7 @@ package struct Maintenance: Sendable {
         }
     }
 
-    private func logIn(to node: Node) async throws -> RemoteHost {
+    func logIn(to node: Node) async throws -> RemoteHost {
         guard let address = node.sshDestination(user: user) else {
             throw Failure("node \(node.displayName) has no valid address for ssh", hint: node.sshAdvice)
         }

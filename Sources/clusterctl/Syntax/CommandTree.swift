@@ -11,7 +11,7 @@ enum CommandTree {
         ContainerRun.self, ContainerExec.self, ContainerAttach.self, ContainerCopy.self, Logs.self, Top.self,
         Build.self, ContainerCommit.self,
         ContainerStats.self, Events.self, Info.self,
-        ClusterCreate.self, ClusterUpgrade.self,
+        ClusterCreate.self, ClusterUpgrade.self, ClusterRemove.self,
         ServiceDeploy.self, ServiceList.self, ServiceTasks.self, ServiceInspect.self, ServiceScale.self,
         ServiceUpdate.self, ServicePromote.self, ServiceRollback.self, ServiceVersions.self, ServiceDiff.self,
         ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,

@@ -42,7 +42,8 @@ enum NodeCloudInit: Command {
             throw Failure("the join token is damaged")
         }
         session.console.write(
-            CloudInit.userData(token: token.description, managers: invitation.addresses, repository: repository))
+            CloudInit.userData(
+                token: token.description, until: end, managers: invitation.addresses, repository: repository))
         session.console.warn(
             "The token in this user data joins \(role.rawValue)s until \(Timestamp(seconds: end.seconds)).")
     }
