@@ -58,8 +58,7 @@ public enum DaemonCommand {
         try Files.createDirectories(configuration.runDirectory, mode: 0o711)
         let instance = try InstanceLock(directory: configuration.dataDirectory)
         try await runOnThread(named: "leftovers") { try HostLeftovers(configuration).removeOrphans() }
-        // When memory runs out, the kernel then kills containers first. Helper programs inherit the value, and containers get their own.
-        try? Files.writeControl("/proc/self/oom_score_adj", "-500")
+        MemoryProtection.apply()
         let node = try await LocalNode.open(configuration, loops: loops)
         let (audit, forwarding) = try AuditLog.open(configuration, loop: loops.api)
         // What is not sent by then is sent after the next start.

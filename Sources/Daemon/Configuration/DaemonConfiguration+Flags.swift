@@ -113,7 +113,7 @@ extension DaemonConfiguration {
         Flag(
             name: "system-memory", value: "SIZE",
             help:
-                "Memory that all containers together leave to the system and the daemon, or 0 (default 5 %, from 256M to 2G)"
+                "Memory that all containers together leave to the system and the daemon, or 0 (default 5 %, from 384M to 2G)"
         ) {
             guard let bytes = $1 == "0" ? 0 : Quantity.bytes($1) else {
                 throw ConfigurationError("--system-memory must be a size such as 512M, not '\($1)'")

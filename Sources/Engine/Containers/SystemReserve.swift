@@ -5,7 +5,8 @@ import Platform
 /// Source: kernel, Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst.
 public struct SystemReserve: Sendable {
     private enum Limits {
-        static let memory: ClosedRange<Int64> = (256 << 20)...(2 << 30)
+        /// An idle Debian with the daemon uses about 280 MiB, without its page cache.
+        static let memory: ClosedRange<Int64> = (384 << 20)...(2 << 30)
         static let memoryPercent: Int64 = 5
         static let processPercent: Int64 = 10
     }
