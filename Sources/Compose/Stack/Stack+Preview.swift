@@ -5,7 +5,7 @@ import Routes
 
 extension Stack {
     /// The most replicas of a service in a preview.
-    private static let previewReplicas: UInt64 = 3
+    public static let previewReplicas: UInt64 = 3
 
     /// Adds labels to all services, networks, secrets and configs that the stack creates. Volumes get those of their services.
     public mutating func add(labels: [String: String]) {

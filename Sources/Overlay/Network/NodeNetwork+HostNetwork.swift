@@ -14,7 +14,8 @@ extension NodeNetwork {
         // The outer address of a one-to-one NAT is on no interface.
         let outer = dataPathAddress.isPublic && !own.contains("\(dataPathAddress)") ? ["\(dataPathAddress)"] : []
         publicAddresses = configuration.publicAddresses.isEmpty ? outer + own : configuration.publicAddresses
-        hasInputFirewall = try configuration.host.run { try OtherFirewalls.filterOwnPackets() }
+        // Another program may change its firewall at this very moment. The next repair looks again.
+        hasInputFirewall = (try? configuration.host.run { try OtherFirewalls.filterOwnPackets() }) ?? hasInputFirewall
     }
 
     /// The networks of the state that overlap a subnet of the host, one sentence each.

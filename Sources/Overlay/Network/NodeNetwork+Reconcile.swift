@@ -277,14 +277,16 @@ extension NodeNetwork {
         // Of rules that somebody else changed, or an earlier process made, nothing is known.
         let stale = known.map { $0 == rules ? .all : HostRules.Port.stale(after: $0.ports, now: rules.ports) } ?? .all
         if changed { try forgetFlows(of: stale, followingNot: rules) }
-        var count = changed ? 1 : 0
+        if changed { if isRepair && known == rules { report.repaired += 1 } else { report.created += 1 } }
         if isRepair || known == nil {
             // The next repair tries again: another program may change its firewall at this very moment.
-            do { count += try passForeignFirewalls(rules) } catch {
+            do {
+                let chains = try passForeignFirewalls(rules)
+                if known == nil { report.created += chains } else { report.repaired += chains }
+            } catch {
                 firewallProblems = ["cannot check the other firewalls of this host: \(error)"]
             }
         }
-        if isRepair && known == rules { report.repaired += count } else { report.created += count }
         return report
     }
 

@@ -12,13 +12,17 @@ extension VolumeParts {
         var snapshot: String?
     }
 
-    /// Creates clones of one moment, unless all exist. If only some exist, an earlier attempt has left them, and they are replaced.
+    /// Creates clones of one moment for a stack, unless all exist. If only some exist, an earlier attempt has left them, and they are replaced.
     func ensure(_ clones: [Clone]) async throws {
         await cloneTurn.enter()
         defer { cloneTurn.leave() }
-        let present = clones.map(\.volume.name).filter { volumes.store.volume($0) != nil }
+        let present = clones.compactMap { volumes.store.volume($0.volume.name) }
+        let stack = clones.first?.volume.labels[StackLabel.name]
+        if let other = present.first(where: { stack == nil || $0.labels[StackLabel.name] != stack }) {
+            throw EngineError(.conflict, "it has another volume \(other.name)")
+        }
         guard present.count < clones.count else { return }
-        for name in present { try await volumes.remove(name) }
+        for volume in present { try await volumes.remove(volume.name) }
         try await make(clones)
     }
 

@@ -98,6 +98,13 @@ import Testing
         #expect(first.contains(expected))
     }
 
+    @Test func volumeOutsideOfThePreviewIsNeverFilled() throws {
+        var stack = try preview()
+        stack.services[0].spec.taskTemplate.containerSpec?.mounts?[0].source = "blog_data"
+        let sites = PreviewVolumes(of: stack, from: "shop", try cluster().snapshot).sites
+        #expect(sites.first?.copies.map(\.volume.name) == ["pr_log"])
+    }
+
     @Test func backupStandsInForSnapshotsOnANodeThatIsDown() throws {
         var cluster = try cluster(snapshots: ["shop_tables", "shop_log"])
         try cluster.backUp()

@@ -35,7 +35,7 @@ struct PreviewVolumes {
         var parts: [(keys: Set<String>, site: Site)] = []
         for spec in stack.services.map(\.spec) {
             let service = Service(id: spec.name ?? "", createdAt: .zero, spec: spec)
-            for slot in 1...max(1, Int(spec.replicas ?? 1)) {
+            for slot in 1...Int(min(max(1, spec.replicas ?? 1), Stack.previewReplicas)) {
                 var site = Site(copies: copies(for: service.example(slot: slot)), services: [service])
                 var keys = Set(site.copies.map(\.volume.name) + ["\(spec.group?.service ?? service.id).\(slot)"])
                 for (index, part) in parts.enumerated().reversed() where !part.keys.isDisjoint(with: keys) {
@@ -60,10 +60,11 @@ struct PreviewVolumes {
         record.slotsAndOwner.compactMap { $0.split(byte: ".").last.flatMap { Int($0) } }.min() ?? .max
     }
 
+    /// Only the preview's own volumes are filled, whatever else a release names.
     private func copies(for task: ClusterTask) -> [Copy] {
         var copies: [Copy] = []
         let original = parent + task.serviceName.dropFirst(preview.count)
-        for data in task.dataMounts(nodeID: "", nil) where !NodeVolume.isFolder(data.name) {
+        for data in task.dataMounts(nodeID: "", nil) where data.name.hasPrefix(bytes: preview + "_") {
             guard !copies.contains(where: { $0.volume.name == data.name }),
                 let source = place(named: data.name) ?? place(of: original, at: data.mount.target)
             else { continue }
