@@ -80,6 +80,9 @@ struct IngressRouterTests {
             let ingress = host.configuration.networkNamespace("ingress")
             try await host.network.releasePorts()
             try host.configuration.sandboxNamespace(IngressRules.sandboxID).remove()
+            // The kernel takes the namespace apart in the background.
+            let port = NodeNetworkConfiguration.overlayPort(IngressRules.sandboxID)
+            try await eventually { try ingress.run { try RouteSession().link(named: port) } == nil }
             try host.namespace.run {
                 let route = try RouteSession()
                 let target = try ingress.descriptor()
