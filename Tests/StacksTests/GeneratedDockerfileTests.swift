@@ -109,4 +109,17 @@ import Testing
             #expect(VersionRange(String(decoding: bytes, as: UTF8.self)).choose(near: [3, 13])?.count ?? 2 == 2)
         }
     }
+
+    @Test func railsWithoutAnAssetPipelineRunsItsBuildScript() throws {
+        let files = [
+            "Gemfile": "", "bin/rails": "", "config/application.rb": "",
+            "package.json": #"{"scripts": {"build": "esbuild"}}"#,
+        ]
+        #expect(try project(files).written?.dockerfile.contains("RUN npm run build") == true)
+    }
+
+    @Test func secretMountWithoutAnIDIsNamedByItsTarget() {
+        let outline = DockerfileOutline(Array("FROM a\nRUN --mount=type=secret,target=/run/TOKEN true\n".utf8))
+        #expect(outline.secrets == ["TOKEN"])
+    }
 }
