@@ -55,7 +55,8 @@ struct PreviewVolumes {
         }
     }
 
-    /// Of replicas that have one volume on each node, the first one counts.
+    /// The lowest slot that uses a volume. If several nodes have a volume of one name, the preview
+    /// copies the volume with the lowest slot.
     private static func lowestSlot(_ record: ClusterVolume) -> Int {
         record.slotsAndOwner.compactMap { $0.split(byte: ".").last.flatMap { Int($0) } }.min() ?? .max
     }
