@@ -12,6 +12,8 @@ package enum DiagnosisStep: String, Sendable {
     case send
     /// Takes a `Probe` and ends it. Answers the `Probe.Arrival`s.
     case collect
+    /// Takes a list of `IP:PORT` and connects to each. Answers those that neither accept nor refuse.
+    case reach
 }
 
 /// One check of the paths between nodes.

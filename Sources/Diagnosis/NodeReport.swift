@@ -42,6 +42,8 @@ package struct NodeReport: Codable, Sendable, Equatable {
     package var publicAddresses: [String]?
     /// The ports that are open at these addresses; nil if that is not known.
     package var openPorts: [OpenPort]?
+    /// The IDs of the nodes that do not answer its packets on an overlay network; nil if it has sent none.
+    package var silentPeers: [String]?
     package var findings: [Finding] = []
 
     package init(name: String, version: String, system: String, ports: Ports, addresses: [Address]) {

@@ -52,6 +52,7 @@ public actor NodeProxy {
     private var incoming = ProxyTable()
     /// The last complete table; at first, the one that an earlier daemon has saved.
     private var table: ProxyTable?
+    private var site: String?
     private var isFromLeader = false
     private var isSaved = true
     /// Whether the last round found a problem.
@@ -107,7 +108,16 @@ public actor NodeProxy {
     public func take(_ changes: ProxyChanges) {
         incoming.apply(changes)
         guard changes.isLast else { return }
+        incoming.site = site
         (table, isFromLeader, isSaved) = (incoming, true, false)
+        wakes.wake()
+    }
+
+    /// Prefers the tasks of this site from now on.
+    public func prefer(site: String?) {
+        self.site = site
+        guard table?.site != site else { return }
+        table?.site = site
         wakes.wake()
     }
 

@@ -18,7 +18,8 @@ import Testing
                 addresses: addresses)
         }
         return try AddressChoice(network: network.flatMap { IPv4Prefix($0) })
-            .addresses(of: reports, beside: members.compactMap { IPv4Address($0) }).map(\.description).joined(
+            .addresses(of: reports, beside: members.compactMap { IPv4Address($0) }).map { $0?.description ?? "none" }
+            .joined(
                 separator: " ")
     }
 
@@ -31,6 +32,11 @@ import Testing
         (["eth0=192.0.2.1/24 eth1=10.0.0.1/24", "eth0=198.51.100.2/24"], "192.0.2.1 198.51.100.2"),
         (["eth0=10.1.0.1/24 eth1=10.0.0.1/24", "eth0=10.2.0.2/24 eth1=10.0.0.2/24"], "10.0.0.1 10.0.0.2"),
         (["eth0=10.0.0.1/24 eth0=10.0.0.9/24"], "10.0.0.1"),
+        (["eth0=192.0.2.1/32 eth1=10.0.0.1/24", "eth0=192.168.1.7/24", ""], "10.0.0.1 192.168.1.7 none"),
+        (
+            ["eth0=192.0.2.1/24 eth1=10.0.0.1/24", "eth0=192.0.2.2/24 eth1=10.0.0.2/24", "eth0=198.51.100.3/24"],
+            "10.0.0.1 10.0.0.2 198.51.100.3"
+        ),
         (
             [
                 "eth0=192.0.2.1/24 eth0=10.10.0.5/16 eth1=10.114.0.2/20",

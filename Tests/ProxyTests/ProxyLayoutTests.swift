@@ -70,6 +70,15 @@ import Testing
         #expect(Backend.servers(of: try #require(table.routes["a.test"])).map(\.weight) == weights)
     }
 
+    @Test(arguments: [(nil, [1, 256]), ("home", [256, 1]), ("third", [256, 256])] as [(String?, [Int])])
+    func tasksOfTheOwnSiteGetNearlyAllRequests(site: String?, weights: [Int]) throws {
+        var table = table
+        table.set("a.test", tasks: ["t1", "t2"])
+        var route = try #require(table.routes["a.test"])
+        route.targets[0].site = "home"
+        #expect(Backend.servers(of: route, at: site).map(\.weight) == weights)
+    }
+
     @Test func usersTextIsOneWordWithoutSyntax() {
         #expect(HAProxyWord.literal("a 'b\"#\n$\\") == #"a\x20\x27b\x22\x23\x0a\x24\x5c"#)
         #expect(HAProxyWord.format("%[src]") == #"\x25\x25\x5bsrc\x5d"#)

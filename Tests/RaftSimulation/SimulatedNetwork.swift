@@ -12,11 +12,13 @@ package struct SimulatedNetwork {
     /// Directed links that carry nothing.
     package var cutLinks: Set<Link> = []
     /// Directed links that deliver nothing before then.
-    var clogs: [Link: UInt64] = [:]
+    package var clogs: [Link: UInt64] = [:]
     package var lossPercent: UInt64 = 0
     package var repeatPercent: UInt64 = 0
     package var slowPercent: UInt64 = 0
     var latency: UInt64 = 4_000_000
+    /// The time that every message needs beyond that, as between sites.
+    package var distance: UInt64 = 0
     /// Soonest last, so that taking is cheap.
     private var queue: [Delivery] = []
     private var order: UInt64 = 0
@@ -46,7 +48,7 @@ package struct SimulatedNetwork {
             // A repeated message may be very late.
             let longest: UInt64 = copy > 0 && random.below(3) == 0 ? 3_000_000_000 : slow ? 400_000_000 : latency
             let departure = max(sentAt, clogs[link] ?? 0)
-            let time = departure + 200_000 + random.below(longest)
+            let time = departure + distance + 200_000 + random.below(longest)
             insert(Delivery(time: time, order: order, message: bytes, to: message.to))
             order += 1
         }

@@ -9,7 +9,7 @@ package final class Simulation: Transport {
     package let trace: Trace
     package internal(set) var members: [SimulatedMember] = []
     package internal(set) var now: UInt64 = 0
-    var network = SimulatedNetwork()
+    package var network = SimulatedNetwork()
     var random: SeededGenerator
     var ledger = Ledger()
     package internal(set) var history = History()

@@ -21,9 +21,9 @@ extension Service {
 
     /// `*:8080->80/tcp, *:53->53/udp (host)`: those in host mode are open only on nodes that run a task.
     package var portsText: String {
-        let local = LocalPorts(of: spec)
+        let addresses = PortAddresses(of: spec)
         return (endpoint.ports ?? spec.endpointSpec?.ports ?? []).map { port in
-            port.text(local) + (port.publishMode == .host ? " (host)" : "")
+            port.text(addresses) + (port.publishMode == .host ? " (host)" : "")
         }.joined(separator: ", ")
     }
 }
@@ -51,9 +51,10 @@ extension PortConfig {
     /// `*:8080->80/tcp`, as Docker prints a published port.
     package var text: String { text(nil) }
 
-    /// `127.0.0.1:8080->80/tcp` if it is one of the service's local ports.
-    package func text(_ local: LocalPorts?) -> String {
-        let address = local?.contains(self) == true ? "127.0.0.1" : "*"
+    /// `127.0.0.1:8080->80/tcp` if the service names addresses for it.
+    package func text(_ addresses: PortAddresses?) -> String {
+        let address =
+            addresses?[self]?.map { $0.length == 32 ? "\($0.address)" : "\($0)" }.joined(separator: "+") ?? "*"
         return "\(address):\(publishedPort.map { "\($0)" } ?? "")->\(targetPort)/\((transport ?? .tcp).rawValue)"
     }
 }

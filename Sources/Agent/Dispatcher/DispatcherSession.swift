@@ -30,6 +30,8 @@ public actor DispatcherSession {
     nonisolated var time: any TimeSource { worker.loop.time }
     private let volumes: (any NodeVolumes)?
     private let proxy: NodeProxy?
+    private let floating: FloatingHolder?
+    private let onSites: @Sendable (SiteMap) async -> Void
     private let connector: any DispatcherConnector
     private let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
@@ -73,6 +75,8 @@ public actor DispatcherSession {
     /// - Parameters:
     ///   - volumes: those of the node, to report; nil reports none.
     ///   - proxy: that of the node; nil runs none.
+    ///   - floating: nil on a node that never holds the floating address.
+    ///   - onSites: told the map of the sites, before the networks that need it.
     ///   - onManagers: told all managers whenever they are others than before, so that the node finds them after a restart.
     ///   - onRenewal: told that a manager wants the node to ask for a certificate.
     ///   - onConnection: given a signal for each connection, to wake when the registration is to be sent again.
@@ -80,7 +84,8 @@ public actor DispatcherSession {
     ///   - registration: what the node says of itself; asked anew for every connection, statuses left to the session.
     public init(
         worker: Worker, connector: any DispatcherConnector, managers: [ManagerEndpoint] = [],
-        volumes: (any NodeVolumes)? = nil, proxy: NodeProxy? = nil,
+        volumes: (any NodeVolumes)? = nil, proxy: NodeProxy? = nil, floating: FloatingHolder? = nil,
+        onSites: @escaping @Sendable (SiteMap) async -> Void = { _ in },
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void = { _ in },
         onRenewal: @escaping @Sendable () -> Void = {},
         onConnection: @escaping @Sendable (Signal) async -> Void = { _ in },
@@ -92,6 +97,8 @@ public actor DispatcherSession {
         logs = LogSubscriptions(worker: worker)
         self.connector = connector
         (self.volumes, self.proxy) = (volumes, proxy)
+        self.floating = floating
+        self.onSites = onSites
         known = ManagerList(managers)
         self.onManagers = onManagers
         self.onRenewal = onRenewal
@@ -145,6 +152,7 @@ public actor DispatcherSession {
         message.endpoints = held.endpointDigests
         message.volumes = await volumes?.report()
         let proxyReports = await ProxyReporter(of: proxy)
+        let floatingChanges = await floating?.connect()
         message.runsProxy = await proxy?.isInUse == true ? true : nil
         try await connection.send(.register(message))
         lastHeard = time.monotonic
@@ -175,6 +183,13 @@ public actor DispatcherSession {
                 group.addTask { [time] in try await VolumeWorkReporter(work: work, time: time).run(connection) }
             }
             if let proxyReports, features.contains(.routes) { group.addTask { try await proxyReports.run(connection) } }
+            if let floating, let floatingChanges, session.level ?? 0 >= DispatchLevel.floatingAddress {
+                group.addTask {
+                    try await floating.report(over: connection, wokenBy: floatingChanges) {
+                        try await self.checkAnswers()
+                    }
+                }
+            }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
                     var meter = UsageMeter(worker, jitter: jitter)
@@ -263,6 +278,8 @@ public actor DispatcherSession {
         case .serviceImages(let images): worker.images?.keep(images)
         case .attachmentRefused(let taskID, let reason): await worker.refuseAttachment(taskID, reason)
         case .proxy(let changes): await proxy?.take(changes)
+        case .sites(let map): await onSites(map)
+        case .floatingAddress(let order): await floating?.take(order)
         case .volumeOrders(let orders): await volumes?.work?.take(orders)
         case .leases(let nanoseconds, let lineages):
             await volumes?.work?.take(leases: lineages, from: .nanoseconds(nanoseconds))
@@ -322,8 +339,13 @@ public actor DispatcherSession {
         }
     }
 
-    /// The watch over the manager: it answers each heartbeat. Noticed late, a silent one would cost the node its grace with
-    /// the next.
+    /// Ends the connection to a manager that has not answered a report about the floating address.
+    private func checkAnswers() throws {
+        guard isHandling || time.monotonic - lastHeard < FloatingOrder.leaderSilence else { throw End.silent }
+    }
+
+    /// Ends the connection to a manager that does not answer heartbeats. Noticed late, that would cost the node its grace with the next
+    /// leader.
     private func listen() async throws {
         while true {
             let (silence, step) = (time.monotonic - lastHeard, heartbeatPeriod / 4)

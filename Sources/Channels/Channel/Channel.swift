@@ -27,10 +27,16 @@ public final class Channel: Sendable {
     /// The longest payload that is sent or received.
     public let payloadLimit: Int
     private let decoder: Mutex<FrameDecoder>
+    private let socket: SocketStream?
+
+    /// The shortest round trip that TCP has measured lately; nil on the end that accepted.
+    public var roundTrip: Duration? { socket?.shortestRoundTrip }
 
     public init(
-        _ authenticated: AuthenticatedStream, payloadLimit: Int = Frame.payloadLimit, from origin: SocketAddress? = nil
+        _ authenticated: AuthenticatedStream, payloadLimit: Int = Frame.payloadLimit, from origin: SocketAddress? = nil,
+        over socket: SocketStream? = nil
     ) {
+        self.socket = socket
         self.origin = origin
         peer = authenticated.peer
         purpose = authenticated.purpose
@@ -61,7 +67,7 @@ public final class Channel: Sendable {
             stream, after: patience ?? timeout, on: loop, late: ChannelError.timedOut
         ) {
             let authenticated = try await authentication.initiate(stream, purpose: purpose, expecting: nodeID)
-            return Channel(authenticated, payloadLimit: payloadLimit)
+            return Channel(authenticated, payloadLimit: payloadLimit, over: stream)
         }
     }
 

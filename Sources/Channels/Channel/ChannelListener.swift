@@ -6,11 +6,14 @@ public final class ChannelListener: Sendable {
     /// Where it listens, with the port that the kernel chose where 0 was asked for.
     public var address: SocketAddress { listener.address }
     private let listener: SocketListener
+    private let ipv6Listener: SocketListener?
 
     /// Listens. `onAccept` runs in a task that prefers the loop, for as long as the channel is served; when it returns the
     /// channel is closed.
+    ///
+    /// - Parameter addsIPv6: whether 0.0.0.0 stands for all IPv6 addresses too, where the host has any.
     public init(
-        on address: SocketAddress, authentication: any ChannelAuthentication, loop: EventLoop,
+        on address: SocketAddress, addsIPv6: Bool = false, authentication: any ChannelAuthentication, loop: EventLoop,
         handshakeTimeout: Duration = Channel.handshakeTimeout, payloadLimit: Int = Frame.payloadLimit,
         onAccept: @escaping @Sendable (Channel) async -> Void
     ) throws(SystemError) {
@@ -37,10 +40,20 @@ public final class ChannelListener: Sendable {
         // All nodes come at once after an election. One that finds the kernel's queue full waits a second or more.
         let backlog = HandshakeQueue<SocketStream>.Limits.waiting
         listener = try SocketListener(on: address, loop: loop, backlog: backlog) { handshakes.add($0) }
+        guard addsIPv6, case .ipv4(.any, let port) = listener.address else {
+            ipv6Listener = nil
+            return
+        }
+        ipv6Listener = try? SocketListener(on: .ipv6(.any, port), loop: loop, backlog: backlog, isIPv6Only: true) {
+            handshakes.add($0)
+        }
     }
 
     /// Stops listening; channels that were accepted stay.
-    public func close() { listener.close() }
+    public func close() {
+        listener.close()
+        ipv6Listener?.close()
+    }
 }
 
 /// Carries out the handshakes of accepted connections, in the order of a `HandshakeQueue`.

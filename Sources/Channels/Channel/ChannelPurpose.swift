@@ -48,7 +48,8 @@ public enum ChannelPurpose: UInt8, Sendable, Hashable, CaseIterable {
         case .raft, .api: role == .manager
         case .dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard, .backups:
             role == .manager || role == .worker
-        case .join: role == .stranger
+        // A manager passes on the join of a node that cannot reach the leader.
+        case .join: role == .stranger || role == .manager
         }
     }
 

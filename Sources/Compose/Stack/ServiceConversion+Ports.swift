@@ -1,16 +1,21 @@
 import Model
+import Platform
 
 /// Published ports.
 extension ServiceConversion {
-    /// A cluster publishes ports on all addresses of its nodes, or on 127.0.0.1. What was meant for another address alone is not opened to
-    /// all.
+    /// A cluster publishes a port on all addresses of its nodes, or a fixed port on single IPv4 addresses. Any other port that is meant for
+    /// one address is not published.
     ///
     /// - Parameter replicas: the number of tasks that may need a port each.
     mutating func ports(replicas: UInt64) throws(ComposeError) -> [PortConfig]? {
         var ports: [PortConfig] = []
         for entry in settings.take("ports")?.list ?? [] {
             var taker = SettingTaker(entry, "\(settings.path).ports", at: entry.place)
-            ports += try self.ports(&taker, replicas)
+            for port in try self.ports(&taker, replicas) {
+                // A port may be listed once for each of its addresses.
+                let isRepeated = ports.contains(port) && portAddresses.contains { $0.port == port }
+                if !isRepeated { ports.append(port) }
+            }
         }
         return ports.isEmpty ? nil : ports
     }
@@ -23,8 +28,10 @@ extension ServiceConversion {
         }
         let published = try taker.portRange("published", allowsAny: true)
         let address = taker.text("host_ip") ?? ""
-        let isLocal = address == "127.0.0.1" && (published?.numbers.lowerBound ?? 0) > 0
-        guard isLocal || address.isEmpty || address == "0.0.0.0" || address == "::" else {
+        let isEverywhere = ["", "0.0.0.0", "::"].contains(address)
+        let host = isEverywhere || (published?.numbers.lowerBound ?? 0) == 0 ? nil : IPv4Address(address)
+        let isLocal = host == .loopback
+        guard isEverywhere || isLocal || host?.isLoopback == false && published?.count == target.count else {
             note(
                 "port \(target.text) is not published, because a cluster cannot publish it on \(address) alone. "
                     + "Other services reach it by name", "ports", at: taker.place)
@@ -53,7 +60,7 @@ extension ServiceConversion {
         for (offset, number) in target.numbers.enumerated() {
             port.targetPort = number
             port.publishedPort = published.map { $0.numbers.lowerBound + UInt32(offset) }
-            if isLocal, let own = port.publishedPort { localPorts.append("\(own)/\((transport ?? .tcp).rawValue)") }
+            if let host { portAddresses.append((port, host)) }
             ports.append(port)
         }
         return ports

@@ -12,8 +12,8 @@ struct ServiceConversion {
     private(set) var notices: [Notice] = []
     /// Its networks, by their names in the file.
     private(set) var networks: [String] = []
-    /// Published ports that are open on 127.0.0.1 alone, such as `5432/tcp`.
-    var localPorts: [String] = []
+    /// Published ports that are open on single addresses.
+    var portAddresses: [(port: PortConfig, address: IPv4Address)] = []
     /// Container ports that get one of several published ports.
     var portRanges: [StackPortRange] = []
     /// GPUs and other devices by the Container Device Interface, from wherever the file names them.
@@ -58,7 +58,7 @@ struct ServiceConversion {
         let replicas = spec.mode?.replicated?.replicas ?? 1
         let ports = spec.isOnHostNetwork || spec.hasNoNetwork ? nil : try ports(replicas: replicas)
         spec.endpointSpec?.ports = ports
-        if !localPorts.isEmpty { spec.labels?[LocalPorts.label] = localPorts.joined(separator: ",") }
+        for (port, address) in portAddresses { PortAddresses.add(port, on: address, to: &spec.labels) }
         let dependencies = try dependencies()
         let steps = settings.take("pre_start")
         reportRest()

@@ -22,12 +22,12 @@ extension Stack {
         guard !labels.contains(where: { RouteLabels.isLabel($0) || $0.hasPrefix(bytes: "traefik.") }) else { return }
         let ports = services.map { service in
             (service.spec.endpointSpec?.ports ?? []).filter {
-                $0.transport ?? .tcp == .tcp && LocalPorts(of: service.spec)?.contains($0) != true
+                $0.transport ?? .tcp == .tcp && PortAddresses(of: service.spec)[$0] == nil
             }
         }
         let publishing = services.indices.filter { !ports[$0].isEmpty }
         // A service whose ports are only on 127.0.0.1 is not meant for the world.
-        let web = services.firstIndex { $0.key == "web" && $0.spec.labels?[LocalPorts.label] == nil }
+        let web = services.firstIndex { $0.key == "web" && PortAddresses(of: $0.spec).isEmpty }
         guard let index = web ?? (publishing.count == 1 ? publishing.first : nil) else { return }
         let spec = services[index].spec
         guard !spec.isJob, spec.group == nil, !spec.isOnHostNetwork, !spec.hasNoNetwork else { return }

@@ -20,8 +20,10 @@ actor AgentRole {
     private let resolver: ResolverClient
     private let session: DispatcherSession
     private let proxy: NodeProxy
+    private let floating: FloatingHolder
     private let search: ManagerSearch
     private let whereabouts: Whereabouts
+    private let time: any TimeSource
     private var tasks: [Task<Void, Never>] = []
     /// Under way, or done, once the cluster has removed this node.
     private var removal: Task<Void, Never>?
@@ -34,6 +36,8 @@ actor AgentRole {
         static let handover: Duration = .seconds(20)
         /// How long a stop of the daemon waits for the managers to note it. An election fits into it.
         static let stopNotice: Duration = .seconds(2)
+        /// How long it then waits for another node to be given the floating address.
+        static let floatingHandover: Duration = .seconds(1)
     }
 
     /// Takes up what an earlier daemon left running, then speaks to the managers.
@@ -43,23 +47,14 @@ actor AgentRole {
     ///   - onManagers: told who the managers are whenever that changes.
     ///   - onRenewal: told that the node is to ask for a certificate now.
     static func open(
-        _ identity: NodeIdentity, links: ClusterLinks, _ environment: MembershipEnvironment,
+        _ identity: NodeIdentity, links: ClusterLinks, sites: SiteTunnels, _ environment: MembershipEnvironment,
         managers: @escaping @Sendable () -> [ManagerEndpoint],
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void,
         onRenewal: @escaping @Sendable () -> Void
     ) async throws -> AgentRole {
-        guard let dataPath = IPv4Address(identity.dataPathAddress) else {
-            throw ConfigurationError("identity.json has an invalid data path address: \(identity.dataPathAddress)")
-        }
         let configuration = environment.configuration
         let engine = environment.agent.engine
-        var networks = NodeNetworkConfiguration(
-            nodeID: identity.nodeID, runDirectory: configuration.runDirectory, dataPathAddress: dataPath,
-            dataPathPort: identity.dataPathPort, wireGuardPort: configuration.wireGuardPort,
-            wireGuardCgroup: "\(engine.configuration.cgroupParent)/wireguard",
-            gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers,
-            relayLaunch: engine.configuration.relay)
-        networks.publicAddresses = configuration.publicAddresses
+        let networks = try environment.networks(of: identity)
         let network = try NodeNetwork(networks)
         let resolver = engine.resolver
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
@@ -76,7 +71,9 @@ actor AgentRole {
         // A worker has its cluster port where a manager has it.
         let port = configuration.listenAddress.port ?? 2377
         let search = ManagerSearch(links: links, whereabouts: whereabouts) {
-            await network.peers().map { "\(SocketAddress.ipv4($0, port))" }
+            // Without the tunnels, a manager can still tell this node of new keys, or of its removal.
+            let outer = await sites.managerHosts.map { $0.withPort(port) }
+            return (outer.isEmpty ? await network.peers().map { .ipv4($0, port) } : outer).map(\.description)
         }
         let disk = DiskWatch(directory: engine.configuration.dataDirectory, time: links.loop.time)
         var places = configuration.proxyPlaces
@@ -87,40 +84,34 @@ actor AgentRole {
         let proxy = try await NodeProxy(
             places, loop: links.loop, sandbox: { try await network.openProxySandbox() },
             onDashboardVisit: dashboard.serve)
+        let floating = FloatingHolder(networks.floatingAddress, loop: links.loop)
         let session = DispatcherSession(
             worker: worker,
             connector: ManagerConnector(
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
                 whereabouts: whereabouts,
                 search: search),
-            volumes: EngineVolumes(of: environment.agent, work: environment.volumes), proxy: proxy,
+            volumes: EngineVolumes(of: environment.agent, work: environment.volumes), proxy: proxy, floating: floating,
+            onSites: { map in
+                await sites.follow(map)
+                // The role's own loop tries again.
+                try? await network.followPaths()
+            },
             onManagers: onManagers,
             onRenewal: onRenewal,
             onConnection: { changes in
                 await network.report(to: changes)
+                await sites.report(to: changes)
                 await disk.report(to: changes)
                 await proxy.reportInstallation(to: changes)
                 await environment.volumes?.reportInstallation(to: changes)
             },
             registration: {
-                var description = description
-                if let host = await network.hostNetwork { description.hostNetwork = host }
-                description.tunnelEnd = await network.findTunnelEnd()
-                let fullDisk = await disk.problem
-                let problems = [whereabouts.problem, fullDisk].compactMap(\.self)
-                var registration = Registration(
-                    description: description,
-                    dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
-                    clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
-                    features: .current.subtracting(await network.missingFeatures),
-                    problem: problems.isEmpty ? nil : problems.joined(separator: "; ")
-                )
-                if fullDisk != nil { registration.hasFullDisk = true }
-                return registration
+                await Registration(of: identity, description, whereabouts, network: network, sites: sites, disk: disk)
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
-            proxy: proxy, search: search, whereabouts: whereabouts)
+            proxy: proxy, floating: floating, search: search, whereabouts: whereabouts, time: links.loop.time)
         await role.connectTransfers(of: environment, through: links)
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
@@ -153,8 +144,11 @@ actor AgentRole {
 
     private init(
         worker: Worker, agent: NodeAgent, network: NodeNetwork, resolver: ResolverClient, session: DispatcherSession,
-        proxy: NodeProxy, search: ManagerSearch, whereabouts: Whereabouts
+        proxy: NodeProxy, floating: FloatingHolder, search: ManagerSearch, whereabouts: Whereabouts,
+        time: any TimeSource
     ) {
+        self.time = time
+        self.floating = floating
         self.proxy = proxy
         self.search = search
         self.whereabouts = whereabouts
@@ -178,6 +172,14 @@ actor AgentRole {
             // The same holds for these.
             Task { await resolver.supervise() }, Task { await disk.run() }, Task { await proxy.run() },
             Task { [agent, worker] in await agent.usage.run(worker, proxy) },
+            Task { [network, whereabouts, time] in
+                await ControlLoop(to: "follow the paths to other sites", on: time, wokenBy: whereabouts.pathChanges).run
+                {
+                    await proxy.prefer(site: whereabouts.paths.site)
+                    try await network.followPaths()
+                    return nil
+                }
+            },
         ]
     }
 
@@ -206,6 +208,9 @@ actor AgentRole {
 
     /// Compares the node's networks with the desired state now, and repairs them.
     func repairNetwork() async throws -> NetworkReport { try await network.repair() }
+
+    /// The IDs of the nodes that do not answer on the ingress network.
+    func silentPeers() async throws -> [String] { try await network.silentPeers() }
 
     var publicAddresses: [String]? { get async { await network.hostNetwork?.publicAddresses } }
 
@@ -241,8 +246,14 @@ actor AgentRole {
 
     /// Asks the managers not to replace the tasks of this node while its daemon restarts.
     func announceStop() async {
-        guard !isRemoved, await !session.announceStop(within: Limits.stopNotice) else { return }
-        Self.log.warning("the managers have not confirmed this stop, they may replace the tasks of this node soon")
+        guard !isRemoved else { return }
+        guard await session.announceStop(within: Limits.stopNotice) else {
+            return Self.log.warning(
+                "the managers have not confirmed this stop, they may replace the tasks of this node soon")
+        }
+        _ = try? await time.poll(every: .milliseconds(10), within: Limits.floatingHandover) {
+            !floating.isHolding
+        }
     }
 
     /// Ends the session; containers, networks, names and the proxy go on.
@@ -296,6 +307,27 @@ actor AgentRole {
         return .init(
             executable: String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self),
             cgroup: cgroup + "/resolver")
+    }
+}
+
+extension Registration {
+    /// What a member says of itself now.
+    fileprivate init(
+        of identity: NodeIdentity, _ facts: NodeDescription, _ whereabouts: Whereabouts, network: NodeNetwork,
+        sites: SiteTunnels, disk: DiskWatch
+    ) async {
+        var description = facts
+        if let host = await network.hostNetwork { description.hostNetwork = host }
+        description.tunnelEnd = await network.findTunnelEnd()
+        description.siteEnd = await sites.end
+        let fullDisk = await disk.problem
+        let problems = [whereabouts.problem, await sites.problem, fullDisk].compactMap(\.self)
+        self.init(
+            description: description, dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
+            clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
+            features: .current.subtracting(await network.missingFeatures),
+            problem: problems.isEmpty ? nil : problems.joined(separator: "; "))
+        if fullDisk != nil { hasFullDisk = true }
     }
 }
 

@@ -67,13 +67,18 @@ extension NodeIdentity {
 
     /// The first manager of a cluster that this authority vouches for; the cluster is new, or comes back with its id.
     init(
-        founding addresses: NodeAddresses, clusterID: String, by authority: CertificateAuthority,
+        founding given: NodeAddresses, clusterID: String, by authority: CertificateAuthority,
         validity: Duration = CertificateAuthority.nodeValidity, trusting roots: [Certificate]? = nil
     ) throws {
         let (nodeID, key) = (Identifier.random(), PrivateKey.generate())
         let certificate = try authority.issue(
             CertificateRequest(signedBy: key),
             to: PeerIdentity(nodeID: nodeID, role: .manager, clusterID: clusterID), validity: validity)
+        var addresses = given
+        if case .ipv4(.any, let port) = addresses.advertise {
+            addresses.dataPath = SiteAddress(of: nodeID).node
+            addresses.advertise = .ipv4(addresses.dataPath, port)
+        }
         self.init(
             try NodeCredentials(key: key, certificate: certificate, roots: roots ?? [authority.root]),
             advertiseAddress: "\(addresses.advertise)", dataPathAddress: "\(addresses.dataPath)",

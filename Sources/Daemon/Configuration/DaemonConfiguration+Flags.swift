@@ -139,6 +139,15 @@ extension DaemonConfiguration {
             $0.wireGuardPort = value
         },
         Flag(
+            name: "site-port", value: "PORT",
+            help: "UDP port for the tunnels to nodes of other sites, or 0 to join without tunnels (default 4787)"
+        ) {
+            guard let value = UInt16($1) else {
+                throw ConfigurationError("--site-port must be a port from 0 to 65535, not '\($1)'")
+            }
+            $0.sitePort = value
+        },
+        Flag(
             name: "gateway-pool", value: "CIDR",
             help:
                 "Range from which the bridge that connects containers to this host takes a subnet (default 172.16.0.0/12)"
@@ -395,6 +404,7 @@ private func genericResource(_ text: String) throws -> GenericResource {
 func address(_ text: String, _ flag: String, defaultPort: UInt16? = nil) throws -> SocketAddress {
     if let address = SocketAddress.parse(text), defaultPort == nil || address.port != nil { return address }
     if let defaultPort, let ip = IPv4Address(text) { return .ipv4(ip, defaultPort) }
+    if let defaultPort, let ip = IPv6Address(text) { return .ipv6(ip, defaultPort) }
     let example = defaultPort.map { "192.0.2.1:\($0)" } ?? "192.0.2.1:2377 or unix:///run/clusterd.sock"
     throw ConfigurationError("--\(flag) must be an address such as \(example), not '\(text)'")
 }

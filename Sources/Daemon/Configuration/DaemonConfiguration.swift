@@ -28,6 +28,8 @@ public struct DaemonConfiguration: Sendable {
     public var dataPathPort: UInt16 = 4789
     /// Where this node receives the packets of encrypted networks.
     public var wireGuardPort: UInt16 = 4788
+    /// Where this node receives the packets of other sites; 0 for a node that is to have no tunnels.
+    public var sitePort: UInt16 = 4787
     /// Where the subnet of the bridge between containers and host comes from.
     public var gatewayPool = IPv4Prefix(address: IPv4Address(172, 16, 0, 0), length: 12)
     /// Certificate and key of the API over TCP; nil for the cluster's own.

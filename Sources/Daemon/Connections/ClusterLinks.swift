@@ -1,6 +1,7 @@
 import Channels
 import HTTP
 import Model
+import Overlay
 import Platform
 
 /// Connections between this node and managers, each end proved by its certificate.
@@ -16,7 +17,7 @@ struct ClusterLinks: Sendable {
     /// A member's links.
     ///
     /// - Parameters:
-    ///   - own: how the node reaches itself, where it may want to.
+    ///   - own: how the node reaches itself and other sites; nil for links that only accept connections.
     ///   - objection: asked about nodes that connect to this one; nobody may connect to a worker.
     init(
         _ credentials: CurrentCredentials, loop: EventLoop, own: OwnPort? = nil,
@@ -35,8 +36,10 @@ struct ClusterLinks: Sendable {
         _ purpose: ChannelPurpose, to address: String, expecting nodeID: String? = nil, patience: Duration? = nil,
         onReached: () -> Void = {}
     ) async throws -> Channel {
-        try await Channel.connect(
-            to: try own?.address(insteadOf: address, of: nodeID) ?? Self.parse(address), purpose: purpose,
+        let paths = own?.whereabouts.paths ?? SitePaths()
+        return try await Channel.connect(
+            to: try own?.address(insteadOf: address, of: nodeID) ?? paths.address(for: Self.parse(address)),
+            purpose: purpose,
             authentication: authentication, expecting: nodeID, loop: loop, timeout: Limits.connect, patience: patience,
             onReached: onReached)
     }

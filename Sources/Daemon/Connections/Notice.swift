@@ -7,6 +7,8 @@ enum Notice: Codable, Sendable, Equatable {
     case managers([ManagerEndpoint])
     /// The sender leaves the cluster and runs no tasks any more.
     case leaving
+    /// Asks from which address the connection comes. For nodes that have a `SiteEnd`.
+    case origin
 }
 
 /// The answer to a notice.
@@ -14,5 +16,7 @@ enum NoticeAnswer: Codable, Sendable, Equatable {
     case managers([ManagerEndpoint])
     /// The cluster's state says so now.
     case noted
+    /// `IP:PORT`
+    case origin(String)
     case refused(String)
 }

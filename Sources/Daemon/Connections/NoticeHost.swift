@@ -23,14 +23,16 @@ struct NoticeHost: Sendable {
                 try await channel.receive(json: Notice.self)
             }
             guard let notice else { return }
-            try await channel.send(json: await answer(notice, from: channel.peer))
+            try await channel.send(json: await answer(notice, on: channel))
         } catch {
             Logger("notice").debug("a notice was not answered", ["node": channel.peer.nodeID, "error": "\(error)"])
         }
     }
 
-    private func answer(_ notice: Notice, from peer: PeerIdentity) async -> NoticeAnswer {
+    private func answer(_ notice: Notice, on channel: Channel) async -> NoticeAnswer {
+        let peer = channel.peer
         switch notice {
+        case .origin: return .origin(channel.origin?.unmapped.description ?? "")
         case .managers(let told):
             // A worker could send all others to addresses where nobody answers.
             if peer.role == .manager { whereabouts.note(told) }
@@ -70,12 +72,20 @@ extension ClusterLinks {
         return Array(known.prefix(Whereabouts.Limits.found))
     }
 
+    /// The address from which a member sees this node's connections come.
+    func origin(seenAt address: String, by nodeID: String) async throws -> SocketAddress {
+        guard case .origin(let origin) = try await ask(.origin, at: address, expecting: nodeID) else {
+            throw ChannelError.malformed("the answer to a notice")
+        }
+        return try Self.parse(origin)
+    }
+
     /// Tells the leader that this node leaves.
     func announceLeaving(to leader: ManagerEndpoint) async throws {
         switch try await ask(.leaving, at: leader.address, expecting: leader.nodeID) {
         case .noted: return
         case .refused(let reason): throw ChannelError.refused(Terminal.harmless(reason))
-        case .managers: throw ChannelError.malformed("the answer to a notice")
+        case .managers, .origin: throw ChannelError.malformed("the answer to a notice")
         }
     }
 

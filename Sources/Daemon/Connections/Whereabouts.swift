@@ -1,10 +1,11 @@
 import Model
+import Overlay
 import Platform
 import Raft
 import Synchronization
 
-/// Where members are, as far as this node knows better than the cluster's state: its own address, and those where managers
-/// were found.
+/// Where members are, as far as this node knows better than the cluster's state: its own address, the paths to other
+/// sites, and the addresses where managers were found.
 ///
 /// Found addresses are only tried, never believed: whoever answers there has to prove who it is.
 final class Whereabouts: Sendable {
@@ -21,6 +22,7 @@ final class Whereabouts: Sendable {
 
     private struct State {
         var own: Own?
+        var paths = SitePaths()
         /// The newest first.
         var found: [ManagerEndpoint] = []
     }
@@ -32,6 +34,18 @@ final class Whereabouts: Sendable {
 
     /// Where this node's tunnels end.
     var dataPath: IPv4Address? { state.withLock { $0.own?.dataPath } }
+
+    /// Woken when `paths` has changed.
+    let pathChanges = Signal()
+
+    /// How nodes of other sites are reached.
+    var paths: SitePaths {
+        get { state.withLock { $0.paths } }
+        set {
+            state.withLock { $0.paths = newValue }
+            pathChanges.wake()
+        }
+    }
 
     /// Why other nodes do not reach this one there, where it knows that.
     var problem: String? { state.withLock { $0.own?.problem } }

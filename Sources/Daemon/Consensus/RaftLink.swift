@@ -90,6 +90,9 @@ final class RaftLink: Sendable {
 
     var isOpen: Bool { state.withLock { $0.channel != nil } }
 
+    /// The shortest round trip of the last minutes; nil without a channel.
+    var roundTrip: Duration? { state.withLock { $0.channel }?.roundTrip }
+
     /// Opens the channel if the link is idle and has none.
     func prepare() {
         if state.withLock({ $0.messages == 0 && $0.channel == nil }) { enqueue([]) }

@@ -37,12 +37,14 @@ final class RaftLinks: Transport, Sendable {
     func prepare(_ peer: NodeID, address: String) { link(to: peer, address: address)?.prepare() }
 
     /// Keeps channels to all other voters, until the task is cancelled. Followers send each other nothing before an election, and
-    /// then a new channel would wait among the handshakes of all agents.
+    /// then a new channel would wait among the handshakes of all agents. Their round trips set the pace of elections.
     func keepOpen(between raft: RaftNode) async {
         await ControlLoop(to: "connect to the other managers", on: links.loop.time).run {
             let others = raft.status.configuration.voters.filter { $0.id != raft.id }
             let closed = others.filter { link(to: $0.id, address: $0.address)?.isOpen != true }
             for voter in closed { prepare(voter.id, address: voter.address) }
+            raft.adapt(
+                toRoundTrip: others.compactMap { link(to: $0.id, address: $0.address)?.roundTrip }.max() ?? .zero)
             return closed.isEmpty && raft.knowsLeader ? Self.checkInterval : Self.openInterval
         }
     }

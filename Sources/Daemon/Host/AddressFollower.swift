@@ -1,3 +1,4 @@
+import Model
 import Platform
 
 /// Where other nodes reach this one.
@@ -55,7 +56,7 @@ struct AddressFollower: Sendable {
     ) -> NodePlace {
         defer { isFirstLook = false }
         isWaiting = false
-        guard case .ipv4(let former, let port) = place.advertise else { return place }
+        guard case .ipv4(let former, let port) = place.advertise, !SiteAddress.contains(former) else { return place }
         var next = place
         next.flags = flags
         // Whoever let the node join may have said something else than the flags.
@@ -114,7 +115,9 @@ struct AddressFollower: Sendable {
 extension NodePlace {
     /// Why other nodes do not reach this one; nil if nothing speaks against it.
     func problem(on host: HostAddresses) -> String? {
-        guard !host.has(dataPath) else { return nil }
+        // A public address that the host never had is the outer one of a one-to-one NAT.
+        let isTranslated = dataPath.isPublic && interfaces["\(dataPath)"] == nil
+        guard !host.has(dataPath), !isTranslated, !SiteAddress.contains(dataPath) else { return nil }
         return
             "this host does not have the address \(dataPath), so its containers cannot reach those on other nodes. Set "
             + "--data-path-addr or --advertise-addr of clusterd to an address that it has"

@@ -6,7 +6,8 @@ import Platform
 
 /// Where other nodes reach this one.
 struct NodeAddresses: Sendable, Equatable {
-    /// The cluster port; the port of `listen` where none is said.
+    /// The cluster port; the port of `listen` where none is said. The host is 0.0.0.0 on a node without IPv4, which announces its
+    /// `SiteAddress` instead.
     var advertise: SocketAddress
     var dataPath: IPv4Address
     var dataPathPort: UInt16
@@ -28,14 +29,18 @@ struct NodeAddresses: Sendable, Equatable {
             self.advertise = configuration.listenAddress
         } else if let remote, let source = Self.source(towards: remote) {
             self.advertise = .ipv4(source, port)
+        } else if let remote, case .ipv6 = remote {
+            self.advertise = HostAddresses.current.main(towards: []).map { .ipv4($0, port) } ?? remote.withPort(port)
         } else {
-            self.advertise = .ipv4(try Self.onlyAddress(besidesBridgesIn: configuration.runDirectory), port)
+            self.advertise = try Self.onlyAddress(besidesBridgesIn: configuration.runDirectory).withPort(port)
         }
-        guard case .ipv4(let advertisedIP, let advertisedPort) = self.advertise, advertisedIP != .any,
+        let isIPv6 = self.advertise.family == AF_INET6
+        if isIPv6 { self.advertise = .ipv4(.any, self.advertise.port ?? 0) }
+        guard case .ipv4(let advertisedIP, let advertisedPort) = self.advertise, advertisedIP != .any || isIPv6,
             advertisedPort != 0
         else {
             throw HTTPError(
-                .badRequest, "the advertise address must be an IPv4 address of this host, not \(self.advertise)")
+                .badRequest, "the advertise address must be an IP address of this host, not \(self.advertise)")
         }
         if let text = dataPath, !text.isEmpty {
             guard let address = IPv4Address(text), address != .any else {
@@ -58,6 +63,7 @@ struct NodeAddresses: Sendable, Equatable {
     static func address(_ text: String, port: UInt16, what: String) throws -> SocketAddress {
         if let address = SocketAddress.parse(text) { return address }
         if let ip = IPv4Address(text) { return .ipv4(ip, port) }
+        if let ip = IPv6Address(text) { return .ipv6(ip, port) }
         if let ip = interfaceAddresses().first(where: { $0.interface == text })?.address { return .ipv4(ip, port) }
         if case (let name, let number?) = text.cut(byte: ":"), let port = UInt16(number),
             let ip = name.isEmpty ? .any : interfaceAddresses().first(where: { $0.interface == name })?.address
@@ -66,16 +72,19 @@ struct NodeAddresses: Sendable, Equatable {
         }
         throw HTTPError(
             .badRequest,
-            "invalid \(what) '\(text)': it must be an IPv4 address, IP:PORT or the name of a network interface")
+            "invalid \(what) '\(text)': it must be an IP address, IP:PORT or the name of a network interface")
     }
 
-    private static func onlyAddress(besidesBridgesIn runDirectory: String) throws -> IPv4Address {
+    private static func onlyAddress(besidesBridgesIn runDirectory: String) throws -> SocketAddress {
         let own = try BridgeConfiguration.bridges(in: runDirectory)
         let candidates = interfaceAddresses().filter {
             !$0.address.isLoopback && !own.contains($0.interface)
                 && !NodeNetworkConfiguration.isOwnInterface($0.interface)
         }
-        if candidates.count == 1 { return candidates[0].address }
+        if candidates.count == 1 { return .ipv4(candidates[0].address, 0) }
+        if candidates.isEmpty, let ipv6 = try NodeNetwork.publicAddresses().lazy.compactMap({ IPv6Address($0) }).first {
+            return .ipv6(ipv6, 0)
+        }
         let list = candidates.map { "\($0.address) on \($0.interface)" }.joined(separator: ", ")
         throw HTTPError(
             .badRequest,

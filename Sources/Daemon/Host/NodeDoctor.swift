@@ -32,9 +32,10 @@ final class NodeDoctor: Sendable {
     func attend(to node: LocalNode) { owner.withLock { $0.node = node } }
 
     func register(in routes: inout APIRoutes) {
-        // Only `send` acts on others.
+        // Only these two act on others.
         let rights = RouteRights.admin(.cluster, .all)
         routes.node.post(Self.prefix + "send", rights) { try await self.respond(to: $0) }
+        routes.node.post(Self.prefix + "reach", rights) { try await self.respond(to: $0) }
         routes.node.post(Self.prefix + "{step}", rights.unaudited) { try await self.respond(to: $0) }
     }
 
@@ -51,7 +52,15 @@ final class NodeDoctor: Sendable {
             try await prober.listen(
                 request.decode(Probe.self), idlePort: isIdle ? node.configuration.listenAddress : nil)
             return try .json(node.time.wall)
-        case .send: return try .json(await prober.send(request.decode(Probe.self)))
+        case .send:
+            var probe = try await request.decode(Probe.self)
+            let paths = await node.membership?.environment.whereabouts.paths ?? SitePaths()
+            for (number, peer) in probe.peers.enumerated() {
+                probe.peers[number].clusterAddress = paths.address(for: peer.clusterAddress)
+                probe.peers[number].dataPathAddress = paths.address(for: peer.dataPathAddress)
+            }
+            return try .json(await prober.send(probe))
+        case .reach: return try .json(await prober.reach(request.decode([String].self)))
         case .collect: return try .json(await prober.collect(request.decode(Probe.self)))
         }
     }
@@ -101,6 +110,7 @@ final class NodeDoctor: Sendable {
             "\(own.cluster)/tcp": "the cluster", "\(own.dataPath)/udp": "overlay networks",
             "\(own.wireGuard)/udp": "encrypted networks",
         ]
+        uses["\(node.configuration.sitePort)/udp"] = "tunnels between sites"
         for container in await node.agent.engine.containers.list() {
             for port in container.publishedPorts {
                 uses["\(port.hostPort)/\(port.transport)"] = "the container \(container.name)"
@@ -147,6 +157,7 @@ final class NodeDoctor: Sendable {
                 report.add(
                     .error, .network, problem, advice: "Remove the cause. The node tries again every 10 seconds.")
             }
+            report.silentPeers = try await agent.silentPeers()
             guard network.repaired > 0 else { return }
             report.add(
                 .warning, .network, "\(network.repaired) interfaces, entries or rules differed from the desired state",

@@ -348,6 +348,7 @@ actor LocalNode {
         try await AgentRole.leave(locked.identity, environment)
         environment.managerFolder(of: locked.identity).prepareRemoval()
         try identityFile.remove()
+        try Files.unlink(configuration.siteRecordPath)
         try ManagerFolder.removeAll(of: locked.identity, in: configuration.dataDirectory)
         self.locked = nil
         discovery.setLocked(false)

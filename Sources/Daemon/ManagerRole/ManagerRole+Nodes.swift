@@ -61,8 +61,9 @@ extension ManagerRole {
         _ = try await raft.readIndex()
         let snapshot = store.snapshot
         let role = try CertificatePolicy.role(of: request.token, in: snapshot, now: time.wall)
-        guard case .ipv4(let address, let port)? = SocketAddress.parse(request.advertiseAddress), address != .any,
-            port != 0, let dataPath = IPv4Address(request.dataPathAddress), dataPath != .any
+        guard case .ipv4(let address, let port)? = SocketAddress.parse(request.advertiseAddress), port != 0,
+            let dataPath = IPv4Address(request.dataPathAddress), (address == .any) == (dataPath == .any),
+            address != .any || request.neighbour == nil
         else {
             throw HTTPError(
                 .badRequest,
@@ -78,24 +79,29 @@ extension ManagerRole {
                 "this host runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first, or join "
                     + "with the worker token")
         }
+        let sites = SiteAdmission(snapshot)
         let node = PeerIdentity(
-            nodeID: Identifier.random(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
+            nodeID: sites.newNodeID(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = time.wall
         let authority = try CertificatePolicy.authority(in: snapshot, now: now)
         // More than one while the root is being changed; the token names the one that issues.
         let roots = try CertificatePolicy.roots(in: snapshot)
         let certificate = try CertificatePolicy.issue(
             Array(request.certificateRequest), to: node, by: authority, in: snapshot, now: now)
-        try await manager.admit(
-            Joiner(
-                nodeID: node.nodeID, role: role, description: request.description,
-                availability: request.availability, address: request.advertiseAddress,
-                dataPathAddress: request.dataPathAddress,
-                certificate: try NodeCertificate(certificate, trusting: try Certificate.all(pem: [UInt8](roots.utf8)))))
+        var joiner = Joiner(
+            nodeID: node.nodeID, role: role, description: request.description,
+            availability: request.availability, address: request.advertiseAddress,
+            dataPathAddress: request.dataPathAddress,
+            certificate: try NodeCertificate(certificate, trusting: try Certificate.all(pem: [UInt8](roots.utf8))))
+        if let warning = try sites.place(&joiner, beside: request.neighbour) {
+            log.warning("a node of another network joins without tunnels", ["node": node.nodeID, "effect": warning])
+        }
+        try await manager.admit(joiner)
         let answer = JoinAnswer(
             certificate: String(decoding: certificate.pem, as: UTF8.self),
             rootCertificate: String(decoding: authority.root.pem, as: UTF8.self), roots: roots,
-            dataPathPort: identity.dataPathPort, managers: members.endpoints())
+            dataPathPort: identity.dataPathPort, managers: members.endpoints(),
+            sites: SiteAdmission(store.snapshot).sites)
         return (node, answer)
     }
 

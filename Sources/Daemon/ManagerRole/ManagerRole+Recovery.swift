@@ -213,7 +213,8 @@ extension ManagerRole {
         let own = identity.place
         let others = Set(configuration.voters + configuration.outgoing).filter { $0.id != own }
         guard !others.isEmpty else { return }
-        let links = ClusterLinks(try identity.openCredentials(), loop: environment.loops.cluster)
+        let credentials = try identity.openCredentials()
+        let links = ClusterLinks(credentials, loop: environment.loops.cluster, own: environment.ownPort(credentials))
         let answering = await withTaskGroup(of: Member?.self) { group in
             for member in others {
                 group.addTask {

@@ -202,7 +202,7 @@ actor ManagerRole {
         var authentication = links.authentication
         authentication.turnsAgentsAway = { [manager] in manager.turnsAgentsAway }
         port = try ChannelListener(
-            on: listen, authentication: authentication, loop: environment.loops.cluster
+            on: listen, addsIPv6: true, authentication: authentication, loop: environment.loops.cluster
         ) { [weak self] channel in
             await self?.serve(channel)
         }

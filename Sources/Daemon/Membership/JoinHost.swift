@@ -1,9 +1,11 @@
 import Agent
 import Channels
 import HTTP
+import Manager
 import Model
 import Platform
 import Raft
+import Store
 
 /// A manager's end of a join channel: admits a node that shows a token, and gives it the certificate that it asks for.
 struct JoinHost: Sendable {
@@ -38,17 +40,25 @@ struct JoinHost: Sendable {
         let first = try await channel.closing(after: Limits.request, loop) {
             try await channel.receive(json: JoinerMessage.self)
         }
-        guard case .request(let request)? = first else {
+        guard case .request(var request)? = first else {
             throw HTTPError(.badRequest, "expected a join request")
         }
         let timer = loop.schedule(after: Limits.join) { channel.close() }
         defer { timer.cancel() }
+        if channel.peer.role != .manager {
+            request.neighbour = request.isFromNeighbour(at: channel.origin) ? manager.identity.nodeID : nil
+        }
         if let leader = try await otherLeader() {
+            let hasSites = SiteAdmission(manager.store.snapshot).sites != nil
+            if request.neighbour == nil || hasSites, channel.peer.role != .manager {
+                return try await relay(request, from: channel, to: leader)
+            }
             try await channel.send(json: JoinHostMessage.redirect(leader))
             return
         }
         // The id is drawn here and the role is that of the token, never what the node says of itself.
         let (node, answer) = try await manager.admit(request)
+        let address = manager.store.snapshot.get(Node.self, node.nodeID)?.clusterAddress ?? request.advertiseAddress
         try await channel.send(json: JoinHostMessage.admitted(answer))
         switch try await channel.receive(json: JoinerMessage.self) {
         case .ready: break
@@ -61,11 +71,27 @@ struct JoinHost: Sendable {
             // It may have written down who it is: where it never registers, it is forgotten (`RoleLoop`).
             throw HTTPError(.badRequest, "the joining node disconnected before it was ready")
         }
-        if node.role == .manager, try await !addMember(node, at: request.advertiseAddress) {
+        if node.role == .manager, try await !addMember(node, at: address) {
             guard await votes(node) else { return }
         }
         try await channel.send(json: JoinHostMessage.complete)
-        log.info("node joined", ["node": node.nodeID, "role": node.role.word, "address": request.advertiseAddress])
+        log.info("node joined", ["node": node.nodeID, "role": node.role.word, "address": address])
+    }
+
+    /// Passes a join on to the leader, which a node of another site may not reach.
+    private func relay(_ request: JoinRequest, from channel: Channel, to leader: ManagerEndpoint) async throws {
+        let onward = try await manager.links.open(.join, to: leader.address, expecting: leader.nodeID)
+        defer { onward.close() }
+        try await onward.closing(after: Limits.join, loop) {
+            try await onward.send(json: JoinerMessage.request(request))
+            while let answer = try await onward.receive(json: JoinHostMessage.self) {
+                try await channel.send(json: answer)
+                guard case .admitted = answer, let reply = try await channel.receive(json: JoinerMessage.self) else {
+                    return
+                }
+                try await onward.send(json: reply)
+            }
+        }
     }
 
     /// The leader where it is another manager. While one is elected, it is waited for, as by calls of the API: the node takes a refusal for

@@ -1,5 +1,6 @@
 package import FoundationEssentials
 package import Model
+package import Platform
 
 /// Messages of a joining node on a join channel, which is encrypted, to a manager that has proved to be one. One JSON
 /// object a frame.
@@ -32,6 +33,10 @@ package struct JoinRequest: Codable, Sendable {
     package var advertiseAddress: String
     package var dataPathAddress: String
     package var availability: NodeAvailability
+    /// The IPv4 addresses of its host; nil from earlier versions.
+    package var hostAddresses: [IPv4Address]?
+    /// The ID of the manager that was asked, if it shares a private network with the node. That manager sets it.
+    package var neighbour: String?
 
     package init(
         token: String, certificateRequest: Data, description: NodeDescription, advertiseAddress: String,
@@ -55,4 +60,17 @@ package struct JoinAnswer: Codable, Sendable {
     package var roots: String?
     package var dataPathPort: UInt16
     package var managers: [ManagerEndpoint]
+    /// Nil while no node needs a tunnel. It has the addresses that the node is to announce.
+    package var sites: SiteMap?
+}
+
+extension JoinRequest {
+    /// Whether the node shares a private network with the manager whose connection from it has this origin: no router has translated that.
+    func isFromNeighbour(at origin: SocketAddress?) -> Bool {
+        // Earlier versions have no tunnels.
+        guard let hostAddresses else { return true }
+        guard case .ipv4(let host, _)? = origin?.unmapped, let own = SocketAddress.parse(advertiseAddress)?.ipv4Host
+        else { return false }
+        return !host.isPublic && !own.isPublic && (host == own || hostAddresses.contains(host))
+    }
 }

@@ -3,6 +3,7 @@ import FoundationEssentials
 import HTTP
 import Manager
 import Model
+import Overlay
 import Platform
 
 /// The joining node's end of a join: finds a manager under the root that its token names, shows it the token, and becomes what
@@ -12,6 +13,8 @@ struct Joining: Sendable {
     private let remotes: [String]
     private let request: JoinRequest
     private let key: PrivateKey
+    /// Nil on a node that cannot have tunnels.
+    private let site: JoiningSite?
     private let loop: EventLoop
 
     enum Limits {
@@ -26,7 +29,7 @@ struct Joining: Sendable {
     }
 
     /// - Throws: `HTTPError` 400 for a token or an address that does not parse.
-    init(_ wish: SwarmJoinRequest, _ configuration: DaemonConfiguration, loop: EventLoop) throws {
+    init(_ wish: SwarmJoinRequest, _ configuration: DaemonConfiguration, loop: EventLoop) async throws {
         guard let token = JoinToken(wish.joinToken) else {
             throw HTTPError(
                 .badRequest,
@@ -36,17 +39,24 @@ struct Joining: Sendable {
             throw HTTPError(.badRequest, "missing address of a manager to join, such as 192.0.2.1:2377")
         }
         self.token = token
-        remotes = wish.remoteAddresses.map { $0.contains(byte: ":") ? $0 : $0 + ":2377" }
+        remotes = wish.remoteAddresses.map {
+            IPv6Address($0) != nil ? "[\($0)]:2377" : $0.contains(byte: ":") ? $0 : $0 + ":2377"
+        }
+        let targets = remotes.compactMap(SocketAddress.parse)
         let addresses = try NodeAddresses(
             configuration: configuration, advertise: wish.advertiseAddress, dataPath: wish.dataPathAddress,
-            dataPathPort: nil, towards: SocketAddress.parse(remotes[0]))
+            dataPathPort: nil, towards: targets.first { NodeAddresses.source(towards: $0) != nil } ?? targets.last)
         try HostNetwork.check(configuration.gatewaySubnets)
         key = PrivateKey.generate()
-        request = JoinRequest(
+        site = await JoiningSite(at: addresses, configuration)
+        var request = JoinRequest(
             token: token.description, certificateRequest: Data(CertificateRequest(signedBy: key).der),
             description: HostFacts.current.nodeDescription(name: configuration.name),
             advertiseAddress: "\(addresses.advertise)", dataPathAddress: "\(addresses.dataPath)",
             availability: wish.availability ?? .active)
+        request.hostAddresses = HostAddresses.current.interfaces.prefix(HostNetwork.addressLimit).map(\.address)
+        request.description.siteEnd = site?.end
+        self.request = request
         self.loop = loop
     }
 
@@ -86,7 +96,8 @@ struct Joining: Sendable {
     ) async throws -> Membership {
         var target = remote
         for _ in 0..<Limits.redirects {
-            let channel = try await connect(to: try ClusterLinks.parse(target))
+            let address = try ClusterLinks.parse(target)
+            let channel = try await connect(to: address)
             defer { channel.close() }
             let answer = try await channel.closing(after: Limits.answer, loop) {
                 try await channel.send(json: JoinerMessage.request(request))
@@ -102,7 +113,10 @@ struct Joining: Sendable {
             case .admitted(let answer):
                 let membership: Membership
                 do {
-                    membership = try await accepted(identity(answer))
+                    var identity = try identity(answer)
+                    try await site?.settle(
+                        &identity, in: answer.sites, asked: (channel.peer.nodeID, address), loop: loop)
+                    membership = try await accepted(identity)
                 } catch {
                     try? await channel.closing(after: Limits.answer, loop) {
                         try await channel.send(json: JoinerMessage.gaveUp("\(error)"))
@@ -111,7 +125,9 @@ struct Joining: Sendable {
                     }
                     throw End(
                         error: HTTPError(
-                            .internalServerError, "the cluster accepted this node, but it failed to start: \(error)"))
+                            .internalServerError,
+                            "the cluster accepted this node, but it failed to start: \(HTTPError(describing: error).message)"
+                        ))
                 }
                 do {
                     try await channel.closing(after: Limits.confirmation, loop) {

@@ -1,6 +1,7 @@
 import Agent
 import HTTP
 import Model
+import Overlay
 import Platform
 
 /// Where this node is, and where it finds the managers.
@@ -32,7 +33,9 @@ extension Membership {
 
     /// The same while others know this node already: they are told.
     func followAddressWhileRunning() async throws {
-        guard !isOver, try followAddress() else { return }
+        guard !isOver else { return }
+        await sites.refresh()
+        guard try followAddress() else { return }
         await agent?.announce()
         // Nodes that only know the former address would look for this manager in vain.
         await manager?.callAllNodes()
@@ -44,7 +47,6 @@ extension Membership {
     func reconnect(to addresses: [String]) async throws {
         var reasons: [String] = []
         var found: [ManagerEndpoint] = []
-        let links = ClusterLinks(credentials, loop: environment.loops.cluster)
         for address in addresses {
             do { found += try await links.managers(knownAt: address) } catch { reasons.append("\(address): \(error)") }
         }
@@ -54,6 +56,9 @@ extension Membership {
                 "no manager of this cluster was found (\(reasons.joined(separator: "; "))). Nothing was changed")
         }
         environment.whereabouts.note(found)
+        for manager in found {
+            if let host = SocketAddress.parse(manager.address) { await sites.note(manager.nodeID, at: host) }
+        }
         log.info(
             "looking for the managers at other addresses", ["managers": found.map(\.address).joined(separator: " ")])
         await agent?.announce()

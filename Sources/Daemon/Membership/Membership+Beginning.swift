@@ -3,6 +3,7 @@ import Channels
 import HTTP
 import Manager
 import Model
+import Overlay
 import Platform
 import Store
 
@@ -36,6 +37,7 @@ extension Membership {
         do {
             try Files.createDurableDirectories(folder.path, mode: 0o700)
             try folder.disclaim()
+            try await membership.openFirstSites()
             try await prepare()
             try await membership.takeUp(found)
             try environment.identityFile.save(await membership.identity)
@@ -45,6 +47,7 @@ extension Membership {
             environment.discovery.leaveCluster()
             await environment.agent.endTasks(within: AgentRole.Limits.leave)
             try? environment.identityFile.remove()
+            try? await membership.sites.remove()
             try? ManagerFolder.removeAll(of: identity, in: environment.configuration.dataDirectory)
             throw error
         }
@@ -53,13 +56,14 @@ extension Membership {
 
     /// A cluster that exists, by token.
     static func join(_ request: SwarmJoinRequest, in environment: MembershipEnvironment) async throws -> Membership {
-        let joining = try Joining(request, environment.configuration, loop: environment.loops.cluster)
+        let joining = try await Joining(request, environment.configuration, loop: environment.loops.cluster)
         return try await joining.run { identity in
             let membership = try Membership(identity, environment, isNew: true)
             do {
                 if identity.role == .manager { try environment.managerFolder(of: identity).noteBeginning() }
                 // Before anything counts on this node: after a crash here it resumes as the member that it then is.
                 try environment.identityFile.save(await membership.identity)
+                try await membership.openFirstSites()
                 try await membership.takeUp()
             } catch {
                 // Nothing counts on it yet, so it may take all back.
@@ -113,6 +117,8 @@ extension Membership {
         }
         let identity = await membership.identity
         var isForced = false
+        // Other managers may answer through them, and must then not be forced out.
+        if environment.configuration.forcesNewCluster { try await membership.openSites() }
         if environment.configuration.forcesNewCluster {
             isForced = try await ManagerRole.forceNewCluster(of: identity, environment)
         } else {

@@ -8,7 +8,6 @@ extension Membership {
         guard await !agent.isRemoved, await possibleManagers().contains(where: { $0.nodeID != identity.nodeID }) else {
             return
         }
-        let links = ClusterLinks(credentials, loop: environment.loops.cluster)
         var failure: String? = "not connected to a leader"
         _ = try? await time.poll(every: Limits.goodbyeRetry, within: Limits.goodbye) {
             // A manager that was demoted a moment ago is on its way to the next leader.

@@ -21,6 +21,8 @@ actor Membership {
     }
     let environment: MembershipEnvironment
     let credentials: CurrentCredentials
+    let sites: SiteTunnels
+    var siteUpkeep: Task<Void, Never>?
     private(set) var agent: AgentRole?
     /// Where others ask a worker who the managers are.
     private var workerPort: WorkerPort?
@@ -35,6 +37,9 @@ actor Membership {
     private(set) var isOver = false
     let log = Logger("membership")
     var time: any TimeSource { environment.time }
+    var links: ClusterLinks {
+        ClusterLinks(credentials, loop: environment.loops.cluster, own: environment.ownPort(credentials))
+    }
 
     /// - Parameter isNew: whether the node becomes a member now, at the addresses that were chosen for it.
     init(_ given: NodeIdentity, _ environment: MembershipEnvironment, isNew: Bool = false) throws {
@@ -49,6 +54,7 @@ actor Membership {
             )
         }
         let place = try identity.location()
+        sites = try environment.siteTunnels(of: identity)
         self.identity = identity
         environment.whereabouts.place(identity.nodeID, at: place, problem: nil)
     }
@@ -59,6 +65,7 @@ actor Membership {
     func takeUp(
         _ found: (@Sendable (ManagerRole) async throws -> Void)? = nil, replacingEndedRoot replacesRoot: Bool = false
     ) async throws {
+        try await openSites()
         try ManagerFolder.removeFormer(of: identity, in: environment.configuration.dataDirectory)
         if identity.role != .manager {
             try environment.identityFile.open()
@@ -71,15 +78,13 @@ actor Membership {
             if replacesRoot { try await role.replaceEndedRoot() }
             await renewExpiredCertificate(of: role)
         }
-        let links = ClusterLinks(
-            credentials, loop: environment.loops.cluster, own: environment.ownPort(credentials))
         let certificates = CertificateRenewal(credentials, links: links) { [weak self] in
             await self?.possibleManagers() ?? []
         } keep: { [weak self] in
             try await self?.keep($0)
         }
         agent = try await AgentRole.open(
-            identity, links: links, environment, managers: { [seat] in seat.endpoints() },
+            identity, links: links, sites: sites, environment, managers: { [seat] in seat.endpoints() },
             onManagers: { [weak self] in await self?.remember($0) }, onRenewal: { certificates.renewSoon() })
         if identity.role != .manager, !isOver { environment.discovery.follow() }
         // Lives as long as the membership, which no scope encloses.
@@ -292,6 +297,7 @@ actor Membership {
         environment.discovery.leaveCluster()
         environment.managerFolder(of: identity).prepareRemoval()
         try environment.identityFile.remove()
+        try await sites.remove()
         try ManagerFolder.removeAll(of: identity, in: environment.configuration.dataDirectory)
     }
 
@@ -311,6 +317,8 @@ actor Membership {
         agent = nil
         await manager?.stop()
         manager = nil
+        siteUpkeep?.cancel()
+        await siteUpkeep?.value
     }
 
     // MARK: For the API's routes

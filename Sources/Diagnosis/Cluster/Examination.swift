@@ -30,6 +30,44 @@ package struct Examination: Sendable {
             of: checked, beside: Self.members(others, engine: engine, time: time),
             needsEncryption: try await engine.clusterNetworks().contains(where: \.isEncrypted)
         ).run()
+        if !findings.contains(where: { $0.check == .ports && $0.severity == .error }) {
+            findings += overlayFindings(among: nodes + others)
+        }
+    }
+
+    /// Warns of the proxy's ports where a firewall closes them at a node's public addresses. The next node connects to them.
+    ///
+    /// - Parameter names: the names of the nodes to check; nil for all.
+    package mutating func checkProxyPorts(_ ports: [UInt16], on names: [String]?) async {
+        let checks = await examined.indices.mapSideBySide { [examined] number -> Finding? in
+            let (report, next) = (examined[number].report, examined[(number + 1) % examined.count].examiner)
+            guard examined.count > 1, names?.contains(report.name) != false else { return nil }
+            let hosts = (report.publicAddresses ?? []).map { $0.contains(byte: ":") ? "[\($0)]" : $0 }
+            guard !hosts.isEmpty else { return nil }
+            let blocked = try await next.blocked(among: hosts.flatMap { host in ports.map { "\(host):\($0)" } })
+            guard !blocked.isEmpty else { return nil }
+            return Finding(
+                .warning, .ports, on: report.name, "connections to \(blocked.joined(separator: ", ")) get no answer",
+                advice:
+                    "Open these ports to visitors in the host's firewall and in the provider's, or keep the node out of DNS."
+            )
+        }
+        // A node of an earlier version does not know the step.
+        findings += checks.compactMap { try? $0.get() }
+    }
+
+    /// The nodes whose VXLAN packets get no answer although the ports are open.
+    private func overlayFindings(among nodes: [Node]) -> [Finding] {
+        examined.compactMap { _, report in
+            let silent = nodes.filter { $0.status.state == .ready && report.silentPeers?.contains($0.id) == true }
+            guard !silent.isEmpty else { return nil }
+            return Finding(
+                .error, .network, on: report.name,
+                "its packets on overlay networks get no answer from \(silent.map(\.displayName).joined(separator: ", "))",
+                advice:
+                    "A node accepts them only from the addresses of members. Set 'public-addr' on a node whose router sends them "
+                    + "from another address, or choose another 'data-path-port' if the provider drops VXLAN.")
+        }
     }
 
     /// Examines the daemon of `engine` alone, and its connections to the managers that it knows.

@@ -22,6 +22,13 @@ package struct NodeExaminer: Sendable {
     /// The last lines of the daemon's log.
     package func log() async throws -> String { try await call(.log) }
 
+    /// The addresses, each `IP:PORT`, at which a firewall drops the node's connections.
+    func blocked(among addresses: [String]) async throws -> [String] {
+        try await withTimeLimit(Self.timeout, on: time) {
+            try await engine.fetch([String].self, path + [DiagnosisStep.reach.rawValue], method: .post, json: addresses)
+        }
+    }
+
     func call<Answer: Decodable & Sendable>(_ step: DiagnosisStep, _ probe: Probe? = nil) async throws -> Answer {
         try await withTimeLimit(Self.timeout, on: time) {
             try await engine.fetch(Answer.self, path + [step.rawValue], method: .post, json: probe)

@@ -1,3 +1,4 @@
+import Model
 import Platform
 
 extension PathCheck {
@@ -15,10 +16,19 @@ extension PathCheck {
         members.indices.flatMap { receiver in
             let senders = members.indices.filter {
                 $0 != receiver && observations[$0] != nil && min($0, receiver) < focus
+                    && (!expectsTunnels || sharePrivateNetwork($0, receiver, observations))
             }
             let connections = connectionFindings(to: receiver, from: senders, observations)
             return connections + (observations[receiver].map { packetFindings(at: receiver, from: senders, $0) } ?? [])
         } + clockFindings(observations)
+    }
+
+    /// Whether both have private addresses in one subnet, or have connected to each other.
+    private func sharePrivateNetwork(_ first: Int, _ second: Int, _ observations: [Observation?]) -> Bool {
+        guard [first, second].allSatisfy({ members[$0].peer.clusterAddress.isPrivate }) else { return false }
+        let pairs = [(first, second), (second, first)]
+        return pairs.contains { members[$0].subnet?.contains(members[$1].peer.clusterAddress) == true }
+            || pairs.allSatisfy { observations[$0]?.refusals.dropFirst($1).first == .some(nil) }
     }
 
     private func connectionFindings(to receiver: Int, from senders: [Int], _ observations: [Observation?]) -> [Finding]
@@ -29,7 +39,7 @@ extension PathCheck {
         }
         guard let reason = refused.first?.reason else { return [] }
         let (port, blocked) = (member.peer.ports.cluster, refused.map(\.sender))
-        let advice = opening(port, "tcp", on: member, to: members[blocked[0]].peer.clusterAddress)
+        let advice = opening(port, "tcp", on: member, to: members[blocked[0]])
         return [
             Finding(
                 .error, .ports, on: member.name,
@@ -52,7 +62,7 @@ extension PathCheck {
                     .error, .ports, on: member.name,
                     "UDP port \(port) of \(member.peer.dataPathAddress), which \(kind) networks use, receives nothing "
                         + "from \(names(blocked))",
-                    advice: opening(port, "udp", on: member, to: members[first].peer.dataPathAddress)))
+                    advice: opening(port, "udp", on: member, to: members[first])))
         }
         let narrow = seen.arrivals.filter {
             $0.port == ports.dataPath && $0.size < $0.routeMTU && senders.contains($0.sender)
@@ -92,7 +102,13 @@ extension PathCheck {
         }
     }
 
-    private func opening(_ port: UInt16, _ transport: String, on member: Member, to source: IPv4Address) -> String {
+    private func opening(_ port: UInt16, _ transport: String, on member: Member, to sender: Member) -> String {
+        guard sender.site == member.site, !SiteAddress.contains(sender.peer.dataPathAddress) else {
+            return
+                "The path leads through WireGuard. Open the site-port of the managers (UDP 4787) to all nodes, and allow "
+                + "packets from \(SiteAddress.range) in the firewalls of all hosts."
+        }
+        let source = transport == "tcp" ? sender.peer.clusterAddress : sender.peer.dataPathAddress
         let general = "Open the port to all nodes, in the host's firewall and in the provider's"
         switch member.firewall {
         case "ufw": return general + ", for example: ufw allow from \(source) to any port \(port) proto \(transport)"

@@ -1,6 +1,6 @@
 import APIClient
 package import Model
-import Platform
+package import Platform
 
 /// Checks the ports, the MTU and the clocks between nodes. They need not be in a cluster yet.
 package struct PathCheck: Sendable {
@@ -11,6 +11,10 @@ package struct PathCheck: Sendable {
         /// Nil for a node that cannot be asked.
         package var examiner: NodeExaminer?
         package var firewall: String?
+        /// The subnet of its address, for a host that is in no cluster yet.
+        package var subnet: IPv4Prefix?
+        /// See `Node.site`.
+        var site: String?
 
         package init(name: String, peer: Probe.Peer, examiner: NodeExaminer?, firewall: String? = nil) {
             (self.name, self.peer, self.examiner, self.firewall) = (name, peer, examiner, firewall)
@@ -29,6 +33,7 @@ package struct PathCheck: Sendable {
             self.init(
                 name: node.displayName, peer: .init(clusterAddress: address, dataPathAddress: dataPath, ports: ports),
                 examiner: examined?.examiner, firewall: examined?.report.firewall)
+            site = node.site
         }
     }
 
@@ -46,6 +51,9 @@ package struct PathCheck: Sendable {
     var focus: Int
     /// Whether the port of WireGuard has to be open.
     var needsEncryption: Bool
+
+    /// Whether members without a common private network will get tunnels when they join, so that their present paths are not judged.
+    package var expectsTunnels = false
 
     /// Paths between two of the `others` are not judged. Members beyond `Probe.peerLimit` are left out.
     package init(of checked: [Member], beside others: [Member] = [], needsEncryption: Bool) {

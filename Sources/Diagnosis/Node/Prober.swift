@@ -1,3 +1,4 @@
+import Glibc
 package import HTTP
 package import Platform
 
@@ -73,6 +74,18 @@ package actor Prober {
         return results.map { result in
             guard case .failure(let error) = result else { return nil }
             return (error as? SystemError)?.reason ?? "\(error)"
+        }
+    }
+
+    /// The addresses at which a firewall drops connections. One without a route from here is not among them.
+    package nonisolated func reach(_ addresses: [String]) async -> [String] {
+        let targets = addresses.prefix(Probe.peerLimit).compactMap(SocketAddress.parse).filter { $0.port != nil }
+        let results = await targets.mapSideBySide(limit: Probe.peerLimit) { [loop] in
+            try await SocketStream.connect(to: $0, loop: loop, timeout: Limits.connection).close()
+        }
+        return zip(targets, results).compactMap { target, result in
+            guard case .failure(let error as SystemError) = result, error.errno == ETIMEDOUT else { return nil }
+            return target.description
         }
     }
 

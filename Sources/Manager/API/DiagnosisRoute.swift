@@ -10,6 +10,7 @@ enum DiagnosisRoute {
     static func register(in leader: inout LeaderRoutes) {
         let rights = RouteRights.admin(.cluster, .all)
         leader.post("/cluster/nodes/{id}/diagnosis/send", rights) { try await forward($1, step: "send", in: $0) }
+        leader.post("/cluster/nodes/{id}/diagnosis/reach", rights) { try await forward($1, step: "reach", in: $0) }
         leader.post("/cluster/nodes/{id}/diagnosis/{step}", rights.unaudited) {
             try await forward($1, step: try $1.capture("step"), in: $0)
         }

@@ -14,6 +14,10 @@ struct AssignmentDelivery {
     }
 
     let features: DispatchFeatures
+    /// The agent's `DispatchLevel`.
+    let level: Int
+    /// The edition of the `SitePlan` that the agent was told.
+    private var toldSites: UInt64?
     /// As the agent was told it last; its network state is the last that was sent.
     private var told: AssignmentPlan.Assignment?
     private var sequence: UInt64 = 0
@@ -29,8 +33,15 @@ struct AssignmentDelivery {
     private var applied: UInt64 = 0
 
     /// - Parameter features: what the agent takes.
-    init(features: DispatchFeatures, held: [String: EndpointDigests] = [:]) {
-        (self.features, heldEndpoints) = (features, held)
+    init(features: DispatchFeatures, level: Int = 0, held: [String: EndpointDigests] = [:]) {
+        (self.features, self.level, heldEndpoints) = (features, level, held)
+    }
+
+    /// The map of the sites, if the agent lacks it. It counts as sent, and has to arrive before the networks of the same plan.
+    mutating func sites(in plan: AssignmentPlan) -> [ManagerMessage] {
+        guard level >= DispatchLevel.sites, toldSites != plan.sites.edition else { return [] }
+        toldSites = plan.sites.edition
+        return [.sites(plan.sites.map)]
     }
 
     /// Compares the node's assignment with what it was told. What is returned counts as sent.
@@ -40,6 +51,7 @@ struct AssignmentDelivery {
         var assignment = plan.assignment(of: nodeID, holding: held)
         // They would be open to everybody.
         if !features.contains(.localPorts) { assignment.networks.publishedPorts.removeAll { $0.isLocal == true } }
+        if level < DispatchLevel.portAddresses { assignment.networks.publishedPorts.removeAll { $0.addresses != nil } }
         // Their packets would not be encrypted.
         if !features.contains(.encryption) {
             assignment.networks.parts.removeAll { $0.entry.content.network.isEncrypted }

@@ -33,6 +33,7 @@ struct AssignmentPlan: Sendable {
     let networks: SharedNetworks
     let taskSizes: TaskSizes
     let proxies: ProxyPlan
+    let sites: SitePlan
     private let policyPlan: PolicyPlan
     /// Ports in ingress mode, which are open on every node.
     private let ingressPorts: [PublishedPort]
@@ -53,6 +54,7 @@ struct AssignmentPlan: Sendable {
         proxies = ProxyPlan(
             snapshot, services: plansRoutes ? services.routedIDs.compactMap { snapshot.get(Service.self, $0) } : [],
             endpoints: endpoints, after: former?.proxies)
+        sites = SitePlan(snapshot, after: former?.sites)
         policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)
         let ports = Self.ingressPorts(of: snapshot.services(with: .ports))
         ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
@@ -67,10 +69,10 @@ struct AssignmentPlan: Sendable {
     /// Whether the node has said that it leaves the cluster. It ends its tasks itself.
     func hasLeft(_ nodeID: String) -> Bool { snapshot.read(Node.self, nodeID, \.status.hasLeft) == true }
 
-    /// The nodes whose networks, published ports or policies may differ from those of the former plan.
+    /// The nodes whose networks, published ports, policies or sites may differ from those of the former plan.
     func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
         guard ingressPorts == former.ingressPorts, policyPlan.policies == former.policyPlan.policies,
-            networks.ingressIDs == former.networks.ingressIDs
+            networks.ingressIDs == former.networks.ingressIDs, sites.edition == former.sites.edition
         else { return .all }
         var ids: Set<String> = []
         for id in networks.changed {
@@ -92,10 +94,10 @@ struct AssignmentPlan: Sendable {
         return .some(ids)
     }
 
-    /// Whether networks, published ports or policies have changed since another plan in a way that nodes have to hear of at once.
+    /// Whether networks, published ports, policies or sites have changed since another plan in a way that nodes have to hear of at once.
     func hasUrgentNews(since other: AssignmentPlan) -> Bool {
         networks.urgent != other.networks.urgent || ingressPorts != other.ingressPorts
-            || policyPlan.policies != other.policyPlan.policies
+            || policyPlan.policies != other.policyPlan.policies || sites.edition != other.sites.edition
     }
 
     /// - Parameter held: tasks that are not told yet that they are to stop.
@@ -155,9 +157,9 @@ struct AssignmentPlan: Sendable {
     private static func ingressPorts(of services: [Service]) -> [PublishedPort] {
         var ports: [PublishedPort] = []
         for service in services {
-            let local = LocalPorts(of: service.spec)
+            let addresses = PortAddresses(of: service.spec)
             for port in service.endpoint.ports ?? [] where (port.publishMode ?? .ingress) == .ingress {
-                if let port = Self.port(port, of: service.id, host: nil, local) { ports.append(port) }
+                if let port = Self.port(port, of: service.id, host: nil, addresses) { ports.append(port) }
             }
         }
         return sorted(ports)
@@ -170,8 +172,8 @@ struct AssignmentPlan: Sendable {
         else { return [] }
         // The task that it replaces may still have the same ports.
         if task.replaces != nil, task.desiredState == .ready { return [] }
-        let local = snapshot.get(Service.self, task.serviceID).flatMap { LocalPorts(of: $0.spec) }
-        return ports.compactMap { Self.port($0, of: task.serviceID, host: task.id, local) }
+        let addresses = snapshot.get(Service.self, task.serviceID).map { PortAddresses(of: $0.spec) }
+        return ports.compactMap { Self.port($0, of: task.serviceID, host: task.id, addresses) }
     }
 
     private static func sorted(_ ports: [PublishedPort]) -> [PublishedPort] {
@@ -179,14 +181,16 @@ struct AssignmentPlan: Sendable {
     }
 
     private static func port(
-        _ port: PortConfig, of serviceID: String, host taskID: String?, _ local: LocalPorts?
+        _ port: PortConfig, of serviceID: String, host taskID: String?, _ addresses: PortAddresses?
     ) -> PublishedPort? {
         guard let published = port.publishedPort, published != 0, let number = UInt16(exactly: published),
             let target = UInt16(exactly: port.targetPort)
         else { return nil }
-        return PublishedPort(
+        var result = PublishedPort(
             serviceID: serviceID, transport: port.transport ?? .tcp, port: number, targetPort: target,
-            hostTaskID: taskID, isLocal: local?.contains(port) == true ? true : nil)
+            hostTaskID: taskID)
+        if addresses?.isLocal(port) == true { result.isLocal = true } else { result.addresses = addresses?[port] }
+        return result
     }
 }
 

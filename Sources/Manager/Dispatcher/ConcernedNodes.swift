@@ -39,16 +39,16 @@ enum ConcernedNodes: Equatable {
             if old != nil, new != nil, old != new { self = .all } else { add(change.id) }
         case FolderProbe.table:
             if let probe = change.after(FolderProbe.self) ?? change.before(FolderProbe.self) { add(probe.nodeID) }
-        case Service.table: if change.changesLocalPorts { self = .all }
+        case Service.table: if change.changesPortAddresses { self = .all }
         default: preconditionFailure("the table \(change.table) has no rule for the agents of a row")
         }
     }
 }
 
 extension Change {
-    /// Whether a service opens other ports on 127.0.0.1 alone. That changes no task, and only the nodes with tasks have its host ports.
-    fileprivate var changesLocalPorts: Bool {
+    /// Whether a service opens its ports on other addresses. That changes no task, and only the nodes with tasks have its host ports.
+    fileprivate var changesPortAddresses: Bool {
         guard let old = before(Service.self), let new = after(Service.self) else { return false }
-        return LocalPorts(of: old.spec) != LocalPorts(of: new.spec)
+        return PortAddresses(of: old.spec) != PortAddresses(of: new.spec)
     }
 }

@@ -16,6 +16,7 @@ extension Dispatcher {
             let current = AssignmentPlan(
                 store.snapshot, after: former, plansRoutes: proposer.reaches(level: CommandLevel.routes))
             plan = current
+            if current.sites.edition != former?.sites.edition { images.follow(current.sites.map) }
             let woken = concerned
             concerned = .none
             lookAtLeavingTasks()
@@ -25,6 +26,7 @@ extension Dispatcher {
             {
                 proxyChanges.wake()
             }
+            floatingChanges.wake()
             return nil
         }
     }
@@ -88,14 +90,15 @@ extension Dispatcher {
                 if plan.hasLeft(session.nodeID) { continue }
                 let step = deliveries[session.id]?.next(
                     plan, for: session.nodeID, holding: held, at: clock.monotonic)
-                var messages: [ManagerMessage] = []
+                var messages = deliveries[session.id]?.sites(in: plan) ?? []
                 switch step {
                 case .rest, nil: break
                 case .wait(let pause): resume(session, after: pause)
-                case .send(let assignments): messages = assignments
+                case .send(let assignments): messages += assignments
                 }
                 // After the networks, so that the proxy reaches its new targets.
                 if step != nil { messages += proxyMessages(for: session.nodeID, plan.proxies) }
+                if let order = floating.takeOrder(for: session.nodeID) { messages.append(.floatingAddress(order)) }
                 for message in messages { try await session.connection.send(message) }
                 // It may be the last node that others wait for, with nothing to acknowledge.
                 if drain.isSpreading { lookAtLeavingTasks() }

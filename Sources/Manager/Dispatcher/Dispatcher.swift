@@ -37,6 +37,9 @@ actor Dispatcher {
     nonisolated let proxyChanges = Signal()
     /// The proxy sessions of the connected agents that announce `.routes`, by node ID.
     var proxies: [String: ProxySession] = [:]
+    var floating: FloatingHandover
+    /// Wakes the loop that places the floating address.
+    let floatingChanges = Signal()
     /// The orders for its volumes that each agent was told, by session ID.
     var volumeOrders: [String: VolumeOrders] = [:]
     var failover: Failover
@@ -78,6 +81,7 @@ actor Dispatcher {
         registrations = Registrations(store: store, proposer: proposer, clock: clock)
         liveness = Liveness(store.snapshot, begin: clock.monotonic)
         failover = Failover(termBegin: clock.monotonic)
+        floating = FloatingHandover(termBegin: clock.monotonic)
     }
 
     /// Until the task is cancelled: the term's end. Agents are sent away then; their tasks go on.
@@ -91,6 +95,7 @@ actor Dispatcher {
             group.addTask { await self.keepImages() }
             group.addTask { await self.sweep() }
             group.addTask { await self.promoteCopies() }
+            group.addTask { await self.placeFloatingAddress() }
             await group.next()
             group.cancelAll()
         }
@@ -160,7 +165,8 @@ actor Dispatcher {
         if features.contains(.routes) {
             proxies[session.nodeID] = ProxySession(cameWithProxy: registration.runsProxy == true)
         }
-        deliveries[session.id] = AssignmentDelivery(features: features, held: registration.endpoints ?? [:])
+        deliveries[session.id] = AssignmentDelivery(
+            features: features, level: registration.level ?? 0, held: registration.endpoints ?? [:])
         concerned.add(session.nodeID)
         log.info("agent registered", ["node": session.nodeID, "session": session.id])
         signal.wake()
@@ -184,6 +190,7 @@ actor Dispatcher {
         usage.forget(nodeID)
         traffic.forget(nodeID)
         proxies[nodeID] = nil
+        floating.disconnect(nodeID)
         failover.note(nil, from: nodeID, at: clock.monotonic)
     }
 
@@ -246,6 +253,7 @@ actor Dispatcher {
                 failover.note(activity, from: session.nodeID, at: clock.monotonic)
             }
         case .leaseRequest(let nanoseconds): try await grantLeases(to: session, askedAt: nanoseconds)
+        case .floatingAddress(let report): if sessions[session.nodeID]?.id == session.id { note(report, on: session) }
         }
     }
 
@@ -302,7 +310,7 @@ actor Dispatcher {
             retry: Backoff(from: Limits.sweepInterval, to: Limits.sweepInterval))
         await loop.run(watching: [Node.self, Cluster.self], in: store) {
             let snapshot = store.snapshot
-            let (silent, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }
+            let (silent, cutOff, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }
             if clocks.count > snapshot.count(Node.self) {
                 clocks = clocks.filter { snapshot.get(Node.self, $0.key) != nil }
             }
@@ -310,7 +318,9 @@ actor Dispatcher {
                 log.warning("node is down", ["node": node.id])
                 sessions[node.id]?.connection.close()
             }
+            for node in cutOff { sessions[node.id]?.connection.close() }
             try await mark(silent, .down)
+            try await mark(cutOff, .unknown, because: "its whole site does not answer")
             try await mark(back, .ready)
             // The mark has replaced the message about the node's clock.
             for node in back { clocks[node.id] = nil }
@@ -321,18 +331,20 @@ actor Dispatcher {
     }
 
     /// Marks those nodes that have not changed since they were seen.
-    private func mark(_ nodes: [Node], _ state: NodeState) async throws {
+    private func mark(_ nodes: [Node], _ state: NodeState, because reason: String? = nil) async throws {
         for start in stride(from: 0, to: nodes.count, by: Command.writesLimit) {
-            try await mark(nodes[start..<min(start + Command.writesLimit, nodes.count)], state)
+            try await mark(nodes[start..<min(start + Command.writesLimit, nodes.count)], state, reason)
         }
     }
 
-    private func mark(_ nodes: ArraySlice<Node>, _ state: NodeState) async throws {
+    private func mark(_ nodes: ArraySlice<Node>, _ state: NodeState, _ reason: String?) async throws {
         try await store.update(through: proposer, at: clock.wall) { transaction in
             for seen in nodes {
                 guard var node = transaction.get(Node.self, seen.id), node.version == seen.version else { continue }
                 node.status.state = state
-                if state != .down {
+                if let reason {
+                    node.status.message = reason
+                } else if state != .down {
                     node.status.note(state == .unknown ? .leaderChanged : nil)
                 } else if node.status.reason != .joined {
                     // A node that never registered keeps its reason.

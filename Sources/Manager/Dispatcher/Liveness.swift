@@ -11,6 +11,10 @@ struct Liveness {
     /// For how long at most nodes that were there before the term are waited for, while others of them come back.
     static let longestReturn: Duration = .seconds(300)
 
+    /// The grace of the nodes of a site that are all silent. The link to a site fails more often than all of its hosts do, and their tasks
+    /// still run then.
+    static let siteGrace: Duration = .seconds(60)
+
     private struct Word {
         let time: Duration
         /// From it to the node's next one.
@@ -25,6 +29,7 @@ struct Liveness {
         let state: NodeState
         let hasLeft: Bool
         let isStopped: Bool
+        let site: String?
     }
 
     private let begin: Duration
@@ -33,7 +38,7 @@ struct Liveness {
     private var lastReturn: Duration?
     private var words: [String: Word] = [:]
     private var nodes = Projection<Node, Look> {
-        Look(state: $0.status.state, hasLeft: $0.status.hasLeft, isStopped: $0.status.isStopped)
+        Look(state: $0.status.state, hasLeft: $0.status.hasLeft, isStopped: $0.status.isStopped, site: $0.site)
     }
     /// How often nodes are to speak, as of the last look.
     private(set) var period: Duration
@@ -61,19 +66,21 @@ struct Liveness {
     func hasHeard(of nodeID: String) -> Bool { words[nodeID]?.isHeard == true }
 
     /// The nodes that were silent for the whole grace, and those that are heard after all, say because they registered while they were
-    /// being marked down, or unknown. A node that has announced its stop has a longer grace, and returns only by registering.
+    /// being marked down, or unknown. A node that has announced its stop has a longer grace, and returns only by registering. The ready
+    /// nodes of a site that is silent as a whole are cut off, and count as silent only after `siteGrace`.
     ///
     /// - Parameter isConnected: whether the node has a session.
     mutating func look(
         _ snapshot: Snapshot, at now: Duration, isConnected: (String) -> Bool
-    ) -> (silent: [Node], back: [Node]) {
+    ) -> (silent: [Node], cutOff: [Node], back: [Node]) {
         period = Self.period(snapshot)
         nodes.follow(snapshot)
         if words.count > nodes.entries.count {
             let present = Set(nodes.entries.lazy.map(\.id))
             words = words.filter { present.contains($0.key) }
         }
-        var (silent, back): ([Node], [Node]) = ([], [])
+        var (silent, cutOff, back): ([Node], [Node], [Node]) = ([], [], [])
+        var lostSites: Set<String?>?
         for node in nodes.entries {
             let (id, state) = (node.id, node.value.state)
             if node.value.isStopped, now - (words[id]?.time ?? begin) <= DispatchLimits.plannedStopGrace { continue }
@@ -81,12 +88,30 @@ struct Liveness {
                 // It was let in during the term, and has yet to register.
                 words[id] = Word(time: now, period: period, next: period, isHeard: false)
             } else if isSilent(id, at: now) {
-                if state != .down, let node = snapshot.get(Node.self, id) { silent.append(node) }
+                guard state != .down, let silentNode = snapshot.get(Node.self, id) else { continue }
+                let lost = lostSites ?? silentSites(at: now)
+                lostSites = lost
+                if !lost.contains(node.value.site) {
+                    silent.append(silentNode)
+                } else if state == .ready {
+                    cutOff.append(silentNode)
+                }
             } else if state != .ready, !node.value.hasLeft, !node.value.isStopped, isConnected(id) {
                 if let node = snapshot.get(Node.self, id) { back.append(node) }
             }
         }
-        return (silent, back)
+        return (silent, cutOff, back)
+    }
+
+    /// The sites of several nodes that have all missed a heartbeat, for less than `siteGrace`. None in a cluster with one site.
+    private func silentSites(at now: Duration) -> Set<String?> {
+        let sites = Dictionary(grouping: nodes.entries.filter { $0.value.state != .down }, by: \.value.site)
+        guard sites.count > 1 else { return [] }
+        let silent = sites.filter { _, members in
+            let silence = now - (members.compactMap { words[$0.id]?.time }.max() ?? begin)
+            return members.count > 1 && silence > period * 1.5 && silence < Self.siteGrace
+        }
+        return Set(silent.keys)
     }
 
     /// The time after the last `look` until a node can be silent for its whole grace; nil if all are down and without a session.

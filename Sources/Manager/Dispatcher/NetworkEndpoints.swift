@@ -9,8 +9,10 @@ struct NetworkEndpoints: Sendable {
         /// Where its end of the networks is.
         let tunnel: IPv4Address?
         let isDown: Bool
+        let site: String?
 
         init(_ node: Node) {
+            site = node.site
             tunnel = node.dataPathAddress.flatMap { IPv4Address($0) }
             isDown = node.status.state == .down
         }

@@ -77,7 +77,7 @@ actor Registrations {
         node.dataPathAddress = registration.dataPathAddress
         if let address = registration.clusterAddress, SocketAddress.parse(address) != nil {
             node.clusterAddress = address
-            node.status.address = Admission.host(of: address)
+            node.status.address = Admission.host(of: address, registration.description)
         }
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
         node.hasFullDisk = registration.hasFullDisk == true

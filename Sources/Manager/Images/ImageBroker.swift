@@ -48,6 +48,11 @@ final class ImageBroker: Sendable {
         changes.wake()
     }
 
+    /// Prefers sources in the site of the node that asks.
+    func follow(_ map: SiteMap) {
+        state.withLock { $0.exchange.sites = map.members.reduce(into: [:]) { $0[$1.nodeID] = $1.site } }
+    }
+
     /// See `ImageExchange.keep`.
     func keep(_ image: HeldImage, on nodeID: String) { change { $0.keep(image, on: nodeID) } }
 

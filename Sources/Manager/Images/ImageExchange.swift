@@ -24,6 +24,9 @@ struct ImageExchange {
         var source: String?
     }
 
+    /// The sites of the nodes that are not in the first one, by node ID.
+    var sites: [String: String] = [:]
+
     private struct Transfer {
         var request: Request
         var source: String
@@ -77,7 +80,7 @@ struct ImageExchange {
         directory.apply(report, from: nodeID)
         // What it received of these counts as part of the image from now on.
         for (blob, image) in received[nodeID] ?? [:] where directory.has(nodeID, image) { drop(blob, of: nodeID) }
-        return use(nodeID) + (report.isWhole || !report.removed.isEmpty ? refuseHopeless() : [])
+        return use(nodeID) + (report.isWhole || !report.removed.isEmpty ? refuseHopeless() + useOtherSites() : [])
     }
 
     /// A node has taken a manifest for the cluster's registry, with all that it names.
@@ -90,25 +93,34 @@ struct ImageExchange {
     mutating func forget(_ nodeID: String) -> [Answer] {
         directory.forget(nodeID)
         for blob in (received[nodeID] ?? [:]).keys { drop(blob, of: nodeID) }
-        return refuseHopeless()
+        return refuseHopeless() + useOtherSites()
+    }
+
+    /// Has nodes send to other sites that have lost their own sources.
+    private mutating func useOtherSites() -> [Answer] {
+        guard !sites.isEmpty else { return [] }
+        return Set(waiting.values.joined().flatMap(senders)).sorted().flatMap { use($0) }
     }
 
     /// Blobs that are on their way.
     var transferCount: Int { transfers.count }
     var waitingCount: Int { waiting.values.reduce(0) { $0 + $1.count } }
 
-    /// Nodes that may send the requested content.
+    /// Nodes that may send the requested content: those of the same site if there are any.
     private func senders(of request: Request) -> Set<String> {
         var holders = directory.holders(of: request.image).union(receivers[request.blob] ?? [])
         holders.remove(request.nodeID)
         let good = holders.subtracting(request.avoiding)
-        return good.isEmpty ? holders : good
+        guard !good.isEmpty, !sites.isEmpty else { return good.isEmpty ? holders : good }
+        let near = good.filter { sites[$0] == sites[request.nodeID] }
+        return near.isEmpty ? good : near
     }
 
     private func maySend(_ nodeID: String, _ request: Request) -> Bool {
         guard nodeID != request.nodeID else { return false }
         guard directory.has(nodeID, request.image) || received[nodeID]?[request.blob] != nil else { return false }
-        return !request.avoiding.contains(nodeID) || senders(of: request).contains(nodeID)
+        let isPreferred = !request.avoiding.contains(nodeID) && sites[nodeID] == sites[request.nodeID]
+        return isPreferred || senders(of: request).contains(nodeID)
     }
 
     private mutating func begin(_ request: Request, from source: String) -> Answer {

@@ -104,7 +104,7 @@ struct Admission: Sendable {
     }
 
     private static func node(_ joiner: Joiner, at now: Timestamp) -> Node {
-        var status = NodeStatus(state: .unknown, address: host(of: joiner.address))
+        var status = NodeStatus(state: .unknown, address: host(of: joiner.address, joiner.description))
         status.note(.joined)
         return Node(
             id: joiner.nodeID, createdAt: now, spec: NodeSpec(role: joiner.role, availability: joiner.availability),
@@ -113,8 +113,11 @@ struct Admission: Sendable {
             dataPathAddress: joiner.dataPathAddress, certificate: joiner.certificate, clusterAddress: joiner.address)
     }
 
-    static func host(of address: String) -> String {
-        address.lastIndex(byte: ":").map { String(address[..<$0]) } ?? address
+    /// The address that users know a node by. One inside the tunnels between sites would mean nothing to them.
+    static func host(of address: String, _ description: NodeDescription) -> String {
+        let host = address.lastIndex(byte: ":").map { String(address[..<$0]) } ?? address
+        guard IPv4Address(host).map(SiteAddress.contains) == true, let end = description.siteEnd else { return host }
+        return end.localAddress?.description ?? end.hosts.first?.description ?? host
     }
 
     private static func pools(_ request: SwarmInitRequest, avoiding used: [IPv4Prefix]) throws -> [String] {

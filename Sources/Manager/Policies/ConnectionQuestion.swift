@@ -89,7 +89,7 @@ struct ConnectionQuestion {
             let hint =
                 meant.map { "Ask for the container's port \($0.targetPort)" } ?? "Visitors of routes count as 'proxy'"
             answer.add("\(server.party.peer) does not publish its port \(port). \(hint)", allows: false)
-        } else if let local = LocalPorts(of: service.spec), ports.allSatisfy(local.contains),
+        } else if ports.allSatisfy(PortAddresses(of: service.spec).isLocal),
             !["127.0.0.1", "::1"].contains("\(visitor.peer)")
         {
             answer.add("\(server.party.peer) publishes its port \(port) on 127.0.0.1 only", allows: false)

@@ -225,12 +225,7 @@ struct ServiceValidation: Sendable {
                 "service needs ingress network, but no ingress network is present. Create one with 'clusterctl network "
                     + "create --ingress NAME', or publish ports in host mode")
         }
-        if let text = spec.labels?[LocalPorts.label], LocalPorts(text) == nil {
-            throw Refusal(
-                .invalid,
-                "the label \(LocalPorts.label) must name published ports, such as 5432,9000/udp, not '\(text.prefix(60))'"
-            )
-        }
+        if let mistake = PortAddresses(of: spec).mistake { throw Refusal(.invalid, mistake) }
         guard !ports.isEmpty else { return }
         let taken = PublishedPorts(
             snapshot.services(with: .ports).filter { $0.id != serviceID }, includingWanted: true)

@@ -23,7 +23,7 @@ enum ServiceWarnings {
         unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
             + canaries(service, after: former) + stopsFirst(service.spec)
             + PolicyValidation.warnings(about: service.spec) + DatabaseVersion.warnings(for: service, after: former)
-            + (snapshot.map { OpenDatabases.warnings(for: service, after: former, $0) } ?? [])
+            + (snapshot.map { PortWarnings.warnings(for: service, after: former, $0) } ?? [])
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {

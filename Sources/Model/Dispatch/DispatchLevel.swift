@@ -12,6 +12,12 @@ public enum DispatchLevel {
     public static let secretVariables = 1
     /// A manager's node hands out commits, and takes the request to look at a followed repository.
     public static let gitRelay = 1
+    /// An agent takes `ManagerMessage.sites`.
+    public static let sites = 1
+    /// An agent takes `FloatingOrder`, and a manager `FloatingReport`.
+    public static let floatingAddress = 1
+    /// An agent understands `PublishedPort.addresses`.
+    public static let portAddresses = 1
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

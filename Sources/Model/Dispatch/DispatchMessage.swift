@@ -33,6 +33,8 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case volumeActivity(VolumeActivity)
     /// Asks for the leases of the node's volumes with `failover=auto`. They count from this reading of the node's monotonic clock.
     case leaseRequest(nanoseconds: Int64)
+    /// For managers that reach `DispatchLevel.floatingAddress`.
+    case floatingAddress(FloatingReport)
 }
 
 /// A message from a manager to an agent.
@@ -69,6 +71,10 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     indirect case volumeOrders(VolumeOrders)
     /// The answer to `leaseRequest`: the volumes that the node may go on writing to.
     case leases(nanoseconds: Int64, lineages: [String])
+    /// Before the assignments of a session, and after each change. For agents that reach `DispatchLevel.sites`.
+    case sites(SiteMap)
+    /// For agents that reach `DispatchLevel.floatingAddress`.
+    case floatingAddress(FloatingOrder)
 }
 
 /// The bounds and periods of the dispatcher protocol.

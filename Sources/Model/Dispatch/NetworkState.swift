@@ -197,6 +197,9 @@ public struct PublishedPort: Codable, Sendable, Equatable {
     public var hostTaskID: String?
     /// Whether it is open on 127.0.0.1 alone; nil for no. For agents that take `.localPorts`.
     public var isLocal: Bool?
+    /// The ranges of the node's addresses on which it is open, sorted; nil for all, and where `isLocal` is set. For agents that reach
+    /// `DispatchLevel.portAddresses`.
+    public var addresses: [IPv4Prefix]?
 
     public init(
         serviceID: String, transport: TransportProtocol, port: UInt16, targetPort: UInt16, hostTaskID: String? = nil,

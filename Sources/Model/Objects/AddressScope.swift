@@ -10,7 +10,9 @@ extension IPv4Address {
     package var isPrivate: Bool { Self.privateRanges.contains { $0.contains(self) } }
 
     /// Whether the internet may have a route to it.
-    package var isPublic: Bool { !isPrivate && !isLoopback && !Self.linkLocal.contains(self) }
+    package var isPublic: Bool {
+        !isPrivate && !isLoopback && !Self.linkLocal.contains(self) && !SiteAddress.range.contains(self)
+    }
 }
 
 extension IPv6Address {
@@ -19,9 +21,9 @@ extension IPv6Address {
 }
 
 extension HostNetwork {
-    /// Whether an interface belongs to loopback, to containers or to virtual machines.
+    /// Whether an interface belongs to loopback, to containers, to virtual machines or to the cluster.
     package static func isLocalInterface(_ name: String) -> Bool {
-        ["lo", "docker", "br-", "virbr", "lxcbr", "lxdbr", "cni", "podman", "mgw-"].contains(
+        ["lo", "docker", "br-", "virbr", "lxcbr", "lxdbr", "cni", "podman", "mgw-", "mst-", "mfl-"].contains(
             where: name.hasPrefix(bytes:))
     }
 }

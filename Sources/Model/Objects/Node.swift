@@ -173,6 +173,8 @@ public struct NodeDescription: Codable, Sendable, Equatable {
     public var registryPort: UInt16?
     /// Nil on a node that cannot encrypt, and from earlier versions. Docker has no word for it.
     public var tunnelEnd: TunnelEnd?
+    /// Nil on a node that cannot have tunnels to other sites, and from earlier versions. Docker has no word for it.
+    public var siteEnd: SiteEnd?
     /// Nil from earlier versions. Docker has no word for it.
     public var isolation: NodeIsolation?
 
@@ -198,6 +200,7 @@ public struct NodeDescription: Codable, Sendable, Equatable {
         case hostNetwork = "HostNetwork"
         case registryPort = "RegistryPort"
         case tunnelEnd = "TunnelEnd"
+        case siteEnd = "SiteEnd"
         case isolation = "Isolation"
         case tlsInfo = "TLSInfo"
     }

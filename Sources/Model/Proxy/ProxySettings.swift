@@ -19,6 +19,10 @@ public struct ProxySettings: Codable, Sendable, Equatable {
     /// The host name under which the proxies serve the dashboard, and the prefixes of those who may visit it.
     public var dashboardHost: String?
     public var dashboardRanges: [String]?
+    /// An IP address that one node with a proxy holds.
+    public var floatingAddress: String?
+    /// A program on the nodes with a proxy that moves that address at the provider.
+    public var floatingCommand: String?
 
     /// The URL of the ACME directory.
     public var directory: String?
@@ -64,6 +68,8 @@ public struct ProxySettings: Codable, Sendable, Equatable {
         case proxyProtocolRanges = "ProxyProtocolRanges"
         case dashboardHost = "DashboardHost"
         case dashboardRanges = "DashboardRanges"
+        case floatingAddress = "FloatingAddress"
+        case floatingCommand = "FloatingCommand"
         case directory = "Directory"
         case acceptsTerms = "AcceptTerms"
         case email = "Email"

@@ -11,6 +11,8 @@ public struct ProxyTable: Codable, Sendable, Equatable {
     public var certificates: [String: Base64Bytes] = [:]
     /// The answers to ACME challenges, by token.
     public var challenges: [String: String] = [:]
+    /// The site of the node that serves the table. The node sets it.
+    public var site: String?
 
     public init() {}
 }
@@ -42,6 +44,8 @@ public struct ProxyRoute: Codable, Sendable, Equatable {
         public var port: UInt16
         /// Whether it runs a version that is not promoted yet, beside tasks of the former one.
         public var isCanary: Bool
+        /// The site of its node. See `Node.site`.
+        public var site: String?
 
         public init(taskID: String, slot: String, address: IPv4Address, port: UInt16, isCanary: Bool = false) {
             self.taskID = taskID

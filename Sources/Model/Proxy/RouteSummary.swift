@@ -92,6 +92,8 @@ public struct ProxyDetail: Codable, Sendable, Equatable {
     public var nodes: [String]
     /// The root for local names in PEM; nil before the first route with such a name.
     public var localRoot: String?
+    /// The name of the node that holds the floating address; nil if none does.
+    public var floatingNode: String?
 
     public init(settings: ProxySettings, nodes: [String], localRoot: String?) {
         self.settings = settings
@@ -103,6 +105,7 @@ public struct ProxyDetail: Codable, Sendable, Equatable {
         case settings = "Settings"
         case nodes = "Nodes"
         case localRoot = "LocalRoot"
+        case floatingNode = "FloatingNode"
     }
 }
 

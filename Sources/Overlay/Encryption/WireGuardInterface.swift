@@ -8,11 +8,6 @@ import Platform
 struct WireGuardInterface: Sendable {
     static let prefix = "mwg-"
 
-    private static let outputLimit = 4096
-    /// For how long one that was just deleted may still have its socket.
-    private static let startRetries = 30
-    private static let startRetryMicroseconds: UInt32 = 100_000
-
     let name: String
     let namespace: NetworkNamespace
     let host: Place
@@ -25,61 +20,18 @@ struct WireGuardInterface: Sendable {
     private var keyPath: String { "\(directory)/wireguard.key" }
     private var settingsPath: String { "\(directory)/wireguard.conf" }
 
-    // MARK: Abilities
-
-    /// - Parameter isInKernel: what `kernelHasWireGuard` said.
-    /// - Throws: `OverlayError` that says what to install on a node that cannot encrypt.
-    static func checkPrograms(isInKernel: Bool) throws(OverlayError) {
-        guard Program("wg").path != nil else {
-            throw OverlayError(.encryptionUnavailable, "this node cannot encrypt. Install wireguard-tools there")
-        }
-        if isInKernel { return }
-        guard Program("wireguard-go").path != nil else {
-            throw OverlayError(
-                .encryptionUnavailable,
-                "this node cannot encrypt: its kernel has no WireGuard. Install wireguard-go there")
-        }
-        guard Files.exists("/dev/net/tun") else {
-            throw OverlayError(
-                .encryptionUnavailable, "this node cannot encrypt: its kernel has neither WireGuard nor /dev/net/tun")
-        }
-    }
-
-    /// Tries it in a namespace that is removed again. This also loads the kernel's module.
-    func kernelHasWireGuard() -> Bool {
-        let trial = NetworkNamespace.open("\(directory)/wireguard-trial")
-        defer { try? trial.remove() }
-        do {
-            _ = try trial.ensure()
-            try trial.run { try RouteSession().perform(RouteSession.createWireGuard("wg0")) }
-            return true
-        } catch {
-            return false
-        }
-    }
-
     // MARK: Keys
 
     var hasKey: Bool { Files.exists(keyPath) }
 
     /// The node's public key. It gets a private one if it has none.
-    func publicKey() throws -> String {
-        try Self.checkedKey(run(["pubkey"], input: try privateKey() + "\n"))
-    }
+    func publicKey() throws -> String { try WireGuard.publicKey(of: privateKey()) }
 
     private func privateKey() throws -> String {
-        if let known = try? Files.readText(keyPath, limit: Self.outputLimit).trimmed, WireGuardSettings.isKey(known) {
-            return known
-        }
-        let key = try Self.checkedKey(run(["genkey"]))
+        if let known = try? Files.readText(keyPath).trimmed, WireGuardSettings.isKey(known) { return known }
+        let key = try WireGuard.newKey()
         try Files.unlink(keyPath)
         try Files.write(keyPath, Array("\(key)\n".utf8), mode: 0o600)
-        return key
-    }
-
-    private static func checkedKey(_ output: String) throws -> String {
-        let key = output.trimmed
-        guard WireGuardSettings.isKey(key) else { throw OverlayError(.encryptionUnavailable, "wg printed no key") }
         return key
     }
 
@@ -117,67 +69,21 @@ struct WireGuardInterface: Sendable {
 
     /// The interface is made in the host's namespace, where its UDP socket stays when it moves on.
     private func start(port: UInt16, isInKernel: Bool) throws {
-        let (name, namespace) = (name, namespace)
-        let program = try isInKernel ? nil : command()
         try host.run {
-            let route = try RouteSession()
-            if try route.link(named: name) == nil {
-                if let program {
-                    try Self.launch(program)
-                } else {
-                    try route.perform(RouteSession.createWireGuard(name))
-                }
-            }
-            // The program goes on in the background. It answers once it has found its interface, which may then move.
-            _ = try Self.wg(["show", name, "public-key"])
-            // It opens the port once the interface is up, and would not say that it could not.
-            let sockets = try ListeningSocket.all(in: "/proc/thread-self/net", datagrams: true)
-            if sockets.contains(where: { $0.port == port }) {
-                throw OverlayError(
-                    .encryptionUnavailable,
-                    "this node cannot encrypt: another program has UDP port \(port), which WireGuard needs")
-            }
-            guard let link = try route.link(named: name) else {
-                throw OverlayError(.kernelRefused, "interface \(name) is gone")
-            }
+            let link = try WireGuard.create(name, port: port, isInKernel: isInKernel, cgroup: cgroup)
             let target = try namespace.descriptor()
-            try route.perform(RouteSession.move(link.index, toNamespace: target.rawValue))
+            try RouteSession().perform(RouteSession.move(link.index, toNamespace: target.rawValue))
         }
-    }
-
-    private static func launch(_ program: ChildProcess.Command) throws {
-        for attempt in 0... {
-            let (status, output) = try ChildProcess.output(of: program, limit: outputLimit)
-            if status.isSuccess { return }
-            // "UAPI listen error": the socket has the interface's name.
-            guard output.contains("UAPI"), attempt < startRetries else {
-                throw OverlayError(
-                    .encryptionUnavailable, "wireguard-go ended with \(status): \(output.trimmed.suffix(200))")
-            }
-            usleep(startRetryMicroseconds)
-        }
-    }
-
-    /// It ends by itself when its interface is deleted, and outlives the daemon, as containers do.
-    private func command() throws -> ChildProcess.Command {
-        // With other variables it may not go to the background.
-        var command = ChildProcess.Command(
-            "wireguard-go", [name], environment: ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin"], workingDirectory: "/")
-        command.isSessionLeader = true
-        if let cgroup { command.cgroups = try Cgroups.system.makeAccountingGroups(cgroup) }
-        return command
     }
 
     /// Returns whether WireGuard did not know these settings.
     private func configure(_ settings: WireGuardSettings) throws -> Bool {
         let text = settings.text(privateKey: try privateKey())
         if (try? Files.readText(settingsPath)) == text { return false }
-        // The file gets its name once its content has taken effect.
-        let next = "\(settingsPath).new"
-        try Files.unlink(next)
-        try Files.write(next, Array(text.utf8), mode: 0o600)
-        _ = try run(["syncconf", name, "/dev/stdin"], input: text)
-        try Files.rename(next, to: settingsPath)
+        // The file records what has taken effect.
+        try Files.unlink(settingsPath)
+        try namespace.run { _ = try WireGuard.wg(["syncconf", name, "/dev/stdin"], input: text) }
+        try Files.write(settingsPath, Array(text.utf8), mode: 0o600)
         return true
     }
 
@@ -201,31 +107,10 @@ struct WireGuardInterface: Sendable {
     /// Deletes the key as well, and waits for the end of `wireguard-go`.
     func removeAll() throws {
         let wasThere = try remove()
+        // Earlier versions wrote the settings under another name first.
         for path in [keyPath, settingsPath, "\(settingsPath).new"] { try Files.unlink(path) }
         // The folder of all nodes stays if another one has a key.
         for path in [directory, Files.parent(of: directory)] { rmdir(path) }
-        if wasThere, let cgroup { _ = (0..<3).contains { _ in Cgroups.system.removeOnceEmpty(cgroup) } }
-        // One that was killed leaves it.
-        try Files.unlink("/var/run/wireguard/\(name).sock")
-    }
-
-    // MARK: wg(8)
-
-    /// In the interface's namespace: the kernel's own is found there only.
-    private func run(_ arguments: [String], input: String = "") throws -> String {
-        guard namespace.exists else { return try Self.wg(arguments, input: input) }
-        return try namespace.run { try Self.wg(arguments, input: input) }
-    }
-
-    /// Ubuntu's AppArmor profile lets `wg` read no file outside of /etc/wireguard, so its input is a pipe.
-    private static func wg(_ arguments: [String], input: String = "") throws -> String {
-        let (status, output) = try ChildProcess.output(
-            of: .init("wg", arguments), input: Array(input.utf8), limit: outputLimit)
-        guard status.isSuccess else {
-            throw OverlayError(
-                .encryptionUnavailable,
-                "wg \(arguments.first ?? "") ended with \(status): \(output.trimmed.suffix(200))")
-        }
-        return output
+        try WireGuard.cleanUp(after: name, in: wasThere ? cgroup : nil)
     }
 }

@@ -7,12 +7,14 @@ struct WireGuardSettings: Sendable, Equatable {
     /// alone might be lost and be sent again after 5 s.
     private static let keepaliveSeconds = 25
 
-    /// This node's address on the underlay, and its address inside the tunnels as well.
+    /// This node's announced address, and its address inside the tunnels as well.
     var address: IPv4Address
     var port: UInt16
     var mtu: UInt32
     /// Sorted by address. No address and no key is there twice.
     var peers: [EncryptedPeer]
+    /// Where the encrypted packets go.
+    var paths = SitePaths()
 
     /// - Parameters:
     ///   - peers: as the managers say it, by what other nodes say of themselves. Those that WireGuard would refuse are left out, or none
@@ -42,7 +44,8 @@ struct WireGuardSettings: Sendable, Equatable {
         var lines = ["[Interface]", "PrivateKey = \(privateKey)", "ListenPort = \(port)"]
         for peer in peers {
             lines += [
-                "[Peer]", "PublicKey = \(peer.end.publicKey)", "Endpoint = \(peer.address):\(peer.end.port)",
+                "[Peer]", "PublicKey = \(peer.end.publicKey)",
+                "Endpoint = \(paths.address(for: peer.address)):\(peer.end.port)",
                 "AllowedIPs = \(peer.address)/32", "PersistentKeepalive = \(Self.keepaliveSeconds)",
             ]
         }

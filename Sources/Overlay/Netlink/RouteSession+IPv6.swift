@@ -28,13 +28,15 @@ extension RouteSession {
 
     /// Those of all interfaces, without link-local ones.
     ///
-    /// - Parameter areLasting: leaves out the temporary addresses of RFC 8981.
+    /// - Parameter areLasting: leaves out the temporary addresses of RFC 8981, and deprecated ones.
     func ipv6Addresses(areLasting: Bool = false) throws -> [(link: Int32, prefix: IPv6Prefix)] {
         let dump = Request(RTM_GETADDR, "list IPv6 addresses") { Self.addressHeader(&$0, IPv6Prefix.none, link: 0) }
         return try session.dump(dump).compactMap { message -> (link: Int32, prefix: IPv6Prefix)? in
             guard message.type == UInt16(RTM_NEWADDR), message.payload.number(at: 0, as: UInt8.self) == UInt8(AF_INET6),
                 message.payload.number(at: 3, as: UInt8.self) != UInt8(RT_SCOPE_LINK.rawValue),
-                !areLasting || (message.payload.number(at: 2, as: UInt8.self) ?? 0) & UInt8(IFA_F_TEMPORARY) == 0,
+                !areLasting
+                    || (message.payload.number(at: 2, as: UInt8.self) ?? 0) & UInt8(IFA_F_TEMPORARY | IFA_F_DEPRECATED)
+                        == 0,
                 let link: Int32 = message.payload.number(at: 4), let length: UInt8 = message.payload.number(at: 1),
                 length <= 128,
                 let address = try message.attributes(after: Self.header)[IFA_ADDRESS]

@@ -11,6 +11,22 @@ struct GatewayBridge: Sendable {
     /// Whether its packets pass the IP hooks. The value is created in the host's namespace.
     let isFiltered = NamespaceSetting.bridgedPacketsAreFiltered
 
+    /// Its subnet with the IPv6 subnet that tasks on networks with IPv6 use. That is the same on all nodes, and never leaves one.
+    var subnets: SubnetPair { SubnetPair(address.network, Self.ipv6Subnet) }
+
+    private static let ipv6Subnet = IPv6Prefix(address: IPv6Address("fd6d:6172:746c::") ?? .any, length: 64)
+
+    /// Gives the bridge its IPv6 address, and has the host forward IPv6. Runs in the host's namespace.
+    func enableIPv6(_ name: String) throws {
+        let route = try RouteSession()
+        guard let link = try route.link(named: name) else {
+            throw OverlayError(.kernelRefused, "bridge \(name) is gone")
+        }
+        try NamespaceSetting.allowIPv6(on: name)
+        _ = try route.ensure(link, has: subnets.prefix(like: address.address))
+        try Forwarding.ipv6.enable(for: link, route)
+    }
+
     /// Makes the bridge, or finds the one that an earlier process made and keeps its subnet. Runs in the host's namespace.
     ///
     /// - Parameters:
@@ -21,7 +37,7 @@ struct GatewayBridge: Sendable {
         underlay: IPv4Address
     ) throws -> (bridge: GatewayBridge, changes: Int) {
         let route = try RouteSession()
-        let mtu = try Underlay.overlayMTU(from: underlay, to: []) + Underlay.overhead
+        let mtu = try Underlay(from: underlay, to: []).mtu + Underlay.overhead
         var changes = 0
         var link = try route.link(named: name)
         let addresses = try route.addresses()

@@ -14,6 +14,8 @@ struct HostRules: Sendable, Equatable {
     var tracksDataPath = false
     /// Ordered by transport and port.
     var ports: [Port]
+    /// The IPv6 subnet of the gateway bridge; nil while no network of this node has IPv6.
+    var ipv6Subnet: IPv6Prefix?
 
     /// A published port with the backends it leads to from this node.
     struct Port: Sendable, Equatable {
@@ -22,39 +24,43 @@ struct HostRules: Sendable, Equatable {
         var targetPort: UInt16
         /// Addresses on the gateway bridge: of tasks, or of the ingress router. None: connections are refused.
         var backends: [IPv4Address]
-        /// Whether it is open on 127.0.0.1 alone.
-        var isLocal = false
+        /// The ranges of the host's addresses on which it is open; nil for all.
+        var addresses: [IPv4Prefix]?
 
         var name: String { "\(port)-\(transport.rawValue)" }
+
+        func isOpen(on address: IPv4Address) -> Bool {
+            ranges?.contains { $0.contains(address) } ?? true
+        }
+
+        /// 127.0.0.1 stands for all of 127.0.0.0/8, where the relay for IPv6 connects.
+        var ranges: [IPv4Prefix]? { addresses?.map { $0.address.isLoopback ? HostRules.loopback : $0 } }
     }
 
     private static let udp = TransportProtocol.udp.number
-    private static let loopback = IPv4Prefix(address: IPv4Address(127, 0, 0, 0), length: 8)
+    static let loopback = IPv4Prefix(address: IPv4Address(127, 0, 0, 0), length: 8)
 
     var filterTable: FilterTable {
         let served = ports.filter { !$0.backends.isEmpty }
-        // What comes here by other addresses than 127.0.0.1 was not translated, and would meet the daemon's own socket.
-        let refused = ports.filter { $0.backends.isEmpty || $0.isLocal }
+        // What comes here by an address on which a port is closed was not translated, and would meet the daemon's own socket.
+        let refused = ports.filter { $0.backends.isEmpty || $0.addresses != nil }
         var table = FilterTable(name: table, chains: [])
         table.maps = [
-            map("published", served.filter { !$0.isLocal }) { .goto("port-\($0.name)") },
+            map("published", served) { .goto("port-\($0.name)") },
             map("unserved", refused) { _ in .goto("refuse") },
-            map("missed", served.filter { !$0.isLocal }) { _ in .drop },
+            map("missed", served.filter { $0.addresses == nil }) { _ in .drop },
         ]
         table.chains = served.map { port in
-            .init(
-                "port-\(port.name)",
-                [.init(.translateDestination(toOneOf: port.backends, port: port.targetPort))])
-        }
-        var toOwn: [FilterTable.Rule] = []
-        if served.contains(where: \.isLocal) {
-            table.maps.append(map("own", served.filter(\.isLocal)) { .goto("port-\($0.name)") })
-            table.chains.append(.init("own", [.init(.transportAndPort(in: "own"))]))
-            toOwn = [.init(.destination(in: Self.loopback) + [.verdict(.jump("own"))])]
+            let translation = [FilterExpression].translateDestination(toOneOf: port.backends, port: port.targetPort)
+            // Only the host itself reaches its loopback addresses, whatever routes its neighbours set. Its packets have no input interface.
+            let conditions: [[FilterExpression]]? = port.ranges?.map {
+                .destination(in: $0) + ($0 == Self.loopback ? .input("") : [])
+            }
+            return .init("port-\(port.name)", (conditions ?? [[]]).map { .init($0 + translation) })
         }
         table.chains.append(.init("published", [.init(.transportAndPort(in: "published"))]))
         table.translateDestinations(at: .prerouting, [toPublished])
-        table.translateDestinations(at: .output, toOwn + [toPublished])
+        table.translateDestinations(at: .output, [toPublished])
         table.chains += [
             .init("postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation, translations),
             .init("refuse", refusal),
@@ -73,6 +79,19 @@ struct HostRules: Sendable, Equatable {
             .init("raw-output", .filter, .output, priority: FilterTable.Priority.raw, untracked),
         ]
         return table
+    }
+
+    /// The way out for IPv6. Published ports answer on IPv6 through the relay.
+    var ipv6Table: FilterTable? {
+        guard let ipv6Subnet else { return nil }
+        let egress = FilterTable.Rule(.source(in: ipv6Subnet) + .output(not: gatewayBridge) + [.masquerade])
+        let priority = FilterTable.Priority.self
+        return FilterTable(
+            family: .ipv6, name: table,
+            chains: [
+                .init("postrouting", .nat, .postrouting, priority: priority.sourceTranslation, [egress]),
+                .init("forward", .filter, .forward, priority: priority.filter, protection),
+            ])
     }
 
     private func map(

@@ -14,9 +14,10 @@ extension NodeNetwork {
         let interface = configuration.wireGuard
         do {
             try Files.createDirectories(interface.directory)
-            let isInKernel = hasKernelWireGuard ?? interface.kernelHasWireGuard()
+            let isInKernel =
+                hasKernelWireGuard ?? WireGuard.isInKernel(trying: "\(interface.directory)/wireguard-trial")
             hasKernelWireGuard = isInKernel
-            try WireGuardInterface.checkPrograms(isInKernel: isInKernel)
+            try WireGuard.checkPrograms(isInKernel: isInKernel)
             if tunnelEnd == nil || !interface.hasKey {
                 tunnelEnd = TunnelEnd(publicKey: try interface.publicKey(), port: configuration.wireGuardPort)
             }
@@ -44,10 +45,11 @@ extension NodeNetwork {
             return report
         }
         if tunnelEnd == nil, let encryptionProblem { throw OverlayError(.encryptionUnavailable, encryptionProblem) }
-        let settings = WireGuardSettings(
+        var settings = WireGuardSettings(
             address: dataPathAddress, port: configuration.wireGuardPort,
-            mtu: mtu + Underlay.overhead - Underlay.encryptionOverhead,
+            mtu: underlay.mtu + Underlay.overhead - Underlay.encryptionOverhead,
             peers: networks.flatMap { $0.encryptedPeers ?? [] }, without: configuration.nodeID)
+        settings.paths = paths
         let isKnown = settings == wireGuardSettings
         if isKnown && !isRepair && encryptionProblem == nil { return report }
         do {

@@ -6,6 +6,9 @@ extension NodeNetwork {
     /// Wakes this one from now on when `hostNetwork` has changed.
     public func report(to listener: Signal) { self.listener = listener }
 
+    /// The public addresses on the interfaces of this host, IPv4 first.
+    public static func publicAddresses() throws -> [String] { try Underlay.publicAddresses() }
+
     /// Reads the host's subnets, its public addresses, and whether it has a firewall. The cluster's subnets stay as they are.
     func observeHost() throws {
         let configuration = configuration
@@ -28,7 +31,9 @@ extension NodeNetwork {
     /// Has the host's other firewalls let containers through. Returns how many chains had to be changed.
     func passForeignFirewalls(_ rules: HostRules) throws -> Int {
         let bridge = rules.gatewayBridge
-        let (changed, problems) = try configuration.host.run { try OtherFirewalls.admit([bridge]) }
+        let (changed, problems) = try configuration.host.run {
+            try OtherFirewalls.admit([bridge], ipv6: rules.ipv6Subnet == nil ? [] : [bridge])
+        }
         firewallProblems = problems
         for chain in changed {
             log.warning(

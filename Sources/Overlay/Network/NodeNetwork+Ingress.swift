@@ -74,7 +74,7 @@ extension NodeNetwork {
             {
                 return ingressRules.ports.first { $0.transport == port.transport && $0.port == port.port }
             }
-            let backends = ready.filter { $0.nodeID != configuration.nodeID }.map(\.address).sorted()
+            let backends = paths.nearest(ready.filter { $0.nodeID != configuration.nodeID }).map(\.address).sorted()
             guard !backends.isEmpty else { return nil }
             return .init(transport: port.transport, port: port.port, targetPort: port.targetPort, backends: backends)
         }

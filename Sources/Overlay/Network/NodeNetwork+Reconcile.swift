@@ -59,7 +59,7 @@ extension NodeNetwork {
             report.removed += try removeStrayPorts()
         }
         if isRepair || hostNetwork == nil { try observeHost() }
-        try measureUnderlay(state, isRepair: isRepair)
+        report.repaired += try reconcileUnderlay(state, isRepair: isRepair)
         try removeRouter(unlessIn: state)
         report.add(try removeOrphans(state))
         do { report.add(try reconcileEncryption(state, isRepair: isRepair)) } catch {
@@ -119,17 +119,6 @@ extension NodeNetwork {
         }
         metrics.record(report, took: start.duration(to: .now))
         return report
-    }
-
-    private func measureUnderlay(_ state: NetworkState, isRepair: Bool) throws {
-        let own = dataPathAddress
-        let peers = Set(
-            state.networks.flatMap { $0.endpoints.map(\.tunnelAddress) + $0.nodePeers.map(\.tunnelAddress) })
-        // A route that changes is found by the next repair.
-        if peers == measuredPeers && !isRepair { return }
-        measuredPeers = peers
-        sourceAddress = try configuration.host.run { try Underlay.source(for: own) }
-        mtu = try configuration.host.run { try Underlay.overlayMTU(from: own, to: peers) }
     }
 
     /// Removes the segments that the state does not name, unless a sandbox still has a leg there.
@@ -201,20 +190,24 @@ extension NodeNetwork {
 
     private func desire(for network: OverlayNetwork) -> Segment.Desire {
         var remotes: [IPv4Address: IPv4Address] = [:]
+        // Inside the tunnels of encrypted networks, nodes have their announced addresses.
+        let route = network.isEncrypted ? SitePaths() : paths
         for peer in network.nodePeers where peer.nodeID != configuration.nodeID {
-            remotes[peer.address] = peer.tunnelAddress
+            remotes[peer.address] = route.address(for: peer.tunnelAddress)
         }
         for endpoint in network.endpoints where endpoint.nodeID != configuration.nodeID {
-            remotes[endpoint.address] = endpoint.tunnelAddress
+            remotes[endpoint.address] = route.address(for: endpoint.tunnelAddress)
         }
         let ports = tenants(of: network)
         // These addresses are here now, even if the state still has a task that had one before.
         for address in ports.values { remotes[address] = nil }
-        let usual = network.isEncrypted ? mtu - Underlay.encryptionOverhead : mtu
+        let usual = underlay.mtu - (network.isEncrypted ? Underlay.encryptionOverhead : 0)
         let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
+        // With tunnels, the source address depends on the route. Translating it would break the checksum of the UDP header.
+        let source = network.isEncrypted ? dataPathAddress : paths.hasTunnels ? .any : underlay.source
         return Segment.Desire(
             tunnel: VXLANParameters(
-                vni: network.deviceVNI, local: network.isEncrypted ? dataPathAddress : sourceAddress,
+                vni: network.deviceVNI, local: source,
                 port: configuration.dataPathPort),
             gateway: IPv4Prefix(address: network.gateway, length: network.subnet.length), subnets: network.subnets,
             mtu: min(max(network.mtu ?? usual, smallest), Underlay.largestMTU), remotes: remotes, ports: ports)
@@ -249,9 +242,9 @@ extension NodeNetwork {
             ports: ports(state.publishedPorts, ingress: ingress).filter { port in
                 let key = PortReservations.Key(transport: port.transport, port: port.port)
                 // Where nobody serves a port, all packets to it are refused: the answers to a client as well.
-                if ofClients.contains(key) { return !port.backends.isEmpty && !port.isLocal }
+                if ofClients.contains(key) { return !port.backends.isEmpty && port.addresses == nil }
                 return taken[key] == nil
-            })
+            }, ipv6Subnet: hasIPv6Tasks(state) ? gateway.subnets.ipv6 : nil)
         // As long as the host may send a port's connections to the router, the router has to know where they go.
         report.add(try ensure(routing?.keeping(ingressRules), isRepair: isRepair))
         report.add(try ensure(rules, isRepair: isRepair))
@@ -259,12 +252,18 @@ extension NodeNetwork {
         report.add(try ensure(routing, isRepair: false))
         let served = rules.ports.filter { !$0.backends.isEmpty }
         relay.serve(
-            served.map { RelayedPort(transport: $0.transport, number: $0.port, isLocal: $0.isLocal) },
+            served.filter { $0.addresses == nil || $0.isOpen(on: .loopback) }.map {
+                RelayedPort(transport: $0.transport, number: $0.port, isLocal: $0.addresses != nil)
+            },
             isRepair: isRepair, on: loop)
         let others = conflicts(in: state) + firewallProblems + policyProblems.values.sorted()
         report.problems += others
         describeHost(takenPorts: taken.keys.sorted(), problems: others + encryptionProblems(in: state))
         return report
+    }
+
+    private func hasIPv6Tasks(_ state: NetworkState) -> Bool {
+        Self.hasIPv6 && state.networks.contains { $0.ipv6Subnet != nil }
     }
 
     private func ensure(_ rules: HostRules, isRepair: Bool) throws -> NetworkReport {
@@ -273,12 +272,19 @@ extension NodeNetwork {
         if known == rules && !isRepair { return report }
         let table = rules.filterTable
         let changed = try configuration.host.run(timed: .rules) { try PacketFilter().ensure(table) }
+        let isOtherIPv6 = known?.ipv6Subnet != rules.ipv6Subnet
+        if let ipv6 = rules.ipv6Table, isRepair || isOtherIPv6 {
+            try configuration.host.run { [gateway] in
+                _ = try PacketFilter().ensure(ipv6)
+                try gateway?.enableIPv6(rules.gatewayBridge)
+            }
+        }
         hostRules = rules
         // Of rules that somebody else changed, or an earlier process made, nothing is known.
         let stale = known.map { $0 == rules ? .all : HostRules.Port.stale(after: $0.ports, now: rules.ports) } ?? .all
         if changed { try forgetFlows(of: stale, followingNot: rules) }
         if changed { if isRepair && known == rules { report.repaired += 1 } else { report.created += 1 } }
-        if isRepair || known == nil {
+        if isRepair || known == nil || isOtherIPv6 {
             // The next repair tries again: another program may change its firewall at this very moment.
             do {
                 let chains = try passForeignFirewalls(rules)
@@ -296,7 +302,7 @@ extension NodeNetwork {
         var ports: [HostRules.Port] = []
         for published in published {
             var port = port(for: published, ingress: ingress)
-            port.isLocal = published.isLocal == true
+            port.addresses = published.isLocal == true ? [PortAddresses.loopback] : published.addresses
             let key = PortReservations.Key(transport: port.transport, port: port.port)
             if let place = places[key] {
                 if ports[place].backends.isEmpty { ports[place] = port }

@@ -35,7 +35,8 @@ extension NodeNetwork {
         let leg = Sandbox.GatewayLeg(
             bridge: configuration.gatewayBridge,
             address: IPv4Prefix(address: address, length: gateway.address.length), gateway: gateway.address.address,
-            mtu: gateway.mtu)
+            mtu: gateway.mtu,
+            subnets: !sandbox(taskID).isShared && legs.contains { $0.ipv6 != nil } ? gateway.subnets : nil)
         return (legs, leg)
     }
 
@@ -71,7 +72,7 @@ extension NodeNetwork {
     func updateRules(of taskID: String, isRepair: Bool) throws -> Bool {
         guard let state, var attached = sandboxes[taskID] else { return false }
         let networks = Set(attached.legs.map(\.networkID))
-        var rules = Self.rules(of: networks, in: state)
+        var rules = self.rules(of: networks, in: state)
         // A task that is being stopped has left the state, and others may still lead connections to it.
         rules.ingress = Self.ingress(of: taskID, on: networks, in: state) ?? attached.rules?.ingress
         var table: FilterTable { rules.turned(by: StableHash.value(of: taskID.utf8)).filterTable }
@@ -99,14 +100,14 @@ extension NodeNetwork {
         return changed
     }
 
-    /// The services that a sandbox on these networks may reach by their virtual addresses.
-    private static func rules(of networks: Set<String>, in state: NetworkState) -> SandboxRules {
+    /// The services that a sandbox on these networks may reach by their virtual addresses. Tasks of this node's site are preferred.
+    private func rules(of networks: Set<String>, in state: NetworkState) -> SandboxRules {
         var services: [IPv4Address: [IPv4Address]] = [:]
         for network in state.networks where networks.contains(network.id) {
             let ready = Dictionary(grouping: network.endpoints.filter(\.isReady), by: \.serviceID)
             for service in network.services {
                 guard let address = service.address else { continue }
-                services[address] = (ready[service.id] ?? []).map(\.address).sorted()
+                services[address] = paths.nearest(ready[service.id] ?? []).map(\.address).sorted()
             }
         }
         var rules = SandboxRules(services: services)

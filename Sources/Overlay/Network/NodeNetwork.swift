@@ -32,9 +32,14 @@ public actor NodeNetwork {
     /// Whether all objects of an earlier version are gone from the host.
     var isUpgraded = false
     var reservations = PortReservations()
-    var mtu: UInt32 = 1500 - Underlay.overhead
-    /// The nodes whose routes `mtu` was found from.
+    var underlay = Underlay()
+    /// The nodes whose routes `underlay` was found from.
     var measuredPeers: Set<IPv4Address>?
+    var paths = SitePaths()
+    /// Nil while all senders are accepted.
+    var senderRules: SenderRules?
+    /// Whether the kernel is known to have them.
+    var hasSenderRules = false
     /// Problems of the last reconciliation: logged once, not every time.
     var problems: [String] = []
     /// The report for the managers about the host's own network; nil before it was looked at.
@@ -59,8 +64,6 @@ public actor NodeNetwork {
     private var tableWatch: TableWatch?
     /// This node's address on the underlay at present.
     private(set) var dataPathAddress: IPv4Address
-    /// See `Underlay.source(for:)`.
-    var sourceAddress = IPv4Address.any
     var publicAddresses: [String] = []
     /// Whether a firewall of the host decides on the packets that the host itself gets and sends.
     var hasInputFirewall = false
@@ -133,11 +136,6 @@ public actor NodeNetwork {
         dataPathAddress = address
         measuredPeers = nil
         if let state { _ = try reconcile(state, isRepair: false) }
-    }
-
-    /// Where the tunnels of the other nodes end, as far as the last state says.
-    public func peers() -> [IPv4Address] {
-        Set(state?.networks.flatMap { $0.nodePeers.map(\.tunnelAddress) } ?? []).sorted()
     }
 
     /// Looks whether the kernel still holds what was applied, and mends what does not.
@@ -317,6 +315,7 @@ public actor NodeNetwork {
         (segments, sandboxes, gatewayAddresses) = ([:], [:], [:])
         (router, ingressRules, proxyLegs) = (nil, nil, nil)
         (tunnelEnd, wireGuardSettings) = (nil, nil)
+        (senderRules, hasSenderRules) = (nil, false)
         (enforcer, relay) = (PolicyEnforcer(configuration), configuration.relay)
     }
 

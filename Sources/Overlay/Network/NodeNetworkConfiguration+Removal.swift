@@ -22,12 +22,16 @@ extension NodeNetworkConfiguration {
             try Segment(namespace: networkNamespace(networkID), host: host).remove()
         }
         try wireGuard.removeAll()
+        try sites.remove()
+        try floatingAddress.release()
         let (bridge, leg, table) = (gatewayBridge, ingressLeg, hostTable)
         try host.run {
             // The ports of sandboxes go with their namespaces, but only in the kernel's own time.
             _ = try GatewayBridge.removePorts(of: bridge, except: [])
             try GatewayBridge.removeInterfaces([leg, bridge])
             try PacketFilter().remove(table)
+            try PacketFilter().remove(senderTable)
+            try PacketFilter().removeIfPresent(table, .ipv6)
             try PacketFilter().removePolicyTables(named: policyTable)
             try OtherFirewalls.withdraw([bridge, leg])
         }

@@ -1,3 +1,4 @@
+import Model
 public import Platform
 
 /// Where a node's part of the cluster's networks lives, and what its kernel objects are called.
@@ -13,6 +14,8 @@ public struct NodeNetworkConfiguration: Sendable {
     public var dataPathAddress: IPv4Address
     /// The addresses at which the internet reaches the host; empty for those of its interfaces.
     public var publicAddresses: [String] = []
+    /// How the other nodes are reached at present.
+    public var paths: @Sendable () -> SitePaths = { SitePaths() }
     /// UDP port of VXLAN, the same on all nodes.
     public var dataPathPort: UInt16
     /// UDP port of encrypted tunnels, which other nodes hear of.
@@ -57,11 +60,13 @@ public struct NodeNetworkConfiguration: Sendable {
     static let ingressPrefix = "min-"
     /// Whether an interface of the host was made by a node's network, this one's or another's.
     public static func isOwnInterface(_ name: String) -> Bool {
-        [gatewayPrefix, ingressPrefix, WireGuardInterface.prefix].contains { name.hasPrefix($0) }
+        [gatewayPrefix, ingressPrefix, WireGuardInterface.prefix, SiteInterface.prefix, FloatingAddress.label]
+            .contains { name.hasPrefix($0) }
     }
     static let tablePrefix = "martlet-"
     var hostTable: String { "\(Self.tablePrefix)\(nodeTag)" }
     var policyTable: String { "\(Self.tablePrefix)policy-\(nodeTag)" }
+    var senderTable: String { "\(Self.tablePrefix)senders-\(nodeTag)" }
     var relay: PortRelay { PortRelay(socket: "\(runDirectory)/relay-\(nodeTag)", launch: relayLaunch, host: host) }
     var namespaceDirectory: String { "\(runDirectory)/netns/\(nodeID)" }
 
@@ -77,6 +82,18 @@ public struct NodeNetworkConfiguration: Sendable {
             name: WireGuardInterface.prefix + StableHash.text(of: namespaceDirectory.utf8, digits: 10),
             namespace: .open("\(namespaceDirectory)/wireguard"), host: host,
             directory: "\(runDirectory)/wireguard/\(nodeID)", cgroup: wireGuardCgroup)
+    }
+
+    var sites: SiteInterface {
+        SiteInterface(
+            name: SiteInterface.prefix + StableHash.text(of: namespaceDirectory.utf8, digits: 10),
+            table: "\(Self.tablePrefix)sites-\(nodeTag)", address: SiteAddress(of: nodeID), host: host,
+            cgroup: wireGuardCgroup.map { $0 + "-sites" })
+    }
+
+    /// The proxy's floating address, as far as this node holds it.
+    public var floatingAddress: FloatingAddress {
+        FloatingAddress(path: "\(runDirectory)/floating-address", host: host)
     }
 
     func networkNamespace(_ networkID: String) -> NetworkNamespace {

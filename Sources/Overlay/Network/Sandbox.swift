@@ -32,6 +32,8 @@ struct Sandbox: Sendable {
         /// The bridge's address: the default route.
         var gateway: IPv4Address
         var mtu: UInt32
+        /// Set for a task that reaches the outside by IPv6 too.
+        var subnets: SubnetPair?
     }
 
     /// The present content of the namespace.
@@ -210,6 +212,11 @@ struct Sandbox: Sendable {
                 if try !route.routes().contains(wanted) {
                     try route.perform(RouteSession.replaceRoute(wanted))
                     changes += 1
+                }
+                if let subnets = gateway.subnets {
+                    try NamespaceSetting.allowIPv6(on: outward.name)
+                    changes += try route.ensure(outward, has: subnets.prefix(like: gateway.address.address))
+                    changes += try route.ensure(outward, leadsTo: subnets.address(like: gateway.gateway))
                 }
             }
             // Only what looks like a leg: a container may make interfaces of its own, such as a daemon's inside it.

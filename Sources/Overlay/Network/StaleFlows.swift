@@ -30,7 +30,8 @@ extension HostRules.Port {
         let next = Dictionary(current.map { ($0.name, $0) }) { first, _ in first }
         let known = Set(former.map(\.name))
         let changed = former.filter { port in
-            guard let next = next[port.name], next.targetPort == port.targetPort, next.isLocal == port.isLocal else {
+            guard let next = next[port.name], next.targetPort == port.targetPort, next.addresses == port.addresses
+            else {
                 return true
             }
             return next.backends != port.backends
@@ -61,10 +62,8 @@ struct PublishedRoutes: Sendable {
     private struct Target: Sendable {
         var backends: Set<IPv4Address>
         var port: UInt16
-        var isLocal: Bool
+        var ranges: [IPv4Prefix]?
     }
-
-    private static let loopback = IPv4Prefix(address: IPv4Address(127, 0, 0, 0), length: 8)
 
     private let targets: [PortReservations.Key: Target]
     private let addresses: Set<IPv4Address>
@@ -76,7 +75,7 @@ struct PublishedRoutes: Sendable {
     init(_ ports: [HostRules.Port], on addresses: Set<IPv4Address>, backendsIn subnet: IPv4Prefix) {
         targets = Dictionary(
             ports.map { port in
-                let target = Target(backends: Set(port.backends), port: port.targetPort, isLocal: port.isLocal)
+                let target = Target(backends: Set(port.backends), port: port.targetPort, ranges: port.ranges)
                 return (PortReservations.Key(transport: port.transport, port: port.port), target)
             }
         ) { first, _ in first }
@@ -89,10 +88,10 @@ struct PublishedRoutes: Sendable {
     func isStale(_ flow: StaleFlows.Flow) -> Bool {
         let destination = flow.originalDestination
         let isLed = destination != flow.replySource && subnet.contains(flow.replySource)
-        guard isLed || addresses.contains(destination) || Self.loopback.contains(destination) else { return false }
+        guard isLed || addresses.contains(destination) || destination.isLoopback else { return false }
         guard let transport = TransportProtocol(number: flow.transport),
             let target = targets[.init(transport: transport, port: flow.originalPort)],
-            !target.isLocal || Self.loopback.contains(destination)
+            target.ranges?.contains(where: { $0.contains(destination) }) != false
         else { return isLed }
         return flow.replyPort != target.port || !target.backends.contains(flow.replySource)
     }

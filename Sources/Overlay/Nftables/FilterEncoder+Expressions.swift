@@ -19,7 +19,7 @@ extension FilterEncoder {
         case .payload: "payload"
         case .meta: "meta"
         case .conntrack, .tuple: "ct"
-        case .destinationAddressType: "fib"
+        case .destinationAddressType, .reversePath: "fib"
         case .bitwiseAnd: "bitwise"
         case .compare, .bound: "cmp"
         case .immediate, .verdict: "immediate"
@@ -73,6 +73,10 @@ extension FilterEncoder {
             number(NFTA_FIB_DREG, register)
             number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
             number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
+        case .reversePath(let register):
+            number(NFTA_FIB_DREG, register)
+            number(NFTA_FIB_RESULT, NFT_FIB_RESULT_OIF.rawValue)
+            number(NFTA_FIB_FLAGS, NFTA_FIB_F_SADDR.rawValue | NFTA_FIB_F_IIF.rawValue)
         case .bitwiseAnd(let register, let mask):
             number(NFTA_BITWISE_SREG, register)
             number(NFTA_BITWISE_DREG, register)

@@ -46,6 +46,8 @@ enum FilterExpression: Sendable, Hashable {
     case tuple(TupleKey, ofReply: Bool, into: UInt32)
     /// The type of the destination address (RTN_LOCAL, ...) by the routing table.
     case destinationAddressType(into: UInt32)
+    /// The index of the input interface if a route to the source address leads through it, or else 0.
+    case reversePath(into: UInt32)
     case bitwiseAnd(register: UInt32, mask: [UInt8])
     case compare(register: UInt32, equal: Bool, [UInt8])
     /// Compares a number in network byte order with an inclusive bound.
@@ -134,6 +136,11 @@ extension [FilterExpression] {
     /// The destination is one of this host's own addresses.
     static var destinationIsLocal: Self {
         [.destinationAddressType(into: 1), .compare(register: 1, equal: true, hostOrder(2))]
+    }
+
+    /// The packet came in on an interface that leads to its source address (RFC 3704, section 2.2).
+    static var comesByRouteToSource: Self {
+        [.reversePath(into: 1), .compare(register: 1, equal: false, hostOrder(0))]
     }
 
     static var isNewConnection: Self { bits(.state, 1 << 3, set: true) }

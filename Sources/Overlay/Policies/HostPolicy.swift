@@ -35,6 +35,8 @@ struct HostPolicy: PolicyRules {
     var router: IPv4Address?
     var ports: [Port] = []
     var filtersBridges = false
+    /// The subnets of the gateway bridge.
+    var subnets: SubnetPair?
 
     /// The connection as its client has opened it.
     private static let dialled = ConnectionFields(
@@ -45,7 +47,8 @@ struct HostPolicy: PolicyRules {
         client: dialled.client, server: .tracked(.source, ofReply: true), port: .tracked(.sourcePort, ofReply: true))
 
     var tables: [FilterTable] {
-        let check = AddressCheck(tenants: tenants).table(named: tableName, fromSandbox: .input(in: .gatewayPorts))
+        let check = AddressCheck(tenants: tenants, subnets: subnets).table(
+            named: tableName, fromSandbox: .input(in: .gatewayPorts))
         return [ipv4Table] + (hasIPv6 ? [ipv6Table] : []) + [check]
     }
 
@@ -57,7 +60,8 @@ struct HostPolicy: PolicyRules {
             if to == nil || to == router, let port = ports.first(where: { $0.published == connection.port }) {
                 return (visitor, .service(port.service.name), port.target)
             }
-            let service = from.flatMap { services[$0] }.map { PolicyPeer.service($0.name) }
+            let task = from ?? services.keys.first { subnets?.address(like: $0).bytes == connection.client.bytes }
+            let service = task.flatMap { services[$0] }.map { PolicyPeer.service($0.name) }
             return (service ?? .addresses(connection.client), .addresses(connection.server), connection.port)
         }
     }
@@ -114,10 +118,21 @@ struct HostPolicy: PolicyRules {
         return table.table
     }
 
-    /// Tasks have no IPv6 on the gateway bridge. Containers on the node's own networks may have it, and the relay listens on it.
+    /// Tasks on networks with IPv6 open connections by it. So may containers on the node's own networks, and the relay listens on it.
     private var ipv6Table: FilterTable {
         var table = PolicyTable(tableName, .ipv6)
-        let common = table.exemptions + [blockingRule(&table)]
+        let clients = services.sorted { $0.key < $1.key }.compactMap { address, service in
+            service.outgoing.flatMap { restriction in
+                subnets.map {
+                    (
+                        key: $0.address(like: address).bytes,
+                        verdict: Self.verdict(restriction, peer: Self.dialled.server, Self.dialled, &table)
+                    )
+                }
+            }
+        }
+        let outgoing = Rule.when(then: .jump(table.search(Self.dialled.client, among: clients)))
+        let common = table.exemptions + [blockingRule(&table), outgoing]
         // These rules read the packet. After a firewall reload, the kernel may take the relay for the client of an open connection.
         let (source, destination) = (PacketField.source(.ipv6), PacketField.destination(.ipv6))
         let request = publishedPorts(.init(client: source, server: destination, port: .destinationPort), &table)

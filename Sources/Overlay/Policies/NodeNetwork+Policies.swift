@@ -46,7 +46,8 @@ extension NodeNetwork {
             tableName: configuration.policyTable, hasIPv6: Self.hasIPv6, gateway: gateway.address,
             nodeAddress: dataPathAddress,
             dataPathPort: configuration.dataPathPort, blocked: policies.blocked,
-            router: gatewayAddresses[IngressRules.sandboxID], filtersBridges: gateway.isFiltered)
+            router: gatewayAddresses[IngressRules.sandboxID], filtersBridges: gateway.isFiltered,
+            subnets: gateway.subnets)
         for (id, address) in gatewayAddresses {
             guard sandboxes[id] != nil || id == IngressRules.sandboxID else {
                 // A sandbox that was not attached again has an unknown service, which has no connections.

@@ -65,6 +65,14 @@ final class SocketCore: Sendable {
         try result.get()
     }
 
+    /// Reads `tcpi_min_rtt` of `tcp_info`, which glibc's declaration lacks (tcp(7)).
+    var shortestRoundTrip: Duration? {
+        var words = [UInt32](repeating: .max, count: 38)
+        var length = socklen_t(words.count * MemoryLayout<UInt32>.size)
+        let result = state.withLock { getsockopt($0.descriptor, Int32(IPPROTO_TCP), TCP_INFO, &words, &length) }
+        return result == 0 && words[37] != .max ? .microseconds(words[37]) : nil
+    }
+
     func setOption(_ level: Int32, _ name: Int32, _ value: Int32) throws(SystemError) {
         let result = state.withLock { state -> Result<Void, SystemError> in
             guard state.descriptor >= 0 else { return .failure(Self.closed("setsockopt")) }

@@ -72,6 +72,9 @@ public final class SocketStream: ByteStream {
         if !mayStall { try core.setOption(level, TCP_USER_TIMEOUT, seconds &* 1000) }
     }
 
+    /// The shortest round trip that TCP has measured in the last minutes. Unlike the mean, it does not grow with the load.
+    public var shortestRoundTrip: Duration? { core.shortestRoundTrip }
+
     /// Connects within the timeout.
     public nonisolated(nonsending) static func connect(
         to address: SocketAddress, loop: EventLoop, timeout: Duration = .seconds(10)

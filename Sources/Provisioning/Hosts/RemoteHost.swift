@@ -39,6 +39,19 @@ struct RemoteHost: Sendable {
         throw Failure("\(name): clusterd does not answer. The end of its log:\n\(log)")
     }
 
+    /// The public addresses at which ssh reaches the host. A host behind a one-to-one NAT does not know them itself.
+    func outerHosts() async -> [String] {
+        let found = try? await runOnThread(named: "addresses") { [host = login.host] () -> [String] in
+            let settings = try ChildProcess.output(of: host.command([], options: ["-G"]), limit: 1 << 16).1
+            guard let name = settings.lines.lazy.compactMap({ $0.after(bytes: "hostname ") }).first else { return [] }
+            let entries = try ChildProcess.output(of: .init("getent", ["ahosts", "--", String(name)]), limit: 1 << 16).1
+            return [String(name)] + entries.lines.compactMap { $0.words.first.map { String($0) } }
+        }
+        let ipv4 = found?.lazy.compactMap { IPv4Address($0) }.first(where: \.isPublic)
+        let ipv6 = found?.lazy.compactMap { IPv6Address($0) }.first(where: \.isPublic)
+        return [ipv4?.description, ipv6.map { "[\($0)]" }].compactMap(\.self)
+    }
+
     /// Makes sure that this is the host of `node`, whose label or address may be outdated.
     func confirm(isHostOf node: Node) async throws {
         // The files also identify a host whose daemon is of an earlier release, or has stopped.

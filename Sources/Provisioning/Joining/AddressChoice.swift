@@ -3,22 +3,32 @@ import Diagnosis
 import Model
 package import Platform
 
-/// Chooses the address at which other nodes reach a host. Private networks come first, because overlay traffic is not encrypted.
+/// Chooses the address at which other nodes reach a host. Private networks come first, because they need no tunnels.
 package struct AddressChoice: Sendable {
-    private let network: IPv4Prefix?
+    let network: IPv4Prefix?
 
     /// - Parameter network: the range in which the addresses must be.
     package init(network: IPv4Prefix?) { self.network = network }
 
     /// - Parameter members: the addresses of nodes that are in the cluster already.
-    /// - Returns: an address for each host.
-    func addresses(of hosts: [NodeReport], beside members: [IPv4Address]) throws(Failure) -> [IPv4Address] {
+    /// - Returns: an address for each host; nil for a host without IPv4.
+    func addresses(of hosts: [NodeReport], beside members: [IPv4Address]) throws(Failure) -> [IPv4Address?] {
         let all = hosts.map(candidates(of:))
-        let parties = all.map { $0.map(\.address) } + members.map { [$0] }
+        let parties = all.filter { !$0.isEmpty }.map { $0.map(\.address) } + members.map { [$0] }
         let isAllPrivate = parties.allSatisfy { $0.contains(where: \.isPrivate) }
-        var chosen: [IPv4Address] = []
+        var chosen: [IPv4Address?] = []
         for (host, candidates) in zip(hosts, all) {
+            if candidates.isEmpty, network == nil {
+                chosen.append(nil)
+                continue
+            }
+            // Where not all hosts have a private network, those that share one still use it.
+            let isShared = { (subnet: IPv4Prefix) in
+                !isAllPrivate && subnet.address.isPrivate && !Self.isOnPublicInterface(subnet, of: host)
+                    && parties.count { $0.contains(where: subnet.contains) } > 1
+            }
             let preferences: [(IPv4Prefix) -> Bool] = [
+                isShared,
                 { $0.address.isPrivate == isAllPrivate },
                 { subnet in members.allSatisfy(subnet.contains) },
                 { !Self.isOnPublicInterface($0, of: host) },

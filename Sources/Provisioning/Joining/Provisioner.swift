@@ -11,6 +11,7 @@ package import SSH
 package struct Provisioner: Sendable {
     private static let resumeHint = "Correct this, then run the same command again. It continues where it stopped."
     private static let readiness: Duration = .seconds(60)
+    private static let tunnels: Duration = .seconds(30)
 
     /// A host whose daemon runs.
     private struct Candidate: Sendable {
@@ -58,11 +59,11 @@ package struct Provisioner: Sendable {
         let candidates = try await prepare(hosts, roles: roles, clusterPort: ports.cluster)
         let peers = try await check(candidates, dataPathPort: ports.dataPath, beside: [], in: nil)
         var request = founding
-        request.advertiseAddress = "\(peers[0].clusterAddress):\(peers[0].ports.cluster)"
+        request.advertiseAddress = peers[0].advertiseAddress
         request.dataPathPort = UInt32(ports.dataPath)
         progress.show(hosts[0].name, "creating the cluster")
         try await cluster.call(.post, ["swarm", "init"], json: request)
-        try await join(Array(zip(candidates, peers).dropFirst()), to: cluster)
+        try await join(Array(zip(candidates, peers).dropFirst()), to: cluster, beside: [hosts[0]])
         return try await finish(hosts, in: cluster)
     }
 
@@ -90,7 +91,8 @@ package struct Provisioner: Sendable {
         let new = candidates.filter(\.isNew)
         if !new.isEmpty {
             let peers = try await check(new, dataPathPort: ports.dataPath, beside: nodes, in: cluster)
-            try await join(Array(zip(new, peers)), to: cluster)
+            let managers = candidates.filter(\.swarm.controlAvailable).map(\.host)
+            try await join(Array(zip(new, peers)), to: cluster, beside: managers)
         }
         return try await finish(hosts, in: cluster)
     }
@@ -182,53 +184,87 @@ package struct Provisioner: Sendable {
             $0.status.address.flatMap { IPv4Address($0) }
         }
         let members = try zip(new, addresses.addresses(of: new.map(\.report), beside: known)).map {
-            candidate, address in
-            progress.show(candidate.host.name, "checking ports, MTU and clock at \(address)")
+            candidate, chosen in
+            progress.show(candidate.host.name, "checking ports, MTU and clock" + (chosen.map { " at \($0)" } ?? ""))
+            let address = chosen ?? .any
             var peer = Probe.Peer(clusterAddress: address, dataPathAddress: address, ports: candidate.report.ports)
             peer.ports.dataPath = dataPathPort
-            return PathCheck.Member(
+            var member = PathCheck.Member(
                 name: candidate.report.name, peer: peer, examiner: candidate.host.examiner,
                 firewall: candidate.report.firewall)
+            member.subnet = candidate.report.addresses.first { $0.prefix.address == address }?.prefix
+            return member
         }
         var (others, isEncrypted) = ([PathCheck.Member](), false)
         if let cluster {
             others = await Examination.members(ready, engine: cluster, time: time)
             isEncrypted = try await cluster.clusterNetworks().contains(where: \.isEncrypted)
         }
-        let paths = await PathCheck(of: members, beside: others, needsEncryption: isEncrypted).run()
-        let findings = new.flatMap(\.report.findings) + paths
+        var paths = PathCheck(of: members, beside: others, needsEncryption: isEncrypted)
+        paths.expectsTunnels = addresses.network == nil
+        try judge(new.flatMap(\.report.findings) + (await paths.run()))
+        return members.map(\.peer)
+    }
+
+    /// Checks what could not be checked before the join: tunnels, real overlay packets, and the ports for visitors.
+    private func checkMembers(_ ids: [String], among nodes: [Node], in cluster: EngineClient) async throws {
+        let ready = nodes.filter { $0.status.state == .ready }
+        let (new, others) = (ready.filter { ids.contains($0.id) }, ready.filter { !ids.contains($0.id) })
+        let isOfPaths = { (finding: Finding) in [.ports, .mtu, .network].contains(finding.check) }
+        var examination: Examination?
+        // Tunnels and relays take some seconds to come up.
+        try await time.poll(every: .seconds(1), within: Self.tunnels) {
+            examination = try await Examination(of: new, beside: others, engine: cluster, time: time)
+            return ignoresChecks || examination?.findings.contains { isOfPaths($0) && $0.severity == .error } != true
+        }
+        await examination?.checkProxyPorts(ProxySettings().listeners.ports, on: nil)
+        try judge(examination?.findings.filter(isOfPaths) ?? [])
+    }
+
+    /// Shows warnings, and throws errors unless they are to be ignored.
+    private func judge(_ findings: [Finding]) throws {
         let errors = ignoresChecks ? [] : findings.filter { $0.severity == .error }
         for finding in findings where !errors.contains(finding) { progress.warning(finding.text) }
         guard errors.isEmpty else {
             throw Failure(
                 errors.map(\.text).joined(separator: "\n"), hint: Self.resumeHint + " --ignore-checks goes on anyway.")
         }
-        return members.map(\.peer)
     }
 
     /// The token travels in the body of an API call, inside the ssh connection.
-    private func join(_ new: [(Candidate, Probe.Peer)], to cluster: EngineClient) async throws {
-        let invitation = try await cluster.joinInvitation()
-        // The group of managers takes one change at a time.
-        for (role, limit) in [(NodeRole.manager, 1), (.worker, 16)] {
-            _ = try await new.filter { $0.0.role == role }.mapSideBySide(limit: limit) { candidate, peer in
+    ///
+    /// - Parameter managers: the hosts that are managers already.
+    private func join(_ new: [(Candidate, Probe.Peer)], to cluster: EngineClient, beside managers: [RemoteHost])
+        async throws
+    {
+        var outerHosts: [String] = []
+        for manager in managers { outerHosts += await manager.outerHosts() }
+        // The group of managers takes one change at a time. A later host may reach only a manager that has just joined.
+        let groups = new.filter { $0.0.role == .manager }.map { [$0] } + [new.filter { $0.0.role == .worker }]
+        for group in groups where !group.isEmpty {
+            let (invitation, role) = (try await cluster.joinInvitation(), group[0].0.role)
+            let port = SocketAddress.parse(invitation.address)?.port ?? 0
+            let known = invitation.addresses + invitation.outerAddresses
+            let remotes = known + outerHosts.map { "\($0):\(port)" }.filter { !known.contains($0) }
+            _ = try await group.mapSideBySide(limit: 16) { candidate, peer in
                 progress.show(candidate.host.name, "joining as a \(role.rawValue)")
                 let request = SwarmJoinRequest(
                     listenAddress: "0.0.0.0:\(peer.ports.cluster)",
-                    advertiseAddress: "\(peer.clusterAddress):\(peer.ports.cluster)", dataPathAddress: nil,
-                    remoteAddresses: invitation.addresses, joinToken: invitation.token(role), availability: nil)
+                    advertiseAddress: peer.advertiseAddress, dataPathAddress: nil,
+                    remoteAddresses: remotes, joinToken: invitation.token(role), availability: nil)
                 do { try await candidate.host.engine.call(.post, ["swarm", "join"], json: request) } catch let error
                     as EngineError
                 {
                     throw Failure("\(candidate.host.name): \(error.plainMessage)")
                 }
             }.allValues(hint: Self.resumeHint)
+            if role == .manager { outerHosts += await group[0].0.host.outerHosts() }
         }
     }
 
     /// Waits until the nodes are ready, and records how they are reached.
     private func finish(_ hosts: [RemoteHost], in cluster: EngineClient) async throws -> [Node] {
-        _ = try await hosts.mapSideBySide { host in
+        let ids = try await hosts.mapSideBySide { host in
             let id = try await host.waitForDaemon().swarm.nodeID
             var node: Node?
             let isReady = try await time.poll(every: .milliseconds(100), within: Self.readiness) {
@@ -243,11 +279,20 @@ package struct Provisioner: Sendable {
                 $0.labels = ($0.labels ?? [:]).merging([Node.sshLabel: host.name]) { $1 }
             }
             progress.show(host.name, "ready as the \(node.spec.role.rawValue) \(node.displayName)")
+            return id
         }.allValues(hint: Self.resumeHint)
         let nodes = try await cluster.nodes()
+        try await checkMembers(ids, among: nodes, in: cluster)
         if nodes.count(where: { $0.managerStatus != nil }) == 2 {
             progress.warning("the cluster has two managers, and loses its leader if either fails. Add a third one")
         }
         return nodes
+    }
+}
+
+extension Probe.Peer {
+    /// `[::]` stands for a host without IPv4.
+    fileprivate var advertiseAddress: String {
+        "\(clusterAddress == .any ? "[::]" : "\(clusterAddress)"):\(ports.cluster)"
     }
 }

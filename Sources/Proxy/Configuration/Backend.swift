@@ -44,14 +44,16 @@ struct Backend {
     /// The names of former servers. They stay in maintenance until the next reload, because HAProxy deletes only unused ones.
     var retired: Set<String> = []
 
-    /// The servers for the targets of a route, with the weights that give canaries their share.
-    static func servers(of route: ProxyRoute) -> [Server] {
+    /// The servers for the targets of a route, with the weights that give canaries their share. Without canaries, the tasks of other sites
+    /// get the least weight while this site has one: they still take the requests that fail here.
+    static func servers(of route: ProxyRoute, at site: String? = nil) -> [Server] {
         let options = route.route.options
         let canaries = route.targets.count(where: \.isCanary)
         let share = options.canaryShare ?? (options.canaryHeader == nil && options.canaryCookie == nil ? nil : 0)
         let parts = share.map { (canary: $0 * (route.targets.count - canaries), other: (100 - $0) * canaries) }
+        let prefersSite = canaries == 0 && route.targets.contains { $0.site == site }
         return route.targets.map { target in
-            var weight = Server.fullWeight
+            var weight = prefersSite && target.site != site ? 1 : Server.fullWeight
             if let parts, canaries > 0, canaries < route.targets.count {
                 let (own, most) = (target.isCanary ? parts.canary : parts.other, max(parts.canary, parts.other))
                 weight = own == 0 ? 0 : max(1, (own * Server.fullWeight + most / 2) / most)

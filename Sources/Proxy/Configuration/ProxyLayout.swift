@@ -33,7 +33,8 @@ struct ProxyLayout {
         shared = Self.shared(for: table, hasIPv6: hasIPv6)
         for (id, entry) in table.routes.sorted(by: { $0.key < $1.key }) where entry.route.problem == nil {
             backends[id] = Backend(
-                name: "b\(backends.count)", profile: .init(of: entry.route), servers: Backend.servers(of: entry))
+                name: "b\(backends.count)", profile: .init(of: entry.route),
+                servers: Backend.servers(of: entry, at: table.site))
         }
         spares = (backends.count..<backends.count + Limits.spares).map { "b\($0)" }[...]
         maps = ProxyMap.entries(for: table, backends)
@@ -88,7 +89,7 @@ struct ProxyLayout {
 
     /// Takes on the next table. Nil if that needs a reload; the layout is of no use then.
     mutating func follow(_ next: ProxyTable) -> Commands? {
-        guard Self.shared(for: next, hasIPv6: shared.hasIPv6) == shared else { return nil }
+        guard Self.shared(for: next, hasIPv6: shared.hasIPv6) == shared, next.site == table.site else { return nil }
         var commands = Commands()
         followCertificates(next.certificates, &commands)
         for id in backends.keys.filter({ next.routes[$0]?.route.problem != nil || next.routes[$0] == nil }).sorted() {
@@ -101,7 +102,7 @@ struct ProxyLayout {
                 backends[id] = Backend(name: name, profile: .init())
             }
             guard backends[id]?.profile == .init(of: entry.route) else { return nil }
-            setServers(Backend.servers(of: entry), of: id, &commands)
+            setServers(Backend.servers(of: entry, at: next.site), of: id, &commands)
         }
         followMaps(ProxyMap.entries(for: next, backends), &commands)
         table = next

@@ -3,16 +3,19 @@ extension RaftCore {
     var hearsLeader: Bool {
         if role == .leader || isPromised { return true }
         guard leader != nil, let lastLeaderContact else { return false }
-        return now.elapsed(since: lastLeaderContact) < settings.shortestElectionTimeout
+        return now.elapsed(since: lastLeaderContact) < electionTimeouts.shortest
     }
 
     /// A promise ends by time alone. That the member has heard of a later term does not end it, nor that its leader is said to be
     /// gone: a leader that knows of neither goes on reading by its lease.
     var isPromised: Bool { now < promisedUntil }
 
+    /// Takes the measured delays. They count from the next heartbeat on.
+    package mutating func follow(_ pace: ElectionPace) { electionTimeouts = pace.timeouts(settings) }
+
     mutating func resetElectionDeadline() {
-        let shortest = settings.shortestElectionTimeout.wholeNanoseconds
-        let longest = settings.longestElectionTimeout.wholeNanoseconds
+        let shortest = electionTimeouts.shortest.wholeNanoseconds
+        let longest = electionTimeouts.longest.wholeNanoseconds
         let extra = random.below(longest > shortest ? longest - shortest : 1)
         electionDeadline = MonotonicInstant(nanoseconds: now.nanoseconds &+ shortest &+ extra)
     }
@@ -25,7 +28,7 @@ extension RaftCore {
         guard role == .follower else { return }
         leader = nil
         lastLeaderContact = nil
-        let soon = random.below(max(1, settings.shortestElectionTimeout.wholeNanoseconds / 4))
+        let soon = random.below(max(1, electionTimeouts.shortest.wholeNanoseconds / 4))
         electionDeadline = min(
             electionDeadline, MonotonicInstant(nanoseconds: max(now, promisedUntil).nanoseconds &+ soon))
     }
@@ -169,7 +172,7 @@ extension RaftCore {
 
     mutating func tickLeader() {
         guard var leadership, now >= leadership.heartbeatDeadline else { return }
-        let silence = settings.longestElectionTimeout
+        let silence = electionTimeouts.longest
         let heard = configuration.agreed { voter in
             voter == id
                 || (leadership.followers.first { $0.id == voter }).map {

@@ -62,7 +62,7 @@ extension RaftCore {
     /// Lets go of removed members that know it, and of those that have been silent for too long to wait for.
     mutating func forgetDeparted() {
         guard let leadership, leadership.followers.contains(where: { $0.departure != nil }) else { return }
-        let patience = settings.longestElectionTimeout * 5
+        let patience = electionTimeouts.longest * 5
         let now = now
         self.leadership?.followers.removeAll { progress in
             guard progress.departure != nil else { return false }

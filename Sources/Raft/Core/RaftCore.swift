@@ -20,6 +20,8 @@ public struct RaftCore: Sendable {
 
     public let id: NodeID
     public let settings: RaftSettings
+    /// Those of the settings, or longer ones by the `ElectionPace`.
+    var electionTimeouts: (shortest: Duration, longest: Duration)
     var random: SeededGenerator
     var now: MonotonicInstant
 
@@ -77,6 +79,7 @@ public struct RaftCore: Sendable {
     ) throws(RaftError) {
         self.id = id
         self.settings = settings
+        electionTimeouts = (settings.shortestElectionTimeout, settings.longestElectionTimeout)
         asksForLeases = settings.allowsLeases
         self.now = now
         random = SeededGenerator(seed: seed)
@@ -126,7 +129,7 @@ public struct RaftCore: Sendable {
 
     /// On a leader: the followers that were heard of within the longest election timeout before `now`; sorted.
     func reachable(at now: MonotonicInstant) -> [NodeID] {
-        (leadership?.followers ?? []).filter { $0.lastContact + settings.longestElectionTimeout >= now }.map(\.id)
+        (leadership?.followers ?? []).filter { $0.lastContact + electionTimeouts.longest >= now }.map(\.id)
             .sorted()
     }
 

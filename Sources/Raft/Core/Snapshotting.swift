@@ -40,7 +40,7 @@ extension RaftCore {
         let limit = snapshotBytes / 100 * settings.snapshotHoldPercent
         guard let leadership, limit > 0 else { return nil }
         var held: LogIndex?
-        for follower in leadership.followers where follower.lastContact + settings.longestElectionTimeout > now {
+        for follower in leadership.followers where follower.lastContact + electionTimeouts.longest > now {
             var index = follower.match
             if case .snapshot(let transfer) = follower.state { index = max(index, transfer.metadata.index) }
             guard index >= log.baseIndex, index < held ?? .max, log.cost(after: index) <= limit else { continue }
@@ -124,7 +124,7 @@ extension RaftCore {
         // Heartbeats wait behind pieces: they must not come so late that the follower misses them.
         let limits = SnapshotTransfer.Limits(
             piece: UInt64(settings.snapshotChunkBytes), window: UInt64(settings.snapshotWindowBytes),
-            patience: settings.shortestElectionTimeout / 2)
+            patience: electionTimeouts.shortest / 2)
         switch transfer.answered(response.nextOffset, at: now, limits) {
         case .ignored: return
         case .moved:

@@ -30,7 +30,7 @@ extension RaftCore {
             }
             return
         }
-        self.leadership?.transfer = Transfer(target: target, deadline: now + settings.longestElectionTimeout)
+        self.leadership?.transfer = Transfer(target: target, deadline: now + electionTimeouts.longest)
     }
 
     /// The member that is to become the leader.
@@ -68,7 +68,7 @@ extension RaftCore {
     var bestSuccessor: NodeID? {
         let voters = configuration.voters.map(\.id)
         let candidates = (leadership?.followers ?? []).filter {
-            voters.contains($0.id) && now.elapsed(since: $0.lastContact) < settings.longestElectionTimeout
+            voters.contains($0.id) && now.elapsed(since: $0.lastContact) < electionTimeouts.longest
         }
         let longest = candidates.map(\.match).max()
         return candidates.first { $0.match == longest }?.id

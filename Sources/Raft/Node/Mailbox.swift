@@ -16,6 +16,7 @@ final class Mailbox: Sendable {
         case reseal(Token)
         case gone(NodeID)
         case leases(Bool)
+        case roundTrip(Duration)
         case stop
     }
 
@@ -120,7 +121,7 @@ extension Mailbox.Item {
     /// Taken however much waits.
     var isOwn: Bool {
         switch self {
-        case .snapshot, .stop, .leases: true
+        case .snapshot, .stop, .leases, .roundTrip: true
         default: false
         }
     }
@@ -130,7 +131,7 @@ extension Mailbox.Item {
         switch self {
         case .proposal(let bytes, let token): (token, bytes.count)
         case .change(_, let token), .read(_, let token), .transfer(_, let token), .reseal(let token): (token, 0)
-        case .message, .snapshot, .damage, .gone, .leases, .stop: nil
+        case .message, .snapshot, .damage, .gone, .leases, .roundTrip, .stop: nil
         }
     }
 }

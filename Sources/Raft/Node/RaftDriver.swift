@@ -200,6 +200,9 @@ package final class RaftDriver {
     /// The leader is known to be gone: see `RaftCore.forgetLeader`.
     package func forgetLeader() { core.forgetLeader(at: now) }
 
+    /// Adapts the election timeouts to the measured delays.
+    package func follow(_ pace: ElectionPace) { core.follow(pace) }
+
     /// See `RaftCore.allowLeases`.
     package func allowLeases(_ isAllowed: Bool) { core.allowLeases(isAllowed) }
 

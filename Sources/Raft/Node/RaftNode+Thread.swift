@@ -12,6 +12,7 @@ extension RaftNode {
         driver.onLeadership = { [unowned self] in tell(led: $0, leaseEnd: $1) }
         do {
             var now = MemberClock.now()
+            var pace = ElectionPace()
             while !isStopping {
                 let need = proposals.need(at: now)
                 let items = mailbox.take(
@@ -20,6 +21,7 @@ extension RaftNode {
                 turnBegan.store(now.nanoseconds, ordering: .relaxed)
                 defer { turnBegan.store(0, ordering: .relaxed) }
                 driver.advance(to: now)
+                let lastIndex = driver.core.lastIndex
                 for item in items {
                     switch item {
                     case .message(let message): driver.receive(message)
@@ -32,6 +34,9 @@ extension RaftNode {
                     case .reseal(let token): try reseal(driver, token)
                     case .gone(let member): driver.memberIsGone(member)
                     case .leases(let isAllowed): driver.allowLeases(isAllowed)
+                    case .roundTrip(let time):
+                        pace.roundTrip = time
+                        driver.follow(pace)
                     case .snapshot(let work, let failure): try driver.finished(work, failure)
                     case .stop: isStopping = true
                     }
@@ -43,6 +48,7 @@ extension RaftNode {
                     proposals.proposed(batch.count, upTo: driver.core.lastIndex, at: now)
                 }
                 try driver.run()
+                if driver.core.lastIndex != lastIndex { pace.note(write: MemberClock.now().elapsed(since: now)) }
                 proposals.note(driver.core.role, driver.core.commitIndex, at: now)
                 for work in driver.takeSnapshotWork() { carryOut(work) }
                 publish(driver)

@@ -242,6 +242,9 @@ public final class RaftNode: Sendable {
         return MemberClock.now() < MonotonicInstant(nanoseconds: end)
     }
 
+    /// Adapts the election timeouts to the longest round trip to another voter, and to the times of the last writes.
+    public func adapt(toRoundTrip time: Duration) { _ = mailbox.post(.roundTrip(time), bytes: 0) }
+
     /// Has this member, where it leads, read by its lease, or no more: see `RaftCore.allowLeases`.
     public func allowLeases(_ isAllowed: Bool) { _ = mailbox.post(.leases(isAllowed), bytes: 0) }
 

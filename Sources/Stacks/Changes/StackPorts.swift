@@ -1,6 +1,7 @@
 import APIClient
 import Compose
 package import Model
+import Platform
 
 /// Chooses published ports for services whose files name a range for one container port.
 struct StackPorts {
@@ -60,9 +61,7 @@ struct StackPorts {
                 port.publishedPort = number
                 given.insert(Key(number, transport))
                 ports.append(port)
-                guard range.isLocal else { continue }
-                let former = spec.labels?[LocalPorts.label].map { "\($0)," } ?? ""
-                spec.labels?[LocalPorts.label] = "\(former)\(number)/\((transport ?? .tcp).rawValue)"
+                if range.isLocal { PortAddresses.add(port, on: .loopback, to: &spec.labels) }
             }
         }
         if !ranges.isEmpty { spec.endpointSpec?.ports = ports }

@@ -63,6 +63,8 @@ public enum CommandLevel {
     public static let folders = 14
     /// Secrets as variables, time limits of jobs, and the settings of stacks for git hosts.
     public static let gitHosts = 14
+    /// Sites, the floating address, and ports on single addresses.
+    public static let addresses = 14
     /// The level of managers that announce none.
     public static let first = 1
 }

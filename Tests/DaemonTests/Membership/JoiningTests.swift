@@ -49,7 +49,9 @@ import Testing
         accepted: @Sendable (NodeIdentity) async throws -> Membership = { _ in throw Unwanted() }
     ) async throws {
         let wish = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token.description)
-        _ = try await Joining(wish, DaemonConfiguration(), loop: loop).run(accepted)
+        var configuration = DaemonConfiguration()
+        configuration.sitePort = 0
+        _ = try await Joining(wish, configuration, loop: loop).run(accepted)
     }
 
     private struct Unwanted: Error, CustomStringConvertible {
@@ -265,11 +267,11 @@ import Testing
             ([], "SWMTKN-1-d-s"), (["127.0.0.1"], ""), (["127.0.0.1"], "SWMTKN-2-d-s"), (["127.0.0.1"], "SWMTKN-1-d"),
             ([String](repeating: "127.0.0.1", count: 33), "SWMTKN-1-d-s"),
         ] as [([String], String)])
-    func wishesThatCannotBeAreRefused(remotes: [String], token: String) throws {
+    func invalidRequestsAreRefused(remotes: [String], token: String) async throws {
         let loop = try EventLoop(name: "test-join", time: HandClock())
         defer { loop.stop() }
         let wish = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token)
-        let error = #expect(throws: HTTPError.self) { try Joining(wish, DaemonConfiguration(), loop: loop) }
+        let error = await #expect(throws: HTTPError.self) { try await Joining(wish, DaemonConfiguration(), loop: loop) }
         #expect(error?.status == .badRequest)
         #expect(error?.message.contains("SWMTKN") != true)
     }

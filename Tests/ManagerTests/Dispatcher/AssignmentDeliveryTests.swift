@@ -26,7 +26,7 @@ import Testing
         let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
         try await cluster.change(Service.self, "web") { service in
             service.endpoint.ports = [port(5432), port(8080)]
-            service.spec.labels = [LocalPorts.label: "5432"]
+            service.spec.labels = [PortAddresses.localLabel: "5432"]
         }
         let plan = AssignmentPlan(cluster.snapshot)
         for (features, ports) in [
@@ -37,6 +37,23 @@ import Testing
             #expect(agent.networks.publishedPorts.map(\.port) == ports)
             #expect(agent.networks.publishedPorts.allSatisfy { ($0.isLocal == true) == ($0.port == 5432) })
         }
+    }
+
+    @Test(arguments: [(0, [8080]), (DispatchLevel.portAddresses, [5432, 8080])])
+    func onlyAgentsThatKnowAddressesAreToldOfPortsWithThem(level: Int, ports: [UInt16]) async throws {
+        let cluster = try await cluster()
+        let port = { PortConfig(transport: .tcp, targetPort: 80, publishedPort: $0, publishMode: .ingress) }
+        try await cluster.change(Service.self, "web") { service in
+            service.endpoint.ports = [port(5432), port(8080)]
+            service.spec.labels = [PortAddresses.label: "192.0.2.1:5432"]
+        }
+        let plan = AssignmentPlan(cluster.snapshot)
+        var agent = Agent("n1", features: .current)
+        agent.delivery = AssignmentDelivery(features: .current, level: level)
+        try agent.hear(plan)
+        #expect(agent.networks.publishedPorts.map(\.port) == ports)
+        #expect(agent.delivery.sites(in: plan).count == level)
+        #expect(agent.delivery.sites(in: plan).isEmpty)
     }
 
     @Test func policyIsSentAtOnceAndClosesItsPortOnAgentsThatCannotEnforceIt() async throws {

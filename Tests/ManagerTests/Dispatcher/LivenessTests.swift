@@ -43,6 +43,27 @@ import Testing
         #expect(liveness.look(cluster.snapshot, at: .seconds(161)) { _ in false }.silent.map(\.id) == ["n1"])
     }
 
+    /// The nodes 3 and 4 are one site, and 5 is one of its own.
+    @Test(arguments: [(["n3", "n4"], true), (["n3"], false), (["n5"], false)])
+    func aSiteThatFallsSilentAsAWholeIsAwaitedForAMinute(lost: [String], isAwaited: Bool) async throws {
+        let cluster = try await cluster(nodes: 5)
+        for (id, network) in [("n3", "n3"), ("n4", "n3"), ("n5", "n5")] {
+            try await cluster.change(Node.self, id) {
+                $0.description.siteEnd = SiteEnd(tunnel: TunnelEnd(publicKey: "", port: 1), network: network)
+            }
+        }
+        var liveness = Liveness(cluster.snapshot, begin: .zero)
+        let all = (1...5).map { "n\($0)" }
+        for id in all { liveness.heard(id, at: .zero) }
+        func look(at now: Duration) -> [[String]] {
+            for id in all where !lost.contains(id) { liveness.heard(id, at: now) }
+            let found = liveness.look(cluster.snapshot, at: now) { _ in false }
+            return [found.silent.map(\.id), found.cutOff.map(\.id)]
+        }
+        #expect(look(at: .seconds(59)) == (isAwaited ? [[], lost] : [lost, []]))
+        #expect(look(at: .seconds(61)) == [lost, []])
+    }
+
     /// Ten thousand nodes would take all of a processor by that.
     @Test func manyNodesSpeakLessOftenAndAreWaitedForLonger() async throws {
         let cluster = try await cluster(nodes: 10)

@@ -26,6 +26,15 @@ import Testing
             exchange.end(1, isComplete: true) == [Answer(id: 2, source: "b"), Answer(id: 3, source: "a")])
     }
 
+    @Test func aBusySourceOfTheSameSiteIsAwaitedUntilItIsGone() {
+        var exchange = ImageExchange(uploadLimit: 1)
+        exchange.sites = ["b": "home", "c": "home", "d": "home"]
+        for holder in ["a", "b"] { _ = exchange.apply(Self.report("i"), from: holder) }
+        #expect(exchange.ask(Request(id: 1, nodeID: "c", image: "i", blob: "x")) == [Answer(id: 1, source: "b")])
+        #expect(exchange.ask(Request(id: 2, nodeID: "d", image: "i", blob: "x")) == [])
+        #expect(exchange.forget("b") == [Answer(id: 2, source: "a")])
+    }
+
     @Test func theRarestBlobIsSentFirst() {
         var exchange = ImageExchange(uploadLimit: 1)
         _ = exchange.apply(Self.report("i"), from: "a")

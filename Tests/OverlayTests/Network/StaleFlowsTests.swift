@@ -50,7 +50,8 @@ struct StaleFlowsTests {
                 .init(transport: .udp, port: 8080, targetPort: 80, backends: [IPv4Address(172, 20, 0, 2)]),
                 .init(transport: .udp, port: 9090, targetPort: 90, backends: [IPv4Address(172, 20, 0, 7)]),
                 .init(
-                    transport: .udp, port: 6060, targetPort: 60, backends: [IPv4Address(172, 20, 0, 7)], isLocal: true),
+                    transport: .udp, port: 6060, targetPort: 60, backends: [IPv4Address(172, 20, 0, 7)],
+                    addresses: [PortAddresses.loopback]),
             ], on: [IPv4Address(192, 0, 2, 1), IPv4Address(172, 20, 0, 1)],
             backendsIn: IPv4Prefix(address: IPv4Address(172, 20, 0, 0), length: 16))
         func parts(_ text: String) throws -> (IPv4Address, UInt16) {
@@ -79,7 +80,7 @@ struct StaleFlowsTests {
             HostRules.Port.stale(after: [port(former), other], now: [port(next), other]) == (mayBeLeft ? [.tcp] : []))
         #expect(HostRules.Port.stale(after: [port(next)], now: [port(next, target: 81)]) == [.tcp])
         var local = port(next)
-        local.isLocal = true
+        local.addresses = [PortAddresses.loopback]
         #expect(HostRules.Port.stale(after: [port(next)], now: [local]) == [.tcp], "closed for others")
         #expect(HostRules.Port.stale(after: [port(next)], now: [port(next), other]) == [.udp], "a new port")
         #expect(HostRules.Port.stale(after: [port(next), other], now: [port(next)]) == [.udp], "a port less")

@@ -29,22 +29,40 @@ struct ProxyRoutes: Sendable {
     private func detail() async throws -> ProxyDetail {
         let (status, snapshot) = (try await api.proxyStatus(), api.snapshot)
         let running = status.plan.nodeIDs.filter { status.reports[$0]?.isRunning == true }
-        return ProxyDetail(
+        var detail = ProxyDetail(
             settings: snapshot.proxySettings.shown,
             nodes: running.compactMap { snapshot.read(Node.self, $0, \.description.hostname) }.sorted(),
             localRoot: LocalAuthority.root(in: snapshot))
+        detail.floatingNode = status.floatingHolder.flatMap { snapshot.read(Node.self, $0, \.description.hostname) }
+        return detail
+    }
+
+    /// Another node would take that node's own address away.
+    private static func check(floating text: String?, after former: ProxySettings, _ snapshot: Snapshot) throws {
+        guard text != former.floatingAddress, let address = text.flatMap({ AddressRange($0) }) else { return }
+        let owners = snapshot.all(Node.self) { node in
+            ([node.status.address, node.dataPathAddress].compactMap(\.self) + node.visitorAddresses)
+                .contains { AddressRange($0) == address }
+        }
+        guard let owner = owners.first else { return }
+        throw Refusal(
+            .invalid, "\(address) is an address of the node \(owner.description.hostname). Choose one that no host has")
     }
 
     private func update(_ changes: ProxySettings) async throws {
-        guard await api.operations.commandLevel() >= CommandLevel.routes else {
+        let isFloating = (changes.floatingAddress ?? changes.floatingCommand) != nil
+        guard await api.operations.commandLevel() >= (isFloating ? CommandLevel.addresses : CommandLevel.routes) else {
             throw HTTPError(
-                .serviceUnavailable, "not all managers support routes yet. Upgrade clusterd on all managers first")
+                .serviceUnavailable,
+                "not all managers support \(isFloating ? "a floating address" : "routes") yet. Upgrade clusterd on all managers first"
+            )
         }
         try await api.update { transaction in
             var configuration = transaction.proxyConfiguration
             let former = configuration.settings
             configuration.settings = try former.updated(by: changes)
             guard configuration.settings != former else { return }
+            try Self.check(floating: configuration.settings.floatingAddress, after: former, transaction.snapshot)
             try RouteClaims.apply(configuration.settings, after: former, in: &transaction)
             // An account has the contact and the binding that it was created with.
             if (former.email, former.bindingID) != (configuration.settings.email, configuration.settings.bindingID) {

@@ -26,7 +26,7 @@ extension ProxySettings {
         var next = self
         for path in [
             \ProxySettings.directory, \.email, \.directoryRoots, \.bindingID, \.bindingKey, \.dnsServer, \.dnsKey,
-            \.dnsCommand, \.dashboardHost,
+            \.dnsCommand, \.dashboardHost, \.floatingAddress, \.floatingCommand,
         ] {
             if let text = changes[keyPath: path], text != Self.hidden {
                 next[keyPath: path] = text.isEmpty ? nil : text
@@ -47,7 +47,10 @@ extension ProxySettings {
             next.dashboardRanges = try next.dashboardRanges.map(RouteValue.ranges)
             _ = try ConstraintSet(next.constraints)
         } catch { throw Refusal(.invalid, "\(error)") }
-        if let problem = next.listenerProblem ?? next.dashboardProblem ?? next.accountProblem ?? next.dnsProblem {
+        let problems = [
+            next.listenerProblem, next.dashboardProblem, next.floatingProblem, next.accountProblem, next.dnsProblem,
+        ]
+        if let problem = problems.compactMap(\.self).first {
             throw Refusal(.invalid, problem)
         }
         return next
@@ -66,6 +69,17 @@ extension ProxySettings {
         return dashboardRanges == nil
             ? "name the addresses that may visit the dashboard with --dashboard-range. 0.0.0.0/0 and ::/0 allow all"
             : nil
+    }
+
+    private var floatingProblem: String? {
+        if let floatingCommand, !floatingCommand.hasPrefix(bytes: "/") || !Self.isWord(floatingCommand) {
+            return "the floating command must be the absolute path of a program, without arguments"
+        }
+        guard let floatingAddress else { return nil }
+        let isUnicast =
+            IPv4Address(floatingAddress).map { (1..<224).contains($0.bytes[0]) && !$0.isLoopback }
+            ?? IPv6Address(floatingAddress).map { $0.isPublic || $0.bytes[0] & 0xFE == 0xFC }
+        return isUnicast == true ? nil : "the floating address must be one IPv4 or IPv6 address, such as 192.0.2.10"
     }
 
     private var accountProblem: String? {

@@ -34,6 +34,10 @@ struct RouteOverview {
 
     /// The addresses of the proxies that the caller may see: the public ones if any has one.
     private var addresses: [String] {
+        // A private floating address is behind a router, whose public address the nodes may know.
+        if let floating = snapshot.proxySettings.floatingAddress, IPv4Address(floating)?.isPublic != false {
+            return [floating]
+        }
         let nodes = plan.nodes.ids.compactMap { snapshot.get(Node.self, $0) }.filter {
             view.shows($0) && snapshot.isUp($0.id)
         }
@@ -210,7 +214,13 @@ struct RouteOverview {
         let isNowhere = plan.nodes.ids.isEmpty && plan.nodes.lacking.isEmpty
         return (isNowhere ? ["no node meets the constraints of the proxy. See 'clusterctl proxy inspect'"] : [])
             + portWarnings + warnings
-            + addressWarnings
+            + addressWarnings + floatingWarnings
+    }
+
+    private var floatingWarnings: [String] {
+        guard let address = snapshot.proxySettings.floatingAddress, status.floatingHolder == nil else { return [] }
+        let reasons = view.isWhole ? Set(status.floatingProblems.values).sorted().prefix(3) : []
+        return [(["no node holds the floating address \(address)"] + reasons).joined(separator: ": ")]
     }
 
     private var portWarnings: [String] {

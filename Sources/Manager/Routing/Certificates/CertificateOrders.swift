@@ -124,6 +124,6 @@ struct CertificateOrders: Sendable {
         Set(
             store.snapshot.presentNodes.flatMap {
                 [$0.status.address, $0.dataPathAddress].compactMap(\.self) + $0.visitorAddresses
-            })
+            } + [store.snapshot.proxySettings.floatingAddress].compactMap(\.self))
     }
 }

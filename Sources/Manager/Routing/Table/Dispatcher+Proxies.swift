@@ -19,6 +19,9 @@ public struct ProxyStatus: Sendable {
     /// The last report of each proxy, by node ID.
     let reports: [String: ProxyReport]
     let traffic: TrafficBoard
+    /// The ID of the node that holds the floating address, and why other nodes cannot.
+    var floatingHolder: String?
+    var floatingProblems: [String: String] = [:]
 }
 
 /// Sends nodes the table of their proxies, and holds tasks until the proxies are done with them.
@@ -31,7 +34,11 @@ extension Dispatcher {
 
     /// Nil before the first plan of this term.
     var proxyStatus: ProxyStatus? {
-        plan.map { ProxyStatus(plan: $0.proxies, reports: proxies.compactMapValues(\.report), traffic: traffic) }
+        plan.map {
+            ProxyStatus(
+                plan: $0.proxies, reports: proxies.compactMapValues(\.report), traffic: traffic,
+                floatingHolder: floating.holder, floatingProblems: floating.problems)
+        }
     }
 
     /// The same, once it shows the state of this revision.

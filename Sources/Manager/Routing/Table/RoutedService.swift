@@ -102,10 +102,12 @@ final class RoutedService: Sendable {
             guard route.reachesTasks else { return entry }
             entry.targets = ready.compactMap { task, address in
                 task.port(of: route).map { port in
-                    .init(
+                    var target = ProxyRoute.Target(
                         taskID: task.id, slot: task.slot.map(String.init) ?? task.nodeID ?? "0", address: address,
                         port: port,
                         isCanary: !isRollback && !old.isEmpty && !old.contains(task.id))
+                    target.site = task.nodeID.flatMap { snapshot.read(Node.self, $0, \.site) } ?? nil
+                    return target
                 }
             }
             (entry.expectsTask, entry.isWatched) = (entry.targets.isEmpty && isOnItsWay, service.watchesErrors)

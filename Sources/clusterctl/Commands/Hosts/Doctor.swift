@@ -47,7 +47,12 @@ enum Doctor: Command {
                 let nodes = try await HostArguments.nodes(arguments, in: session)
                 let ids = Set(nodes.map(\.id))
                 let others = try await session.engine.nodes().filter { !ids.contains($0.id) }
-                return try await Examination(of: nodes, beside: others, engine: session.engine, time: SystemTime())
+                var examination = try await Examination(
+                    of: nodes, beside: others, engine: session.engine, time: SystemTime())
+                if let proxy = try? await session.engine.fetch(ProxyDetail.self, ["cluster", "proxy"]) {
+                    await examination.checkProxyPorts(proxy.settings.listeners.ports, on: proxy.nodes)
+                }
+                return examination
             } catch let error as EngineError where error.isWithoutLeader && !isAboutOthers {
                 session.console.warn("Warning: the cluster has no leader, so only this node is checked")
             }

@@ -43,7 +43,8 @@ enum NodeCloudInit: Command {
         }
         session.console.write(
             CloudInit.userData(
-                token: token.description, until: end, managers: invitation.addresses, repository: repository))
+                token: token.description, until: end, managers: invitation.addresses + invitation.outerAddresses,
+                repository: repository))
         session.console.warn(
             "The token in this user data joins \(role.rawValue)s until \(Timestamp(seconds: end.seconds)).")
     }

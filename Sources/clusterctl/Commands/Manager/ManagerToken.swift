@@ -38,6 +38,10 @@ enum ManagerToken: Command {
         case .table where arguments.flag("quiet"): session.console.line(join.token(role))
         case .table:
             session.console.line("To add a \(role.rawValue), run this command on it:\n\n    \(join.command(role))")
+            guard !join.outerAddresses.isEmpty else { return }
+            session.console.line(
+                "\nOn a host of another network, name these addresses instead: \(join.outerAddresses.joined(separator: " "))"
+            )
         }
     }
 }

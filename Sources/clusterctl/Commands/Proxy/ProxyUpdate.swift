@@ -22,6 +22,10 @@ enum ProxyUpdate: Command {
             .repeated("proxy-protocol-range", "CIDR", "Addresses of load balancers that use the PROXY protocol"),
             .value("dashboard-host", "HOST", "Serve the dashboard under this name. Users log in with an access token"),
             .repeated("dashboard-range", "CIDR", "Addresses that may visit the dashboard"),
+            .value("floating-address", "IP", "Keep this address on one healthy node with a proxy"),
+            .value(
+                "floating-command", "PATH",
+                "Program on the nodes with a proxy that is run with the address to move it at the provider"),
             .value("acme-directory", "URL", "Directory of the certificate authority (default: Let's Encrypt)"),
             .value("acme-ca", "FILE", "Root certificate of that directory, if the managers do not trust it already"),
             .value("eab-id", "ID", "Key ID for external account binding"),
@@ -69,6 +73,8 @@ enum ProxyUpdate: Command {
             arguments.value("dashboard-host"), list("dashboard-range")
         )
         (settings.email, settings.directory) = (arguments.value("email"), arguments.value("acme-directory"))
+        settings.floatingAddress = arguments.value("floating-address")
+        settings.floatingCommand = arguments.value("floating-command")
         settings.directoryRoots = try file("acme-ca")
         (settings.bindingID, settings.bindingKey) = (arguments.value("eab-id"), try file("eab-key"))
         settings.challenge = try arguments.choice("challenge", of: ["http", "dns"]).flatMap(

@@ -47,8 +47,8 @@ enum StackChangesView {
         } else {
             words.append(Service(id: "", createdAt: .zero, spec: spec).modeText)
         }
-        let local = LocalPorts(of: spec)
-        let ports = (spec.endpointSpec?.ports ?? []).map { $0.text(local) }
+        let addresses = PortAddresses(of: spec)
+        let ports = (spec.endpointSpec?.ports ?? []).map { $0.text(addresses) }
         if !ports.isEmpty { words.append("ports \(ports.joined(separator: ", "))") }
         return words.joined(separator: ", ")
     }

@@ -1,0 +1,131 @@
+import Model
+public import Overlay
+public import Platform
+
+/// A node's part in keeping the proxy's floating address: it carries out the leader's orders, and reports. Without a leader it changes
+/// nothing.
+public actor FloatingHolder {
+    private enum Limits {
+        /// The announcements after the address has come, one with each report. A single one may be lost.
+        static let announcements = 4
+        /// The reports between two later announcements. These also restore an address that a network manager has removed.
+        static let refresh = 20
+        static let command: Duration = .seconds(60)
+        /// How long a node that has failed to take the address leaves it to others.
+        static let pause: Duration = .seconds(30)
+    }
+
+    private let address: FloatingAddress
+    private let loop: EventLoop
+    private let log = Logger("floating")
+    private var order = FloatingOrder(address: nil, epoch: 0)
+    private var listener = Signal()
+    private var rounds = 0
+    private var failure: (reason: String, until: Duration)?
+    /// Why the address does not fit this host.
+    private var obstacle: String?
+    private var command: Task<Void, Never>?
+
+    public init(_ address: FloatingAddress, loop: EventLoop) {
+        self.address = address
+        self.loop = loop
+    }
+
+    /// Whether this host has the address.
+    public nonisolated var isHolding: Bool { address.held != nil }
+
+    /// Whether the leader expects reports, and answers them.
+    private var isStandingBy: Bool { order.address != nil }
+
+    /// Begins a connection to a leader.
+    func connect() -> Signal {
+        order = FloatingOrder(address: nil, epoch: 0)
+        listener = Signal()
+        return listener
+    }
+
+    /// Reports over one connection, until that ends.
+    ///
+    /// - Parameter checkAnswers: throws if the leader has been silent for too long.
+    func report(
+        over connection: any DispatcherConnection, wokenBy changes: Signal,
+        checkAnswers: @Sendable () async throws -> Void
+    ) async throws {
+        var timer: EventLoop.Timer?
+        defer { timer?.cancel() }
+        changes.wake()
+        for await _ in changes.wakes {
+            timer?.cancel()
+            if let failure, loop.time.monotonic >= failure.until { self.failure = nil }
+            let report = FloatingReport(epoch: order.epoch, held: address.held, problem: failure?.reason ?? obstacle)
+            guard report.held != nil || report.epoch > 0 || isStandingBy else { continue }
+            if isStandingBy { try await checkAnswers() }
+            try await connection.send(.floatingAddress(report))
+            if isStandingBy { timer = loop.schedule(after: FloatingOrder.reportPeriod) { changes.wake() } }
+        }
+        throw CancellationError()
+    }
+
+    /// Carries out an order. The leader repeats it in answer to each report.
+    func take(_ next: FloatingOrder) async {
+        let (isNew, wasStandingBy) = (next != order, isStandingBy)
+        let wasHolding = isHolding
+        guard next.epoch > 0 else {
+            order = next
+            return listener.wake()
+        }
+        rounds = isNew ? 0 : rounds + 1
+        if rounds < Limits.announcements || rounds.isMultiple(of: Limits.refresh) { await apply(next) }
+        order = next
+        if isNew {
+            command?.cancel()
+            if isHolding, let program = next.command, let address = next.address { run(program, for: address) }
+        }
+        if isHolding != wasHolding {
+            log.info(isHolding ? "took the floating address" : "gave up the floating address")
+        }
+        if isHolding != wasHolding || isNew && (isStandingBy || wasStandingBy) { listener.wake() }
+    }
+
+    private func apply(_ order: FloatingOrder) async {
+        do {
+            try await runOnThread(named: "floating") { [address] in
+                let isRouted = order.command != nil
+                if let wanted = order.address, order.holds { return try address.hold(wanted, isRouted: isRouted) }
+                try address.release()
+                if let wanted = order.address { try address.check(wanted, isRouted: isRouted) }
+            }
+            obstacle = nil
+        } catch {
+            if order.holds { fail("\(error)") } else { obstacle = "\(error)" }
+        }
+    }
+
+    private func run(_ program: String, for address: AddressRange) {
+        // The next order cancels it.
+        command = Task { [loop] in
+            do {
+                let late = FloatingCommandError(description: "it did not end within \(Limits.command)")
+                let output = try await withTimeLimit(Limits.command, on: loop.time, orThrow: late) {
+                    try await ChildProcess.run(.init(program, ["\(address)"]), outputLimit: 4096, loop: loop)
+                }
+                if !output.status.isSuccess {
+                    throw FloatingCommandError(
+                        description: "it ended with \(output.status): \(output.stderrText.trimmed.suffix(200))")
+                }
+            } catch {
+                if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless("\(error)"))") }
+            }
+        }
+    }
+
+    private func fail(_ reason: String) {
+        log.warning("cannot take the floating address", ["reason": reason])
+        failure = (reason, loop.time.monotonic + Limits.pause)
+        listener.wake()
+    }
+}
+
+private struct FloatingCommandError: Error, CustomStringConvertible {
+    let description: String
+}

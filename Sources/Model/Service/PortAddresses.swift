@@ -1,0 +1,72 @@
+public import Platform
+
+/// The addresses of the nodes on which a service publishes single ports, as its labels name them. Other ports are open on all addresses.
+///
+/// Docker's type of a published port has no address, and its clients drop fields that they do not know.
+public struct PortAddresses: Sendable, Equatable {
+    /// The ports on 127.0.0.1: `5432,9000/udp`.
+    public static let localLabel = "martlet.ports.local"
+    /// The ports on other IPv4 addresses or ranges: `10.0.0.5:5432,100.64.0.0/10:9000/udp`.
+    public static let label = "martlet.ports.addresses"
+    /// Stands for the ports of `localLabel`.
+    public static let loopback = IPv4Prefix(address: .loopback, length: 32)
+    private static let entryLimit = 256
+
+    private struct Port: Hashable {
+        let number: UInt32
+        let transport: TransportProtocol
+    }
+
+    private var ranges: [Port: Set<IPv4Prefix>] = [:]
+    /// Why a label cannot be read. The managers refuse such a service.
+    public private(set) var mistake: String?
+
+    public init(of spec: ServiceSpec) {
+        if let text = spec.labels?[Self.localLabel], !read(text, on: Self.loopback) {
+            mistake =
+                "the label \(Self.localLabel) must name published ports, such as 5432,9000/udp, not '\(text.prefix(60))'"
+        }
+        if let text = spec.labels?[Self.label], !read(text, on: nil) {
+            mistake =
+                "the label \(Self.label) must name IPv4 addresses or ranges with published ports, such as "
+                + "10.0.0.5:5432,100.64.0.0/10:9000/udp, not '\(text.prefix(60))'"
+        }
+    }
+
+    /// Whether all ports are open on all addresses.
+    public var isEmpty: Bool { ranges.isEmpty }
+
+    /// The ranges on which the port is open, sorted; nil for all addresses.
+    public subscript(port: PortConfig) -> [IPv4Prefix]? {
+        port.publishedPort.flatMap { ranges[Port(number: $0, transport: port.transport ?? .tcp)] }?.sorted()
+    }
+
+    /// Whether the port is open on 127.0.0.1 alone.
+    public func isLocal(_ port: PortConfig) -> Bool { self[port] == [Self.loopback] }
+
+    /// Adds a port on one address to the labels of a service.
+    public static func add(_ port: PortConfig, on address: IPv4Address, to labels: inout [String: String]?) {
+        let name = address == .loopback ? localLabel : label
+        let entry =
+            (address == .loopback ? "" : "\(address):")
+            + "\(port.publishedPort ?? 0)/\((port.transport ?? .tcp).rawValue)"
+        labels = (labels ?? [:]).merging([name: entry]) { "\($0),\($1)" }
+    }
+
+    /// - Parameter given: the range of all entries; nil if each begins with its own.
+    /// - Returns: whether the text is a valid list.
+    private mutating func read(_ text: String, on given: IPv4Prefix?) -> Bool {
+        let entries = text.split(byte: ",").map { String($0).trimmed }
+        guard !entries.isEmpty, entries.count <= Self.entryLimit else { return false }
+        for entry in entries {
+            let (host, rest) = entry.cut(byte: ":")
+            let range = given ?? IPv4Prefix(host) ?? IPv4Address(host).map { IPv4Prefix(address: $0, length: 32) }
+            let (number, transport) = (given == nil ? String(rest ?? "") : entry).cut(byte: "/")
+            guard let range, let port = UInt16(number), port > 0,
+                let known = TransportProtocol(rawValue: transport.map { String($0) } ?? "tcp")
+            else { return false }
+            ranges[Port(number: UInt32(port), transport: known), default: []].insert(range.network)
+        }
+        return true
+    }
+}

@@ -1,0 +1,73 @@
+import Glibc
+import Model
+public import Platform
+
+/// The way to the other nodes: their addresses, the size of packets, and who may send.
+extension NodeNetwork {
+    /// Follows a change of `NodeNetworkConfiguration.paths`.
+    public func followPaths() throws {
+        if let state, configuration.paths() != paths { _ = try reconcile(state, isRepair: false) }
+    }
+
+    /// Where the tunnels of the other nodes end, as far as the last state says.
+    public func peers() -> [IPv4Address] {
+        Set(state?.networks.flatMap { $0.nodePeers.map(\.tunnelAddress) } ?? []).sorted()
+    }
+
+    /// Sends packets through the ingress network to the routers of the other nodes, and returns the IDs of those that do not answer.
+    ///
+    /// Nothing is sent where routers do not all know each other, or where a policy may keep them apart.
+    public func silentPeers() async throws -> [String] {
+        guard let router, let state, state.policies == nil, let peers = network(router.networkID)?.nodePeers,
+            peers.count < Self.mutualPeers
+        else { return [] }
+        let silent = try await sandbox(IngressRules.sandboxID).namespace.perform {
+            let socket = try EchoSocket(from: router.address.address)
+            var silent = Set(peers.map(\.address))
+            for round in 0..<100 where !silent.isEmpty {
+                if round.isMultiple(of: 20) { socket.send(to: silent) }
+                usleep(20_000)
+                silent.subtract(socket.answers())
+            }
+            return silent
+        }
+        return peers.filter { silent.contains($0.address) }.map(\.nodeID)
+    }
+
+    /// A node without a task on the ingress network is told of so many others.
+    private static let mutualPeers = 32
+
+    /// Measures the routes to the nodes of the state, and admits their packets. Returns how much had to be repaired.
+    func reconcileUnderlay(_ state: NetworkState, isRepair: Bool) throws -> Int {
+        let (own, formerPaths) = (dataPathAddress, paths)
+        paths = configuration.paths()
+        let announced = Set(
+            state.networks.flatMap { $0.endpoints.map(\.tunnelAddress) + $0.nodePeers.map(\.tunnelAddress) })
+        let peers = paths.detours.isEmpty ? announced : Set(announced.map(paths.address))
+        // A route that changes is found by the next repair.
+        if peers != measuredPeers || isRepair {
+            underlay = try configuration.host.run { try Underlay(from: own, to: peers) }
+            measuredPeers = peers
+        } else if paths == formerPaths, hasSenderRules {
+            return 0
+        }
+        let rules = paths.otherSenders.map {
+            SenderRules(
+                table: configuration.senderTable, gatewayBridge: configuration.gatewayBridge,
+                port: configuration.dataPathPort, members: peers.union($0).union(paths.neighbours).sorted(),
+                interface: underlay.interface)
+        }
+        let isKnown = hasSenderRules && rules == senderRules
+        var isChanged = false
+        hasSenderRules = false
+        if !isKnown || isRepair {
+            isChanged = try configuration.host.run(timed: .rules) { [table = configuration.senderTable] in
+                if let rules { return try PacketFilter().ensure(rules.filterTable) }
+                try PacketFilter().removeIfPresent(table, .ipv4)
+                return false
+            }
+        }
+        (senderRules, hasSenderRules) = (rules, true)
+        return isKnown && isChanged ? 1 : 0
+    }
+}
