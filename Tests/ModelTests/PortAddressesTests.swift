@@ -26,6 +26,13 @@ import Testing
         #expect(!ports.isLocal(port) && ports.mistake == nil)
     }
 
+    @Test func aLabelThatNamesAnUnpublishedPortIsRefusedWhileAnyPortIsOpen() {
+        let ports = read(other: "10.0.0.5:8080")
+        #expect(ports.mismatch(with: [PortConfig(targetPort: 80, publishedPort: 8080)]) == nil)
+        #expect(ports.mismatch(with: [PortConfig(targetPort: 8080, publishedPort: 8085)])?.contains("8080/tcp") == true)
+        #expect(ports.mismatch(with: []) == nil)
+    }
+
     @Test(arguments: ["", ",", "0", "65536", "80/x", "80/", "a", "80-90", "80/tcp/udp", "-1"])
     func invalidPortsAreRefused(text: String) {
         #expect(read(local: text).mistake != nil)

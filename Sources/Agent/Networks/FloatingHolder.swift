@@ -21,7 +21,7 @@ public actor FloatingHolder {
     private var order = FloatingOrder(address: nil, epoch: 0)
     private var listener = Signal()
     private var rounds = 0
-    private var failure: (reason: String, until: Duration)?
+    private var failure: (reason: String, until: Duration, settings: [String?])?
     /// Why the address does not fit this host.
     private var obstacle: String?
     private var command: Task<Void, Never>?
@@ -70,6 +70,9 @@ public actor FloatingHolder {
     func take(_ next: FloatingOrder) async {
         let (isNew, wasStandingBy) = (next != order, isStandingBy)
         let wasHolding = isHolding
+        if let failure, next.address != nil, [next.address?.description, next.command] != failure.settings {
+            self.failure = nil
+        }
         guard next.epoch > 0 else {
             order = next
             return listener.wake()
@@ -97,13 +100,13 @@ public actor FloatingHolder {
             }
             obstacle = nil
         } catch {
-            if order.holds { fail("\(error)") } else { obstacle = "\(error)" }
+            if order.holds { fail("\(error)", under: order) } else { obstacle = "\(error)" }
         }
     }
 
     private func run(_ program: String, for address: AddressRange) {
         // The next order cancels it.
-        command = Task { [loop] in
+        command = Task { [loop, order] in
             do {
                 let late = FloatingCommandError(description: "it did not end within \(Limits.command)")
                 let output = try await withTimeLimit(Limits.command, on: loop.time, orThrow: late) {
@@ -114,14 +117,15 @@ public actor FloatingHolder {
                         description: "it ended with \(output.status): \(output.stderrText.trimmed.suffix(200))")
                 }
             } catch {
-                if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless("\(error)"))") }
+                if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless("\(error)"))", under: order) }
             }
         }
     }
 
-    private func fail(_ reason: String) {
+    /// Other settings end the pause.
+    private func fail(_ reason: String, under order: FloatingOrder) {
         log.warning("cannot take the floating address", ["reason": reason])
-        failure = (reason, loop.time.monotonic + Limits.pause)
+        failure = (reason, loop.time.monotonic + Limits.pause, [order.address?.description, order.command])
         listener.wake()
     }
 }

@@ -34,7 +34,8 @@ extension ServiceConversion {
         guard isEverywhere || isLocal || host?.isLoopback == false && published?.count == target.count else {
             note(
                 "port \(target.text) is not published, because a cluster cannot publish it on \(address) alone. "
-                    + "Other services reach it by name", "ports", at: taker.place)
+                    + "That needs an IPv4 address and a fixed port. Other services reach it by name", "ports",
+                at: taker.place)
             return []
         }
         let transport = try taker.choice("protocol", of: ["tcp", "udp", "sctp"]).flatMap(TransportProtocol.init)

@@ -34,7 +34,8 @@ struct NodeAddresses: Sendable, Equatable {
         } else {
             self.advertise = try Self.onlyAddress(besidesBridgesIn: configuration.runDirectory).withPort(port)
         }
-        let isIPv6 = self.advertise.family == AF_INET6
+        var isIPv6 = false
+        if case .ipv6(let host, _) = self.advertise { isIPv6 = host != .loopback }
         if isIPv6 { self.advertise = .ipv4(.any, self.advertise.port ?? 0) }
         guard case .ipv4(let advertisedIP, let advertisedPort) = self.advertise, advertisedIP != .any || isIPv6,
             advertisedPort != 0

@@ -35,16 +35,20 @@ package struct Examination: Sendable {
         }
     }
 
-    /// Warns of the proxy's ports where a firewall closes them at a node's public addresses. The next node connects to them.
+    /// Warns of the proxy's ports where a firewall closes them at a node's public addresses. Two other nodes connect to them, because one may lack
+    /// an IP version.
     ///
     /// - Parameter names: the names of the nodes to check; nil for all.
     package mutating func checkProxyPorts(_ ports: [UInt16], on names: [String]?) async {
         let checks = await examined.indices.mapSideBySide { [examined] number -> Finding? in
-            let (report, next) = (examined[number].report, examined[(number + 1) % examined.count].examiner)
-            guard examined.count > 1, names?.contains(report.name) != false else { return nil }
+            let report = examined[number].report
             let hosts = (report.publicAddresses ?? []).map { $0.contains(byte: ":") ? "[\($0)]" : $0 }
-            guard !hosts.isEmpty else { return nil }
-            let blocked = try await next.blocked(among: hosts.flatMap { host in ports.map { "\(host):\($0)" } })
+            guard !hosts.isEmpty, names?.contains(report.name) != false else { return nil }
+            let addresses = hosts.flatMap { host in ports.map { "\(host):\($0)" } }
+            let others = Array((examined[(number + 1)...] + examined[..<number]).prefix(2))
+            // A node of an earlier version does not know the step.
+            let answers = await others.mapSideBySide { try await $0.examiner.blocked(among: addresses) }
+            let blocked = addresses.filter(Set(answers.flatMap { (try? $0.get()) ?? [] }).contains)
             guard !blocked.isEmpty else { return nil }
             return Finding(
                 .warning, .ports, on: report.name, "connections to \(blocked.joined(separator: ", ")) get no answer",
@@ -52,7 +56,6 @@ package struct Examination: Sendable {
                     "Open these ports to visitors in the host's firewall and in the provider's, or keep the node out of DNS."
             )
         }
-        // A node of an earlier version does not know the step.
         findings += checks.compactMap { try? $0.get() }
     }
 

@@ -225,7 +225,8 @@ struct ServiceValidation: Sendable {
                 "service needs ingress network, but no ingress network is present. Create one with 'clusterctl network "
                     + "create --ingress NAME', or publish ports in host mode")
         }
-        if let mistake = PortAddresses(of: spec).mistake { throw Refusal(.invalid, mistake) }
+        let addresses = PortAddresses(of: spec)
+        if let mistake = addresses.mistake ?? addresses.mismatch(with: ports) { throw Refusal(.invalid, mistake) }
         guard !ports.isEmpty else { return }
         let taken = PublishedPorts(
             snapshot.services(with: .ports).filter { $0.id != serviceID }, includingWanted: true)

@@ -33,6 +33,18 @@ public struct PortAddresses: Sendable, Equatable {
         }
     }
 
+    /// Why the label does not fit the service's ports. A port that was meant would be open on all addresses.
+    public func mismatch(with ports: [PortConfig]) -> String? {
+        let published = Set(ports.map { Port(number: $0.publishedPort ?? 0, transport: $0.transport ?? .tcp) })
+        let others = ranges.filter { !published.contains($0.key) && $0.value != [Self.loopback] }.keys
+        guard !ports.isEmpty, let port = others.map({ "\($0.number)/\($0.transport.rawValue)" }).min() else {
+            return nil
+        }
+        return
+            "the label \(Self.label) names the port \(port), which the service does not publish. Name the published port, not "
+            + "that of the container"
+    }
+
     /// Whether all ports are open on all addresses.
     public var isEmpty: Bool { ranges.isEmpty }
 

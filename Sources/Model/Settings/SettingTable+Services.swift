@@ -18,7 +18,8 @@ extension SettingTable {
         "martlet.scale.metric": .init(.runsCommand, preview: .drop),
         "martlet.backup.timeout": .init(.claims, preview: .drop),
         """
-        martlet.priority martlet.ports.local martlet.scale.min martlet.scale.max martlet.scale.cpu
+        martlet.priority martlet.ports.local martlet.ports.addresses
+        martlet.scale.min martlet.scale.max martlet.scale.cpu
         martlet.scale.memory martlet.scale.metric.target martlet.scale.requests martlet.scale.schedule
         martlet.scale.schedule.timezone martlet.scale.cooldown
         """: .init(.claims, preview: .drop),

@@ -22,6 +22,12 @@ public struct FloatingAddress: Sendable {
         try host.run {
             let route = try RouteSession()
             _ = try Self.link(for: address, isRouted: isRouted, route)
+            let reserved =
+                try route.routes().compactMap(\.gateway)
+                + route.addresses().filter { $0.prefix.length < 31 }.flatMap { [$0.prefix.first, $0.prefix.broadcast] }
+            if reserved.contains(where: { $0.bytes == address.bytes }) {
+                throw OverlayError(.addressUnavailable, "\(address) is the address of a router or of a whole subnet")
+            }
             guard !isOurs, try route.allAddresses().contains(where: { $0.address == address }) else { return }
             throw OverlayError(.addressUnavailable, "\(address) is configured on this host. Remove it there")
         }

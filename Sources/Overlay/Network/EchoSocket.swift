@@ -1,8 +1,9 @@
+import CLinux
 import Glibc
 import Platform
 
 /// A raw socket for ICMP echoes (RFC 792), in the namespace of the thread that opens it.
-struct EchoSocket: ~Copyable {
+final class EchoSocket: Sendable {
     /// With the identifier and the sequence number 0.
     private static let request: [UInt8] = [8, 0, 0xF7, 0xFF, 0, 0, 0, 0]
     /// The most packets that one call reads.

@@ -21,7 +21,12 @@ struct SiteInterface: Sendable {
             // The rules come first, so that no packet meets the interface without them.
             _ = try PacketFilter().ensure(rules.filterTable)
             let route = try RouteSession()
-            let present = try route.link(named: name).flatMap { $0.isUp ? $0 : nil }
+            var present = try route.link(named: name)
+            // Its start has failed, or somebody has set it down.
+            if let stopped = present, !stopped.isUp {
+                try route.perform([RouteSession.deleteLink(stopped)], ignoring: [ENODEV])
+                present = nil
+            }
             let link = try present ?? WireGuard.create(name, port: port, isInKernel: isInKernel, cgroup: cgroup)
             // A relayed packet leaves by the interface on which it came.
             try NamespaceSetting.set("ipv4/conf/\(name)/send_redirects", "0")
@@ -79,10 +84,8 @@ struct SiteInterface: Sendable {
         return readings
     }
 
-    /// Sends an ICMP echo request to each link address. The peer's kernel answers, also while its daemon is stopped.
-    func sendEchoes(to targets: [IPv4Address]) throws {
-        try host.run { try EchoSocket(from: address.link).send(to: targets) }
-    }
+    /// A socket for echoes to link addresses. A peer's kernel answers them, also while its daemon is stopped.
+    func openEchoSocket() throws -> EchoSocket { try host.run { try EchoSocket(from: address.link) } }
 
     /// Deletes the interface and its rules, if they exist.
     func remove() throws {

@@ -38,6 +38,9 @@ struct SiteLinks: Sendable {
         var reading: Reading
         var silence: Int
         var sessionAge = 0
+        /// Whether the peer has ever answered an echo. Only answers count then, because they show that both directions work. Until then
+        /// any packet does: its firewall may drop echoes.
+        var answersEchoes = false
         /// The looks since the tunnel was up.
         var downtime = 0
 
@@ -83,10 +86,12 @@ struct SiteLinks: Sendable {
 
     /// Takes WireGuard's counters, by public key.
     ///
-    /// - Parameter isRoutable: whether the host has a route to an address.
+    /// - Parameters:
+    ///   - answers: the link addresses that have answered an echo since the last look.
+    ///   - isRoutable: whether the host has a route to an address.
     /// - Returns: the endpoints to try next for tunnels that are down.
     mutating func look(
-        _ readings: [String: Reading], isRoutable: (SocketAddress) -> Bool
+        _ readings: [String: Reading], answers: Set<IPv4Address> = [], isRoutable: (SocketAddress) -> Bool
     ) -> [(publicKey: String, endpoint: SocketAddress)] {
         var attempts: [(String, SocketAddress)] = []
         for member in members {
@@ -94,14 +99,17 @@ struct SiteLinks: Sendable {
             let reading = readings[key] ?? Reading()
             // A tunnel that an earlier daemon has used stays in use until it is found silent.
             var link = links[key] ?? Link(reading: reading, silence: reading.isDirect ? 0 : Limits.silence)
-            link.silence = reading.receivedBytes > link.reading.receivedBytes ? 0 : link.silence + 1
+            let hasAnswered = answers.contains(SiteAddress(of: member.nodeID).link)
+            link.answersEchoes = link.answersEchoes || hasAnswered
+            let isHeard = link.answersEchoes ? hasAnswered : reading.receivedBytes > link.reading.receivedBytes
+            link.silence = isHeard ? 0 : link.silence + 1
             link.sessionAge = reading.handshake == link.reading.handshake ? link.sessionAge + 1 : 0
             link.reading = reading
             defer { links[key] = link }
             if link.isUp {
                 link.downtime = 0
                 endpoints[member.nodeID] = reading.endpoint?.description
-                if member.site != own?.site { switched.insert(member.nodeID) }
+                if isHeard, member.site != own?.site { switched.insert(member.nodeID) }
                 continue
             }
             let (attempt, rest) = link.downtime.quotientAndRemainder(dividingBy: Limits.attempt)
@@ -136,6 +144,25 @@ struct SiteLinks: Sendable {
     /// Whether all other managers are in other sites, and no tunnel to one of them is up.
     var isCutOff: Bool {
         members.contains(where: \.isManager) && !members.contains { $0.isManager && (isNear($0) || isUp($0)) }
+    }
+
+    /// What users should know about the paths, once it has lasted for a while.
+    enum Flaw: Sendable {
+        /// See `isCutOff`.
+        case cutOff
+        /// A node that the user has put into another site is still reached in clear text.
+        case notEncrypted
+        /// This manager reaches another one only through a third.
+        case relayedManager
+    }
+
+    var flaw: Flaw? {
+        if members.contains(where: { isNeighbour($0) && !isNear($0) && !switched.contains($0.nodeID) }) {
+            return .notEncrypted
+        }
+        if isCutOff { return .cutOff }
+        return own?.isManager == true && members.contains { $0.isManager && relay(to: $0) != nil }
+            ? .relayedManager : nil
     }
 
     /// Where the managers of other sites may be.

@@ -33,21 +33,27 @@ public struct SiteRecord: Codable, Sendable, Equatable {
         WireGuard.isInKernel(trying: "\(runDirectory)/wireguard-trial")
     }
 
-    /// Reads the record of a node; nil if there is none.
+    /// Reads the record of a node; nil if there is none, or if it is damaged.
     ///
-    /// - Throws: `OverlayError` for a file that is damaged, or is of a later version.
+    /// - Throws: `OverlayError` for the file of a later version.
     public static func read(_ path: String, of nodeID: String) throws -> SiteRecord? {
         guard Files.exists(path) else { return nil }
-        guard let record = try? JSON.decode(SiteRecord.self, from: try Files.read(path)),
-            record.format == currentFormat, [record.privateKey, record.publicKey].allSatisfy(WireGuardSettings.isKey)
+        let bytes = try Files.read(path)
+        if let format = try? JSON.decode(Header.self, from: bytes).format, format > currentFormat {
+            throw OverlayError(.encryptionUnavailable, "\(path) was written by a later version. Install that again")
+        }
+        guard let record = try? JSON.decode(SiteRecord.self, from: bytes),
+            [record.privateKey, record.publicKey].allSatisfy(WireGuardSettings.isKey)
         else {
-            throw OverlayError(
-                .encryptionUnavailable,
-                "\(path) is damaged or was written by a later version. Restore it, or run 'clusterctl leave' and join again"
-            )
+            Logger("sites").warning(
+                "the key for the tunnels is damaged and is replaced",
+                ["file": path, "next": "clusterctl reconnect HOST, if the managers are in another site"])
+            return nil
         }
         return record.nodeID == nodeID ? record : nil
     }
+
+    private struct Header: Decodable { let format: Int }
 
     /// Writes it durably. It blocks.
     public func write(to path: String) throws { try Files.replace(path, with: try JSON.encode(self), mode: 0o600) }

@@ -25,8 +25,8 @@ public actor SiteTunnels {
         static let look: Duration = .seconds(1)
         /// The looks between two comparisons of the interface and its rules with the kernel's.
         static let repair = 10
-        /// The looks without a tunnel to a manager until that is reported.
-        static let patience = 30
+        /// The looks until a flaw of the paths is reported. Two endpoints are tried meanwhile.
+        static let patience = 15
         /// Paths over the internet carry no more, whatever the uplinks do.
         static let mtu: ClosedRange<UInt32> = 1280...1500
     }
@@ -43,8 +43,9 @@ public actor SiteTunnels {
     /// The peers that this process has given WireGuard; nil before it has looked at the interface.
     private var peers: [SiteLinks.Peer]?
     private var looks = 0
-    /// The looks since this node had a tunnel to a manager of another site.
-    private var lonelyLooks = 0
+    /// The looks since the paths had no flaw.
+    private var flawedLooks = 0
+    private var echoes: EchoSocket?
     private var isRemoved = false
     private lazy var isInKernel = SiteRecord.isInKernel(network.runDirectory)
     private var onPaths: @Sendable (SitePaths) -> Void = { _ in }
@@ -77,7 +78,7 @@ public actor SiteTunnels {
     /// Reads the record, or creates one, and sets up the tunnels that it names.
     ///
     /// - Parameter onPaths: told of each change of `paths`.
-    /// - Throws: `OverlayError` for a record that cannot be read.
+    /// - Throws: `OverlayError` for the record of a later version.
     public func open(onPaths: @escaping @Sendable (SitePaths) -> Void) throws {
         self.onPaths = onPaths
         saved = try SiteRecord.read(settings.path, of: network.nodeID)
@@ -131,7 +132,7 @@ public actor SiteTunnels {
 
     /// What to do when tunnels do not come up.
     public static func advice(port: UInt16) -> String {
-        "Open UDP port \(port) of the managers to all nodes, in the host's firewall and in the provider's"
+        "Allow UDP port \(port) between this node and the managers, in the firewalls of the hosts and of their providers"
     }
 
     /// Deletes the interface and the record, for a node that leaves its cluster.
@@ -152,11 +153,14 @@ public actor SiteTunnels {
             looks += 1
             guard peers != nil else { return }
             let interface = network.sites
-            let attempts = links.look(try interface.readings(), isRoutable: Underlay.isRoutable)
-            lonelyLooks = links.isCutOff ? lonelyLooks + 1 : 0
+            let echoes = try echoes ?? interface.openEchoSocket()
+            self.echoes = echoes
+            let attempts = links.look(
+                try interface.readings(), answers: echoes.answers(), isRoutable: Underlay.isRoutable)
+            flawedLooks = links.flaw == nil ? 0 : flawedLooks + 1
             try configure()
             try interface.set(attempts)
-            try interface.sendEchoes(to: links.peers.map { $0.addresses[0] })
+            echoes.send(to: links.peers.map { $0.addresses[0] })
             end?.links = links.map[network.nodeID]?.isManager == true ? links.directLinks : nil
         }
     }
@@ -178,18 +182,29 @@ public actor SiteTunnels {
         } catch {
             if failure == nil, peers != nil { failure = "cannot save the tunnels to other sites: \(error)" }
         }
-        // A manager may be alone because the others are off.
-        if failure == nil, end?.links == nil, lonelyLooks > Limits.patience {
-            failure = "no tunnel to a manager works. \(Self.advice(port: settings.port))"
-        }
+        if failure == nil, flawedLooks > Limits.patience { failure = links.flaw.map(describe) }
         if let failure, failure != problem { log.warning(failure) }
         problem = failure
+    }
+
+    private func describe(_ flaw: SiteLinks.Flaw) -> String {
+        switch flaw {
+        case .cutOff: "no tunnel to a manager works. \(Self.advice(port: settings.port))"
+        case .notEncrypted:
+            "its traffic to a node with another \(Node.siteLabel) is not encrypted, because no tunnel has worked yet. Open UDP port "
+                + "\(settings.port) between them"
+        case .relayedManager:
+            "it reaches another manager only through a third one, so the cluster has no leader if that fails. Open UDP port "
+                + "\(settings.port) between them, or make another node a manager"
+        }
     }
 
     /// Describes this node again, and makes the kernel have the interface while the map names this node.
     private func repair() throws {
         if record == nil, settings.port > 0, !isRemoved {
             record = try? SiteRecord(nodeID: network.nodeID, runDirectory: network.runDirectory)
+            // Its former record is lost, and with it the knowledge of its neighbours.
+            if SiteAddress.contains(network.dataPathAddress) { record?.network = network.nodeID }
         }
         if let local = record?.localAddress { record?.localAddress = try Underlay.localAddress(formerly: local) }
         var described = try record?.end(port: settings.port, publicAddresses: network.publicAddresses)
@@ -197,7 +212,7 @@ public actor SiteTunnels {
         end = described
         let interface = network.sites
         guard record != nil, links.map[network.nodeID] != nil || SiteAddress.contains(network.dataPathAddress) else {
-            (peers, lonelyLooks) = (nil, 0)
+            (peers, echoes, flawedLooks) = (nil, nil, 0)
             end?.links = nil
             return try interface.remove()
         }

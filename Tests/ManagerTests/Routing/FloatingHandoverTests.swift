@@ -111,6 +111,15 @@ private struct Proxies {
         proxies.pass(.seconds(10)) { #expect($0.holders == ["a"]) }
     }
 
+    @Test func theAddressLeavesAProxyWithAProblemUnlessAllHaveOne() {
+        var proxies = started()
+        for place in 0...2 { proxies.hosts[place].candidate.hasProblem = true }
+        proxies.pass(.seconds(5)) { #expect($0.holders == ["a"]) }
+        proxies.hosts[2].candidate.hasProblem = false
+        proxies.pass(.seconds(1))
+        #expect(proxies.holders == ["c"])
+    }
+
     @Test(arguments: 1...50)
     func twoConnectedNodesNeverHoldTheAddress(seed: UInt64) {
         var proxies = started(seed)

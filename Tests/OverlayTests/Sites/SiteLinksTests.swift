@@ -110,6 +110,27 @@ private struct Internet {
         #expect(internet.nodes["home2"]?.isCutOff == true)
     }
 
+    @Test func aTunnelThatStopsAnsweringIsDownAlthoughPacketsStillArrive() throws {
+        let internet = cluster
+        var links = try #require(internet.nodes["home1"])
+        for second in 1...7 {
+            let reading = SiteLinks.Reading(
+                endpoint: internet.open["m1"], handshake: 1, receivedBytes: UInt64(second) << 20)
+            let readings = Dictionary(uniqueKeysWithValues: internet.members.map { ($0.end.tunnel.publicKey, reading) })
+            let answering = second == 1 ? ["m1", "cloud"] : ["m1"]
+            _ = links.look(readings, answers: Set(answering.map { SiteAddress(of: $0).link })) { _ in true }
+        }
+        #expect(links.directLinks["m1"] != nil && links.directLinks["cloud"] == nil)
+    }
+
+    @Test func aManagerThatDependsOnARelayReportsIt() {
+        var internet = cluster
+        #expect(internet.nodes.values.allSatisfy { $0.flaw == nil })
+        for id in ["m3", "m4"] { internet.add(id, isManager: true, isOpen: false) }
+        internet.pass(15)
+        #expect(internet.nodes.filter { $0.value.flaw == .relayedManager }.keys.sorted() == ["m3", "m4"])
+    }
+
     @Test(arguments: 1...20)
     func allPairsWithACommonManagerMeetSoonAfterRandomFaults(seed: UInt64) {
         var (internet, random) = (cluster, Seeded(seed))
@@ -134,6 +155,7 @@ private struct Internet {
         let announced = SiteAddress(of: "b").node
         internet.pass(60)
         #expect(internet.nodes["a"]?.paths.address(for: announced) == IPv4Address(192, 168, 1, 2))
+        #expect(internet.nodes["a"]?.flaw == .notEncrypted)
         internet.cut = []
         internet.pass(20)
         #expect(internet.nodes["a"]?.paths.address(for: announced) == announced)

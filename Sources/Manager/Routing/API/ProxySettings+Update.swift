@@ -79,7 +79,8 @@ extension ProxySettings {
         let isUnicast =
             IPv4Address(floatingAddress).map { (1..<224).contains($0.bytes[0]) && !$0.isLoopback }
             ?? IPv6Address(floatingAddress).map { $0.isPublic || $0.bytes[0] & 0xFE == 0xFC }
-        return isUnicast == true ? nil : "the floating address must be one IPv4 or IPv6 address, such as 192.0.2.10"
+        return isUnicast == true
+            ? nil : "the floating address must be one IPv4 or IPv6 address that a host can have, such as 192.0.2.10"
     }
 
     private var accountProblem: String? {

@@ -21,7 +21,7 @@ extension Dispatcher {
                 else { return nil }
                 return .init(
                     nodeID: id, isAvailable: !node.isDrained && !node.status.isStopped,
-                    isServing: proxies[id]?.report?.isRunning)
+                    isServing: proxies[id]?.report?.isRunning, hasProblem: proxies[id]?.report?.problem != nil)
             }
             let due = floating.plan(address, command: settings.floatingCommand, among: candidates, at: clock.monotonic)
             for id in due { sessions[id]?.signal.wake() }

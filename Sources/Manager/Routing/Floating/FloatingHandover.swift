@@ -16,6 +16,11 @@ struct FloatingHandover {
         var isAvailable = true
         /// Whether its proxy runs; nil until it has reported that.
         var isServing: Bool? = true
+        /// Whether its proxy reports a problem, such as a hung worker or a port that is taken.
+        var hasProblem = false
+
+        /// The address moves only to a node that is fitter than its holder.
+        var fitness: Int { !isAvailable || isServing == false ? 0 : hasProblem ? 1 : 2 }
     }
 
     private struct Peer {
@@ -127,9 +132,9 @@ struct FloatingHandover {
         // A short break of its connection does not move the address.
         if let chosen, peers[chosen]?.report == nil, peers[chosen]?.grant != nil { return chosen }
         let present = able.first { $0.nodeID == chosen } ?? able.first { peers[$0.nodeID]?.grant != nil }
-        if let present, present.isAvailable, present.isServing != false { return present.nodeID }
+        let fitter = able.filter { $0.isServing == true && $0.fitness > present?.fitness ?? 0 }
+        guard let best = fitter.first(where: { !$0.hasProblem }) ?? fitter.first else { return present?.nodeID }
         // The holder of the former term gets time to find this leader.
-        guard hasHeardHolder || now - termBegin >= FloatingOrder.holderSilence else { return nil }
-        return (able.first { $0.isAvailable && $0.isServing == true } ?? present)?.nodeID
+        return hasHeardHolder || now - termBegin >= FloatingOrder.holderSilence ? best.nodeID : nil
     }
 }
