@@ -100,6 +100,9 @@ final class NodeDoctor: Sendable {
             await checkMember(agent, of: node, &report)
             report.publicAddresses = await agent.publicAddresses
         }
+        if let problem = await membership?.sites.problem {
+            report.add(.warning, .network, problem, advice: "The manual's page about sites lists what tunnels need.")
+        }
         if report.publicAddresses != nil { report.openPorts = await openPorts(of: node, report.ports) }
         return report
     }

@@ -195,7 +195,7 @@ public actor SiteTunnels {
                 + "\(settings.port) between them"
         case .relayedManager:
             "it reaches another manager only through a third one, so the cluster has no leader if that fails. Open UDP port "
-                + "\(settings.port) between them, or make another node a manager"
+                + "\(settings.port) between them, give them a common IP version, or make another node a manager"
         }
     }
 
