@@ -101,7 +101,7 @@ import Testing
     }
 
     /// What each role may connect for, as its certificate says.
-    @Test func aRoleOpensWhatIsItsOwn() async throws {
+    @Test func eachRoleConnectsOnlyForItsOwnPurposes() async throws {
         let loop = try EventLoop(name: "test-roles", time: HandClock())
         defer { loop.stop() }
         let listener = try Self.listen(loop)
@@ -109,7 +109,7 @@ import Testing
         let allowed: [PeerIdentity.Role: Set<ChannelPurpose>] = [
             .manager: [
                 .raft, .dispatch, .api, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard,
-                .backups,
+                .backups, .join,
             ],
             .worker: [.dispatch, .renew, .notice, .containers, .images, .discovery, .volumes, .dashboard, .backups],
             .stranger: [.join],

@@ -50,7 +50,10 @@ struct JoinHost: Sendable {
         }
         if let leader = try await otherLeader() {
             let hasSites = SiteAdmission(manager.store.snapshot).sites != nil
-            if request.neighbour == nil || hasSites, channel.peer.role != .manager {
+            // A leader of an earlier version takes no join from a manager.
+            if request.neighbour == nil || hasSites, channel.peer.role != .manager,
+                manager.members.level().level >= CommandLevel.addresses
+            {
                 return try await relay(request, from: channel, to: leader)
             }
             try await channel.send(json: JoinHostMessage.redirect(leader))

@@ -8,8 +8,12 @@ struct SitePlan: Sendable {
         let member: SiteMap.Member?
         /// The public addresses of a node behind NAT; nil for a node whose version announces none.
         let senders: [IPv4Address]?
+        let isDown: Bool
+        let createdAt: Timestamp
 
         init(_ node: Node) {
+            isDown = node.status.state == .down || node.status.hasLeft
+            createdAt = node.createdAt
             member = SiteMap.Member(node)
             let host = node.description.hostNetwork
             let isOwn = { (address: IPv4Address) in host?.subnets.contains { $0.contains(address) } == true }
@@ -34,7 +38,7 @@ struct SitePlan: Sendable {
         let members = nodes.entries.lazy.compactMap(\.value.member)
         let site = members.first?.site
         if members.contains(where: { $0.site != site || $0.usesSiteAddress }) {
-            next.members = Array(members.prefix(SiteMap.memberLimit))
+            next.members = distinctMembers()
         }
         if nodes.entries.allSatisfy({ $0.value.senders != nil }) {
             next.otherSenders = Set(nodes.entries.flatMap { $0.value.senders ?? [] }).sorted()
@@ -42,6 +46,22 @@ struct SitePlan: Sendable {
         guard next != map else { return }
         map = next
         edition += 1
+    }
+
+    /// Each address and each key belongs to one member. A host that has joined again replaces its former node, and no node takes what
+    /// an older one that is up has.
+    private func distinctMembers() -> [SiteMap.Member] {
+        let ranked = nodes.entries.sorted {
+            ($0.value.isDown ? 1 : 0, $0.value.createdAt, $0.id) < ($1.value.isDown ? 1 : 0, $1.value.createdAt, $1.id)
+        }
+        var taken: Set<String> = []
+        let members = ranked.compactMap(\.value.member).filter { member in
+            let claims: Set = ["\(member.clusterHost)", "\(member.dataPath)", member.end.tunnel.publicKey]
+            guard claims.isDisjoint(with: taken) else { return false }
+            taken.formUnion(claims)
+            return true
+        }
+        return members.prefix(SiteMap.memberLimit).sorted { $0.nodeID < $1.nodeID }
     }
 }
 

@@ -7,21 +7,23 @@ import Testing
 @testable import Manager
 
 @Suite struct SiteAdmissionTests {
-    private static let end = SiteEnd(tunnel: TunnelEnd(publicKey: "key", port: 4787), network: nil)
+    private static func end(of id: String) -> SiteEnd {
+        SiteEnd(tunnel: TunnelEnd(publicKey: id, port: 4787), network: nil)
+    }
 
     private func cluster(isUpgraded: Bool = true) async throws -> TestCluster {
         let cluster = try await TestCluster()
         try await cluster.addNode("first", address: "10.0.0.1")
         try await cluster.change(Node.self, "first") {
             $0.clusterAddress = "10.0.0.1:2377"
-            $0.description.siteEnd = isUpgraded ? Self.end : nil
+            $0.description.siteEnd = isUpgraded ? Self.end(of: "first") : nil
         }
         return cluster
     }
 
     private func joiner(_ id: String, at address: String, hasKey: Bool = true) -> Joiner {
         var description = TestCluster.node(id, address: address, state: .ready).description
-        description.siteEnd = hasKey ? Self.end : nil
+        description.siteEnd = hasKey ? Self.end(of: id) : nil
         return Joiner(
             nodeID: id, role: .worker, description: description, availability: .active, address: "\(address):2377",
             dataPathAddress: address)
@@ -62,6 +64,15 @@ import Testing
         #expect(far.dataPathAddress == "192.0.2.2")
         #expect(throws: HTTPError.self) { try admission.place(&ipv6, beside: nil) }
         #expect(SitePlan(cluster.snapshot).map == SiteMap())
+    }
+
+    @Test func anAddressPassesToAnotherNodeOnlyOnceItsFormerNodeIsDown() async throws {
+        let cluster = try await cluster()
+        try await admit(joiner("far", at: "10.0.0.2"), beside: nil, to: cluster)
+        try await admit(joiner("second", at: "10.0.0.1"), beside: "first", to: cluster)
+        #expect(SitePlan(cluster.snapshot).map.members.map(\.nodeID) == ["far", "first"])
+        try await cluster.change(Node.self, "first") { $0.status.state = .down }
+        #expect(SitePlan(cluster.snapshot).map.members.map(\.nodeID) == ["far", "second"])
     }
 
     @Test func aNodeCannotAnnounceTheTunnelAddressOfAnother() async throws {
