@@ -107,29 +107,21 @@ public actor FloatingHolder {
     private func run(_ program: String, for address: AddressRange) {
         // The next order cancels it.
         command = Task { [loop, order] in
+            let reason: String
             do {
-                let late = FloatingCommandError(description: "it did not end within \(Limits.command)")
-                let output = try await withTimeLimit(Limits.command, on: loop.time, orThrow: late) {
-                    try await ChildProcess.run(.init(program, ["\(address)"]), outputLimit: 4096, loop: loop)
-                }
-                if !output.status.isSuccess {
-                    throw FloatingCommandError(
-                        description: "it ended with \(output.status): \(output.stderrText.trimmed.suffix(200))")
-                }
-            } catch {
-                if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless("\(error)"))", under: order) }
-            }
+                let output = try await ChildProcess.run(
+                    .init(program, ["\(address)"]), timeout: Limits.command, outputLimit: 4096, loop: loop)
+                if output.status.isSuccess { return }
+                reason = "it ended with \(output.status): \(output.stderrText.trimmed.suffix(200))"
+            } catch { reason = "\(error)" }
+            if !Task.isCancelled { fail("\(program) failed: \(Terminal.harmless(reason))", under: order) }
         }
     }
 
-    /// Other settings end the pause.
+    /// Reports the failure for `Limits.pause`, or until the address or the command changes.
     private func fail(_ reason: String, under order: FloatingOrder) {
         log.warning("cannot take the floating address", ["reason": reason])
         failure = (reason, loop.time.monotonic + Limits.pause, [order.address?.description, order.command])
         listener.wake()
     }
-}
-
-private struct FloatingCommandError: Error, CustomStringConvertible {
-    let description: String
 }

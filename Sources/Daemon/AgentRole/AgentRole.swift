@@ -94,7 +94,7 @@ actor AgentRole {
             volumes: EngineVolumes(of: environment.agent, work: environment.volumes), proxy: proxy, floating: floating,
             onSites: { map in
                 await sites.follow(map)
-                // The role's own loop tries again.
+                // After a failure, the loop that follows the paths tries again.
                 try? await network.followPaths()
             },
             onManagers: onManagers,

@@ -124,28 +124,19 @@ extension DaemonConfiguration {
             name: "data-path-port", value: "PORT",
             help: "UDP port for overlay network traffic; must be the same on all nodes (default 4789)"
         ) {
-            guard let value = UInt16($1), value > 0 else {
-                throw ConfigurationError("--data-path-port must be a port from 1 to 65535, not '\($1)'")
-            }
-            $0.dataPathPort = value
+            $0.dataPathPort = try port($1, "data-path-port")
         },
         Flag(
             name: "wireguard-port", value: "PORT",
             help: "UDP port for the traffic of encrypted overlay networks (default 4788)"
         ) {
-            guard let value = UInt16($1), value > 0 else {
-                throw ConfigurationError("--wireguard-port must be a port from 1 to 65535, not '\($1)'")
-            }
-            $0.wireGuardPort = value
+            $0.wireGuardPort = try port($1, "wireguard-port")
         },
         Flag(
             name: "site-port", value: "PORT",
             help: "UDP port for the tunnels to nodes of other sites, or 0 to join without tunnels (default 4787)"
         ) {
-            guard let value = UInt16($1) else {
-                throw ConfigurationError("--site-port must be a port from 0 to 65535, not '\($1)'")
-            }
-            $0.sitePort = value
+            $0.sitePort = try port($1, "site-port", from: 0)
         },
         Flag(
             name: "gateway-pool", value: "CIDR",
@@ -407,4 +398,9 @@ func address(_ text: String, _ flag: String, defaultPort: UInt16? = nil) throws 
     if let defaultPort, let ip = IPv6Address(text) { return .ipv6(ip, defaultPort) }
     let example = defaultPort.map { "192.0.2.1:\($0)" } ?? "192.0.2.1:2377 or unix:///run/clusterd.sock"
     throw ConfigurationError("--\(flag) must be an address such as \(example), not '\(text)'")
+}
+
+private func port(_ text: String, _ flag: String, from lowest: UInt16 = 1) throws -> UInt16 {
+    if let value = UInt16(text), value >= lowest { return value }
+    throw ConfigurationError("--\(flag) must be a port from \(lowest) to 65535, not '\(text)'")
 }

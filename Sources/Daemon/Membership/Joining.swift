@@ -29,22 +29,23 @@ struct Joining: Sendable {
     }
 
     /// - Throws: `HTTPError` 400 for a token or an address that does not parse.
-    init(_ wish: SwarmJoinRequest, _ configuration: DaemonConfiguration, loop: EventLoop) async throws {
-        guard let token = JoinToken(wish.joinToken) else {
+    init(_ swarmRequest: SwarmJoinRequest, _ configuration: DaemonConfiguration, loop: EventLoop) async throws {
+        guard let token = JoinToken(swarmRequest.joinToken) else {
             throw HTTPError(
                 .badRequest,
                 "invalid join token. Run 'clusterctl manager token worker' on a manager and copy the whole token")
         }
-        guard !wish.remoteAddresses.isEmpty, wish.remoteAddresses.count <= Limits.remotes else {
+        guard !swarmRequest.remoteAddresses.isEmpty, swarmRequest.remoteAddresses.count <= Limits.remotes else {
             throw HTTPError(.badRequest, "missing address of a manager to join, such as 192.0.2.1:2377")
         }
         self.token = token
-        remotes = wish.remoteAddresses.map {
+        remotes = swarmRequest.remoteAddresses.map {
             IPv6Address($0) != nil ? "[\($0)]:2377" : $0.contains(byte: ":") ? $0 : $0 + ":2377"
         }
         let targets = remotes.compactMap(SocketAddress.parse)
         let addresses = try NodeAddresses(
-            configuration: configuration, advertise: wish.advertiseAddress, dataPath: wish.dataPathAddress,
+            configuration: configuration, advertise: swarmRequest.advertiseAddress,
+            dataPath: swarmRequest.dataPathAddress,
             dataPathPort: nil, towards: targets.first { NodeAddresses.source(towards: $0) != nil } ?? targets.last)
         try HostNetwork.check(configuration.gatewaySubnets)
         key = PrivateKey.generate()
@@ -53,7 +54,7 @@ struct Joining: Sendable {
             token: token.description, certificateRequest: Data(CertificateRequest(signedBy: key).der),
             description: HostFacts.current.nodeDescription(name: configuration.name),
             advertiseAddress: "\(addresses.advertise)", dataPathAddress: "\(addresses.dataPath)",
-            availability: wish.availability ?? .active)
+            availability: swarmRequest.availability ?? .active)
         request.hostAddresses = HostAddresses.current.interfaces.prefix(HostNetwork.addressLimit).map(\.address)
         request.description.siteEnd = site?.end
         self.request = request

@@ -24,14 +24,14 @@ package struct NodeExaminer: Sendable {
 
     /// The addresses, each `IP:PORT`, at which a firewall drops the node's connections.
     func blocked(among addresses: [String]) async throws -> [String] {
-        try await withTimeLimit(Self.timeout, on: time) {
-            try await engine.fetch([String].self, path + [DiagnosisStep.reach.rawValue], method: .post, json: addresses)
-        }
+        try await call(.reach, addresses)
     }
 
-    func call<Answer: Decodable & Sendable>(_ step: DiagnosisStep, _ probe: Probe? = nil) async throws -> Answer {
+    func call<Answer: Decodable & Sendable>(_ step: DiagnosisStep, _ body: (some Encodable & Sendable)? = Probe?.none)
+        async throws -> Answer
+    {
         try await withTimeLimit(Self.timeout, on: time) {
-            try await engine.fetch(Answer.self, path + [step.rawValue], method: .post, json: probe)
+            try await engine.fetch(Answer.self, path + [step.rawValue], method: .post, json: body)
         }
     }
 }

@@ -4,7 +4,7 @@ import Platform
 
 /// A raw socket for ICMP echoes (RFC 792), in the namespace of the thread that opens it.
 final class EchoSocket: Sendable {
-    /// With the identifier and the sequence number 0.
+    /// An echo request with its checksum. Its identifier and its sequence number are 0.
     private static let request: [UInt8] = [8, 0, 0xF7, 0xFF, 0, 0, 0, 0]
     /// The most packets that one call reads.
     private static let packetLimit = 10_000

@@ -56,7 +56,7 @@ struct SiteLinks: Sendable {
     private var own: SiteMap.Member?
     /// The members that this node has a tunnel to: those of other sites, and managers, which relay.
     private var members: [SiteMap.Member] = []
-    /// By public key.
+    /// The state of each tunnel, by the public key of its peer.
     private var links: [String: Link] = [:]
 
     init(nodeID: String, map: SiteMap, endpoints: [String: String] = [:], switched: Set<String> = []) {

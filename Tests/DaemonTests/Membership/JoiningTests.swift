@@ -48,10 +48,10 @@ import Testing
         _ remotes: [String], token: JoinToken = token, _ loop: EventLoop,
         accepted: @Sendable (NodeIdentity) async throws -> Membership = { _ in throw Unwanted() }
     ) async throws {
-        let wish = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token.description)
+        let request = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token.description)
         var configuration = DaemonConfiguration()
         configuration.sitePort = 0
-        _ = try await Joining(wish, configuration, loop: loop).run(accepted)
+        _ = try await Joining(request, configuration, loop: loop).run(accepted)
     }
 
     private struct Unwanted: Error, CustomStringConvertible {
@@ -270,8 +270,10 @@ import Testing
     func invalidRequestsAreRefused(remotes: [String], token: String) async throws {
         let loop = try EventLoop(name: "test-join", time: HandClock())
         defer { loop.stop() }
-        let wish = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token)
-        let error = await #expect(throws: HTTPError.self) { try await Joining(wish, DaemonConfiguration(), loop: loop) }
+        let request = SwarmJoinRequest(remoteAddresses: remotes, joinToken: token)
+        let error = await #expect(throws: HTTPError.self) {
+            try await Joining(request, DaemonConfiguration(), loop: loop)
+        }
         #expect(error?.status == .badRequest)
         #expect(error?.message.contains("SWMTKN") != true)
     }
