@@ -31,7 +31,8 @@ extension EngineClient {
         let info = try await fetch(SystemInfo.self, ["info"]).swarm
         let managers = info.remoteManagers ?? []
         let ordered = managers.filter { $0.nodeID == info.nodeID } + managers.filter { $0.nodeID != info.nodeID }
-        let nodes = try await fetch([Node].self, ["nodes"], query: [("filters", #"{"role":["manager"]}"#)])
+        // A token that may read the join tokens may lack the right to list nodes.
+        let nodes = (try? await fetch([Node].self, ["nodes"], query: [("filters", #"{"role":["manager"]}"#)])) ?? []
         var (inner, outer): ([String], [String]) = ([], [])
         for manager in ordered.prefix(Self.managerLimit) {
             guard case .ipv4(let host, let port)? = SocketAddress.parse(manager.address) else { continue }
