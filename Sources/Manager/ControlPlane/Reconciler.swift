@@ -35,11 +35,14 @@ struct Reconciler {
         lastFolderMode = draft.folders
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
-        let serviceIDs = draft.groups.completing(scope.serviceIDs(snapshot))
         if scope.isWide || scope.hasVolumeChanges { RecoveryPlanner.plan(&draft) }
         OperationPlanner.plan(&draft)
         if scope.isWide || scope.hasVolumeChanges { StandbyPlanner.plan(&draft) }
         ClaimPlanner.prune(&draft)
+        // A task that stops for its volume gets its successor in the same round. Otherwise routes would answer 503 in between.
+        var planned = scope
+        planned.add(.services(draft.stoppedServices))
+        let serviceIDs = draft.groups.completing(planned.serviceIDs(snapshot))
         FirstBindings.plan(&draft)
         allocator.planNetworks(&draft)
         allocator.takeStock(of: serviceIDs, draft)

@@ -44,6 +44,19 @@ import Testing
         #expect(cluster.outcomes.values.contains("move done") && cluster.outcomes.values.contains("recovery done"))
     }
 
+    @Test func roundThatStopsATaskForAMoveCreatesItsSuccessor() throws {
+        var cluster = try cluster(nil)
+        try cluster.move(to: "node1")
+        var world = cluster.world
+        try world.change(VolumeOperation.self, try #require(world.snapshot.operations.first).id) {
+            $0.phase = .stopping
+        }
+        let draft = world.reconciler.plan(
+            world.snapshot, .none, now: world.now, monotonic: world.elapsed, identifiers: world.ids)
+        let wanted = draft.snapshot.all(ClusterTask.self) { $0.desiredState <= .running }
+        #expect(wanted.map(\.status.reason) == [.awaitsVolume])
+    }
+
     @Test func copyIsPromotedOnceTheLeaseOfACutOffNodeHasEnded() throws {
         var cluster = try cluster(Self.automatic)
         let (standby, cut) = (copies(cluster)?.standbys.first?.nodeID, cluster.world.elapsed)

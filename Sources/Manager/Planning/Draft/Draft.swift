@@ -20,6 +20,8 @@ struct Draft {
     private let identifiers: any IdentifierSource
     /// When a service is to be looked at again though nothing changed; by service id.
     private(set) var deadlines: [String: Timestamp] = [:]
+    /// The IDs of the services whose tasks this round has told to stop.
+    private(set) var stoppedServices: Set<String> = []
     /// Of the last task that was made.
     private var lastSpec: Shared<TaskSpec>?
 
@@ -105,6 +107,7 @@ struct Draft {
     mutating func desire(_ state: TaskState, of task: ClusterTask) {
         guard var current = snapshot.get(ClusterTask.self, task.id), current.desiredState < state else { return }
         current.desiredState = state
+        if state > .running { stoppedServices.insert(task.serviceID) }
         put(current)
     }
 }
