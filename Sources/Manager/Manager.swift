@@ -39,13 +39,15 @@ public final class Manager: Sendable {
     private let admission: Admission
     private let acme: ACMEEnvironment?
     private let alertSender: AlertSender
+    public let findArchitectures: ArchitectureFinder
 
     /// - Parameter acme: nil orders no certificates from outside the cluster.
     public init(
         store: Store, proposer: any Proposer, members: any MemberGroup, clock: any TimeSource = SystemTime(),
         identifiers: any IdentifierSource = RandomIdentifiers(), acme: ACMEEnvironment? = nil,
-        alertSender: AlertSender = AlertSender()
+        alertSender: AlertSender = AlertSender(), findArchitectures: @escaping ArchitectureFinder = { _, _, _ in nil }
     ) {
+        self.findArchitectures = findArchitectures
         self.acme = acme
         self.alertSender = alertSender
         self.store = store
@@ -122,6 +124,7 @@ public final class Manager: Sendable {
                 proxies: dispatcher.proxyStatus)
         }
         let drills = drillNodes.map { DrillLoop(store: store, proposer: proposer, clock: clock, nodes: $0) }
+        let architectures = ImageArchitectures(store: store, proposer: proposer, clock: clock, find: findArchitectures)
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
@@ -129,6 +132,7 @@ public final class Manager: Sendable {
         let loops: [@Sendable () async -> Void] = [
             planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run, releases.run,
             { await backups?.run() }, { await controllers?.run() }, alerts.run, { await drills?.run() },
+            architectures.run,
         ]
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = loops.map { loop in Task { await loop() } }

@@ -96,8 +96,7 @@ package final class ClusterImages: Sendable {
         if try await unpackHeld(reference) { return }
         // Managers of earlier versions have the node say what it lacks.
         if await nodes.leaderHas(.images) == false { return }
-        let isMeant = login.map { $0.server.isEmpty || RegistryName.of(login: $0.server) == reference.domain } ?? false
-        try await get(reference, searching: Limits.search, isMeant ? login : nil, progress)
+        try await get(reference, searching: Limits.search, login?.meant(for: reference), progress)
     }
 
     /// Has this node pull an image that a service is to run and no node has, so that the others find it here: its registry is asked once, by

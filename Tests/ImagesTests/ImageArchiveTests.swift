@@ -124,7 +124,7 @@ struct ImageArchiveTests {
                 "{\"schemaVersion\":2,\"config\":{\"mediaType\":\"\(MediaType.configuration)\",\(config)},"
                     + "\"layers\":[{\"mediaType\":\"\(MediaType.layer)\",\(layer)}]}")
         }
-        var top = "\"mediaType\":\"\(MediaType.manifest)\",\(manifest(machineArchitecture))"
+        var top = "\"mediaType\":\"\(MediaType.manifest)\",\(manifest(Architecture.current))"
         if !platforms.isEmpty {
             let list = platforms.map { platform in
                 "{\"mediaType\":\"\(MediaType.manifest)\",\(manifest(platform)),"
@@ -162,8 +162,8 @@ struct ImageArchiveTests {
     func platforms() async throws {
         try await withStore { store, folder in
             let found = try await loaded(
-                store, folder, try layout(annotations: "", platforms: ["s390x", machineArchitecture]))
-            #expect(found.map(\.image.configuration.architecture) == [machineArchitecture])
+                store, folder, try layout(annotations: "", platforms: ["s390x", Architecture.current]))
+            #expect(found.map(\.image.configuration.architecture) == [Architecture.current])
             let error = await #expect(throws: ImageError.self) {
                 _ = try await loaded(store, folder, try layout(annotations: "", platforms: ["s390x", "ppc64le"]))
             }

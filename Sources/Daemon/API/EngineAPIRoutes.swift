@@ -37,6 +37,7 @@ enum EngineAPIRoutes {
             VolumeRoutes(node: engine, policy: { policy(of: $0, on: node) }, others: csi.list).register(in: &routes)
             UsageRoutes(node: engine, buildCache: node.builder.cacheUsage).register(in: &routes)
             registries.register(in: &routes)
+            node.images.register(in: &routes)
             networks.register(in: &routes)
             node.doctor.register(in: &routes)
             node.git.register(in: &routes)

@@ -9,7 +9,7 @@ struct HostFacts: Sendable {
     let hostname: String
     let kernelVersion: String
     /// As `uname -m` spells it.
-    let machine: String
+    let machine = Architecture.machine
     let operatingSystem: String
     let osVersion: String
     let processors: Int
@@ -22,7 +22,6 @@ struct HostFacts: Sendable {
         _ = uname(&names)
         hostname = withUnsafeBytes(of: &names.nodename) { Self.text($0) }
         kernelVersion = withUnsafeBytes(of: &names.release) { Self.text($0) }
-        machine = withUnsafeBytes(of: &names.machine) { Self.text($0) }
         processors = max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         memoryBytes = Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE)))
         let release = Self.osRelease()
@@ -30,18 +29,9 @@ struct HostFacts: Sendable {
         osVersion = release["VERSION_ID"] ?? ""
     }
 
-    /// As Go spells it, which is how `/version` says it.
-    var goArchitecture: String {
-        switch machine {
-        case "x86_64": "amd64"
-        case "aarch64": "arm64"
-        default: machine
-        }
-    }
-
     var engineVersion: EngineVersion {
         EngineVersion(
-            version: EngineAPI.product, gitCommit: "", architecture: goArchitecture, kernelVersion: kernelVersion)
+            version: EngineAPI.product, gitCommit: "", architecture: Architecture.current, kernelVersion: kernelVersion)
     }
 
     /// The present description of the node for its managers. A given `name` replaces the host's name.

@@ -9,6 +9,7 @@ import Model
 import Platform
 import Proxy
 import Raft
+import Registry
 import Store
 import Volumes
 
@@ -123,7 +124,8 @@ actor ManagerRole {
             acme: ACMEEnvironment(
                 proxy: outside.httpsProxy, withoutProxy: outside.withoutProxy, loop: environment.loops.cluster),
             alertSender: AlertSender(
-                httpProxy: outside.httpProxy, httpsProxy: outside.httpsProxy, withoutProxy: outside.withoutProxy))
+                httpProxy: outside.httpProxy, httpsProxy: outside.httpsProxy, withoutProxy: outside.withoutProxy),
+            findArchitectures: environment.images.architectures)
         self.proposer = proposer
         servers = ManagerServers(manager, store: store, ownID: identity.nodeID, environment)
     }

@@ -66,13 +66,13 @@ extension ImageArchive {
         // An archive may have been made with one platform only.
         let present = choices.filter { contains(Self.blob($0.digest)) }
         let fitting = present.first {
-            $0.platform.map { $0.os == "linux" && $0.architecture == machineArchitecture } ?? true
+            $0.platform.map { $0.os == "linux" && $0.architecture == Architecture.current } ?? true
         }
         guard let chosen = fitting ?? (present.count == 1 ? present.first : nil) else {
             let platforms = choices.compactMap(\.platform).map { "\($0.os)/\($0.architecture)" }.joined(separator: ", ")
             throw ImageError(
                 .notFound,
-                "the archive has no image for linux/\(machineArchitecture), only for \(platforms.prefix(200))")
+                "the archive has no image for linux/\(Architecture.current), only for \(platforms.prefix(200))")
         }
         return try manifest(chosen, depth: depth + 1)
     }

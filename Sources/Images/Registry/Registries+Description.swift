@@ -13,6 +13,16 @@ extension Registries {
             case platforms = "Platforms"
         }
 
+        /// The architectures of the Linux nodes that can run it, sorted. Nil if it does not say.
+        public var nodeArchitectures: [String]? {
+            var names = Set(platforms.filter { $0.os == "linux" }.map { Architecture.name(of: $0.architecture) })
+            // A 64-bit node runs a 32-bit image, but takes only its own variant from a list.
+            if ![MediaType.index, MediaType.dockerManifestList].contains(descriptor.mediaType) {
+                names.formUnion(names.compactMap { ["386": "amd64", "arm": "arm64"][$0] })
+            }
+            return names.isEmpty || names.contains("") ? nil : names.sorted()
+        }
+
         /// Digest, size and type of the manifest.
         public struct Descriptor: Codable, Sendable {
             public var mediaType: String
@@ -57,6 +67,7 @@ extension Registries {
         var type = found.mediaType?.split(byte: ";").first.map(String.init) ?? MediaType.manifest
         if let list = try ManifestList(found, name: reference.description) {
             platforms = list.manifests.compactMap(\.platform).filter { $0.os != "unknown" }
+            if type != MediaType.dockerManifestList { type = MediaType.index }
         } else {
             let manifest = try StoredManifest(found.bytes)
             type = manifest.mediaType

@@ -99,21 +99,10 @@ extension ImageStore {
             }
             let created = time.wall.description
             let configuration = ImageConfiguration(
-                created: created, architecture: machineArchitecture, os: "linux", execution: execution,
+                created: created, architecture: Architecture.current, os: "linux", execution: execution,
                 rootFileSystem: .init(type: "layers", diffIDs: [try await diffID(of: layer)]),
                 history: [.init(created: created, comment: message ?? "Imported from -")])
             return try await make(configuration, layers: [layer], as: reference.map { [$0.withDefaultTag] } ?? [])
         }
     }
-}
-
-/// This machine's architecture as images spell it.
-var machineArchitecture: String {
-    #if arch(x86_64)
-        "amd64"
-    #elseif arch(arm64)
-        "arm64"
-    #else
-        "unknown"
-    #endif
 }

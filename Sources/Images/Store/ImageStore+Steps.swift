@@ -29,7 +29,8 @@ extension ImageStore {
         try await unpack(layers)
         let image = Image(
             id: ContentDigest(of: Array(Identifier.randomHex(bytes: 32).utf8)),
-            configuration: ImageConfiguration(architecture: machineArchitecture), layers: layers.map(\.diffID), size: 0,
+            configuration: ImageConfiguration(architecture: Architecture.current), layers: layers.map(\.diffID),
+            size: 0,
             loadedAt: time.wall, tags: [], repoDigests: [])
         unlisted[image.id] = image
         return image

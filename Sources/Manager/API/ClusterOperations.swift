@@ -22,6 +22,9 @@ public protocol ClusterOperations: Sendable {
     /// The images of a name and those with some digests, once the nodes have had time to report to a new leader.
     func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup
 
+    /// Asks nodes and registries what an image is made for.
+    var findArchitectures: ArchitectureFinder { get }
+
     /// Waits a moment for the workers to apply the policy of `anonymous`, and returns the names of those that have not confirmed it.
     func workersWithout(anonymous policy: AccessPolicy) async throws -> [String]
 
@@ -68,6 +71,8 @@ extension ClusterOperations {
     public func clusterImages(named name: String?) -> [ClusterImage] { [] }
     /// The same.
     public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup { ImageLookup() }
+    /// The same.
+    public var findArchitectures: ArchitectureFinder { { _, _, _ in nil } }
     /// Without nodes there is no worker to wait for.
     public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] { [] }
     /// Without a term there are no proxies.

@@ -164,11 +164,13 @@ struct ServiceRoutes: Sendable {
         try await checkLevel(of: given)
         let id = Identifier.random()
         let (image, login) = (await resolvedImage(for: request), await api.login(of: request))
+        let architectures = await api.architectures(of: given.pinning(image), for: nil, login)
         let writer = await ServiceWriter(api, request)
         try await api.update { transaction in
             let rules = ServiceRules(
                 view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
+                .noting(architectures, transaction.snapshot)
             let volumes = VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot)
             try volumes.checkIsNoRenamedCopy()
             try volumes.checkNewMounts()
@@ -214,6 +216,7 @@ struct ServiceRoutes: Sendable {
         if let given { try await checkLevel(of: given) }
         let image = isRollback ? nil : await resolvedImage(for: request)
         let login = await api.login(of: request)
+        let architectures = await api.architectures(of: given?.pinning(image), for: reference, login)
         let writer = await ServiceWriter(api, request)
         // Sent with a number of replicas that is meant, not only repeated.
         let setsReplicas = request.query.flag("scale")
@@ -230,6 +233,7 @@ struct ServiceRoutes: Sendable {
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
+                .noting(architectures, transaction.snapshot)
             let volumes = VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot)
             try volumes.checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)

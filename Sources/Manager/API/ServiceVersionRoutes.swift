@@ -101,9 +101,11 @@ struct ServiceVersionRoutes: Sendable {
         let rules = ServiceRules(view: try api.view(for: request))
         let now = api.now()
         let former = try request.query["service"].map { try rules.view.find(Service.self, $0, for: .write) }
-        let service =
+        let changed =
             try former.map { try rules.change($0, to: given.pinning(image, unlessSameAs: $0.spec)) }
             ?? rules.create(given.pinning(image), id: Identifier.random(), at: now)
+        let architectures = await api.architectures(of: changed.spec, for: former?.id, await api.login(of: request))
+        let service = changed.noting(architectures, rules.view.snapshot)
         return try await RehearsalBudget.run { budget in
             rules.view.redacting(
                 UpdateRehearsal(service, after: former, in: rules.view.snapshot, at: now, within: budget).plan())

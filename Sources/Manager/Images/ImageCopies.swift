@@ -88,7 +88,10 @@ struct ImageCopies {
                 plan[node]?.insert(kept)
             }
         }
-        for image in pushed {
+        // A node that runs an image of several architectures has only its own part of it.
+        let combined = wanted.union(older).filter { directory.isKeptList($0.digest) }
+        var listed: Set<String> = []
+        for image in pushed + combined.sorted(by: { $0.name < $1.name }) where listed.insert(image.digest).inserted {
             let kept = ServiceImage(digest: image.digest, name: image.name, isPushed: true)
             let holders = directory.holders(of: image.digest).filter {
                 plan[$0] != nil && directory.keeps($0, image.digest)

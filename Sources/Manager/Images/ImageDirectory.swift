@@ -71,6 +71,11 @@ struct ImageDirectory {
     /// Whether a node keeps all of this manifest for the cluster's registry.
     func keeps(_ nodeID: String, _ digest: String) -> Bool { images[nodeID]?[digest]?.manifests != nil }
 
+    /// Whether the digest is that of a list of manifests, of which a node keeps all.
+    func isKeptList(_ digest: String) -> Bool {
+        holders(of: digest).contains { images[$0]?[digest]?.manifests?.isEmpty == false }
+    }
+
     /// Nodes that keep all of this manifest, for itself or as a part of a list.
     func keepers(of digest: String) -> Set<String> {
         holders(of: digest).filter { node in

@@ -2,6 +2,7 @@ internal import Access
 internal import HTTP
 internal import Model
 internal import Platform
+internal import Scheduler
 internal import Store
 
 /// `/cluster/builders`: builds on workers.
@@ -11,12 +12,20 @@ enum BuilderRoutes {
 
     static func register(in leader: inout LeaderRoutes) {
         leader.get("/cluster/builders", .read(.image, .all)) { api, request in
-            try .json(builders(in: api.snapshot, for: request.query["stack"] ?? ""))
+            let (snapshot, stack) = (api.snapshot, request.query["stack"] ?? "")
+            let placements = try request.query.values(of: "placement").map {
+                try HTTPJSON.decode(Placement.self, from: Array($0.utf8))
+            }
+            guard !placements.isEmpty, snapshot.hasSeveralArchitectures else {
+                return try .json(builders(in: snapshot, for: stack))
+            }
+            return try .json(builders(in: snapshot, for: stack, placements: placements))
         }
         leader.post("/cluster/builders/{id}/build", .write(.image, .all, reach: .possible)) { api, request in
-            let id = try request.capture("id")
-            guard let node = builders(in: api.snapshot, for: "").first(where: { $0.id == id }),
-                let client = api.nodeClient?(node.id, node.name)
+            let (id, snapshot) = (try request.capture("id"), api.snapshot)
+            guard let node = snapshot.get(Node.self, id), node.takesBuilds, node.hasBuilder,
+                node.spec.role != .manager || snapshot.hasSeveralArchitectures,
+                let client = api.nodeClient?(node.id, node.description.hostname)
             else { throw Refusal(.notFound, "the node \(id.prefix(64)) is no worker that can build now") }
             let query = request.target.cut(byte: "?").after ?? ""
             var onward = HTTPRequest(.post, "/build?\(query)", headers: request.headers, body: request.body)
@@ -26,21 +35,49 @@ enum BuilderRoutes {
         }
     }
 
-    /// The workers that can build, with the processor type that most nodes have. The order is the same for each build of a stack, so
-    /// that it finds its cache.
+    /// The workers that can build, with the architecture that most nodes have.
     static func builders(in snapshot: Snapshot, for stack: String) -> [BuildNode] {
-        let nodes = snapshot.all(Node.self) { $0.status.state == .ready && $0.isActive }
-        let kinds = Dictionary(grouping: nodes) { $0.description.platform.architecture ?? "" }
+        let kinds = Dictionary(grouping: snapshot.all(Node.self, where: \.takesBuilds), by: \.architecture)
         let common = kinds.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value ?? []
-        let workers = common.filter {
-            $0.spec.role != .manager && $0.features?.isSuperset(of: [.builds, .images]) == true
+        return ranked(common.filter { $0.spec.role != .manager }, for: stack).map {
+            BuildNode(id: $0.id, name: $0.description.hostname)
         }
-        // Generated Dockerfiles give secrets to steps as variables.
-        let current = workers.filter { $0.reaches(dispatchLevel: DispatchLevel.secretVariables) }
-        let ranked = (current.isEmpty ? workers : current).map { (rank: Digest.sha256(stack + $0.id), node: $0) }.sorted
-        {
-            $0.rank.lexicographicallyPrecedes($1.rank)
-        }
-        return ranked.map { BuildNode(id: $0.node.id, name: $0.node.description.hostname) }
     }
+
+    /// One node for each architecture that services with these placements may run on. It is a manager only where no worker can build.
+    static func builders(in snapshot: Snapshot, for stack: String, placements: [Placement]) -> [BuildNode] {
+        let kinds = Dictionary(grouping: snapshot.all(Node.self) { !$0.status.hasLeft }, by: \.architecture)
+        let rules = placements.map { (platforms: $0.platforms, constraints: try? ConstraintSet($0.constraints)) }
+        let wanted = kinds.sorted { $0.key < $1.key }.compactMap { architecture, nodes -> BuildNode? in
+            let host = nodes.first { node in
+                let traits = NodeTraits(node)
+                return node.spec.availability != .drain
+                    && rules.contains {
+                        traits.supports($0.platforms) && $0.constraints?.isSatisfied(by: traits) == true
+                    }
+            }
+            guard let host else { return nil }
+            let able = ranked(nodes.filter(\.takesBuilds), for: stack)
+            let node = able.first { $0.spec.role != .manager } ?? able.first ?? host
+            var builder = BuildNode(id: node.id, name: node.description.hostname, architecture: architecture)
+            builder.isUnavailable = able.isEmpty ? true : nil
+            return builder
+        }
+        return wanted.isEmpty ? builders(in: snapshot, for: stack) : wanted
+    }
+
+    /// The order is the same for each build of a stack, so that it finds its cache.
+    private static func ranked(_ nodes: [Node], for stack: String) -> [Node] {
+        let able = nodes.filter(\.hasBuilder)
+        // Generated Dockerfiles give secrets to steps as variables.
+        let isCurrent = { (node: Node) in node.reaches(dispatchLevel: DispatchLevel.secretVariables) }
+        let ordered = able.map { (rank: Digest.sha256(stack + $0.id), node: $0) }
+            .sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.node)
+        return ordered.filter(isCurrent) + ordered.filter { !isCurrent($0) }
+    }
+}
+
+extension Node {
+    fileprivate var takesBuilds: Bool { status.state == .ready && isActive }
+    fileprivate var hasBuilder: Bool { features?.isSuperset(of: [.builds, .images]) == true }
 }

@@ -18,6 +18,8 @@ public struct ClusterImage: Codable, Sendable, Equatable {
     public var isPushed: Bool?
     /// True if every node that has it got it from another node.
     public var isCopy: Bool?
+    /// For an image of several platforms that the cluster keeps: the digests of their manifests.
+    public var parts: [String]?
 
     enum CodingKeys: String, CodingKey {
         case id = "Id"
@@ -29,6 +31,7 @@ public struct ClusterImage: Codable, Sendable, Equatable {
         case namedAt = "NamedAt"
         case isPushed = "Pushed"
         case isCopy = "Copy"
+        case parts = "Parts"
     }
 
     public init(_ image: HeldImage, nodes: [String]) {
@@ -38,6 +41,7 @@ public struct ClusterImage: Codable, Sendable, Equatable {
         origins = image.origins ?? []
         size = image.size
         isCopy = image.isCopy
+        parts = image.manifests?.isEmpty == false ? image.manifests : nil
         self.nodes = nodes
     }
 

@@ -41,6 +41,8 @@ public struct Service: SpecifiedObject {
     public var mainName: String?
     /// Hosts in Traefik's labels that their writer had no right to. They are not served when these labels are turned on.
     public var deniedHosts: [RouteHost]?
+    /// The architectures that its images run on, by digest. Only a cluster with several architectures records them. An extra field.
+    public var imageArchitectures: [String: [String]]?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -77,6 +79,7 @@ public struct Service: SpecifiedObject {
         case volumeLimit = "VolumeLimit"
         case mainName = "MainName"
         case deniedHosts = "DeniedHosts"
+        case imageArchitectures = "ImageArchitectures"
         case serviceStatus = "ServiceStatus"
     }
 }

@@ -62,6 +62,12 @@ struct ImageChoice {
     /// The choice if it does not depend on the registry; nil if the registry must be asked.
     var withoutRegistry: Outcome? {
         if isJustBuilt, let own { return Outcome(digest: own.digest) }
+        // The builds for single architectures have the name, and none of them may replace the image that joins them.
+        if isBuiltByStack, let parts = running.first(where: { $0.digest == current })?.parts,
+            build.map(parts.contains) ?? true
+        {
+            return Outcome(digest: current)
+        }
         // A stack's last build counts as the registry's image once it was pushed there. An earlier build must not replace it.
         let meansBuild = runsBuild || isBuiltByStack && named.first?.isPulled(as: name) != true
         // For all other services the registry is asked, so that one team's build does not hide its image from another team.

@@ -109,7 +109,7 @@ package struct ServiceImageNames: Sendable {
         let reference = try ImageReference(name)
         guard reference.digest == nil else { return try await images.registries.describe(reference, credentials) }
         if let digest = await pushed(reference).flatMap({ ContentDigest($0) }) {
-            return try await describe(reference.with(digest: digest))
+            return try await images.describe(stored: reference.with(digest: digest))
         }
         let full = reference.withDefaultTag.description
         let choice = await choice(of: full, own: await images.image(named: full), for: nil, Spec())
@@ -131,12 +131,7 @@ package struct ServiceImageNames: Sendable {
         guard build != choice.own?.digest, let digest = build.flatMap({ ContentDigest($0) }) else {
             return try await images.describe(full)
         }
-        return try await describe(reference.with(digest: digest))
-    }
-
-    /// Description of an image that nodes have under a digest.
-    private func describe(_ reference: ImageReference) async throws -> Registries.Description {
-        try await Registries.describe(reference, from: await images.source(of: reference))
+        return try await images.describe(stored: reference.with(digest: digest))
     }
 
     /// The request with the image in `PinnedImage.field`; without it where the service already has a digest. And what its user should know.

@@ -75,10 +75,4 @@ extension ClusterImages {
         engine.tell("pull", image, name: reference.description)
         return true
     }
-
-    /// A source for an image from this node and others.
-    func source(of reference: ImageReference) async -> any ImageSource {
-        if let digest = reference.digest, await engine.images.holds(digest) { return HeldContent(of: engine.images) }
-        return NodeImageSource(reference, through: nodes, time: time)
-    }
 }

@@ -86,7 +86,7 @@ public struct Constraint: Sendable, Equatable, CustomStringConvertible {
 
     private func isEqual(_ actual: String) -> Bool {
         subject == .architecture
-            ? normalizedArchitecture(actual) == normalizedArchitecture(value) : folded(actual) == folded(value)
+            ? Architecture.name(of: actual) == Architecture.name(of: value) : folded(actual) == folded(value)
     }
 
     private static func trimmed(_ bytes: ArraySlice<UInt8>) -> String {
@@ -140,15 +140,4 @@ extension Constraint.Subject {
 func folded(_ text: String) -> String {
     guard text.utf8.contains(where: { $0 >= 0x41 && $0 <= 0x5A }) else { return text }
     return String(decoding: text.utf8.map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }, as: UTF8.self)
-}
-
-/// The name that images use for what `uname -m` says: `amd64` for `x86_64`, `arm64` for `aarch64`.
-func normalizedArchitecture(_ text: String) -> String {
-    switch folded(text) {
-    case "x86_64", "x86-64": "amd64"
-    case "aarch64": "arm64"
-    case "i386", "i686": "386"
-    case "armv6l", "armv7l", "armhf": "arm"
-    case let other: other
-    }
 }

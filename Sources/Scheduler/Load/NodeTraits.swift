@@ -1,4 +1,5 @@
 public import Model
+import Platform
 
 /// Properties of a node for placement, apart from its load.
 public struct NodeTraits: Sendable, Equatable {
@@ -55,10 +56,10 @@ public struct NodeTraits: Sendable, Equatable {
     /// Whether an image made for one of `platforms` runs here. No platforms, or a field not given, means any.
     public func supports(_ platforms: [NodeDescription.Platform]?) -> Bool {
         guard let platforms, !platforms.isEmpty else { return true }
-        let architecture = normalizedArchitecture(platform.architecture ?? "")
+        let architecture = Architecture.name(of: platform.architecture ?? "")
         let system = folded(platform.os ?? "")
         return platforms.contains { wanted in
-            let wantedArchitecture = normalizedArchitecture(wanted.architecture ?? "")
+            let wantedArchitecture = Architecture.name(of: wanted.architecture ?? "")
             let wantedSystem = folded(wanted.os ?? "")
             return (wantedArchitecture.isEmpty || wantedArchitecture == architecture)
                 && (wantedSystem.isEmpty || wantedSystem == system)

@@ -62,6 +62,16 @@ public struct PendingTask: Sendable, Equatable {
         if let limit = task.volumeLimit { features.formUnion(limit.features(for: task.spec)) }
     }
 
+    /// Limits the task to nodes of these platforms. If none of its present platforms is among them, it keeps those.
+    public mutating func require(_ platforms: [NodeDescription.Platform]?) {
+        guard let platforms, platforms != placement?.platforms else { return }
+        var limited = placement ?? Placement()
+        let present = limited.platforms ?? []
+        let common = present.filter { NodeTraits(id: "", hostname: "", platform: $0).supports(platforms) }
+        limited.platforms = present.isEmpty ? platforms : common.isEmpty ? present : common
+        placement = limited
+    }
+
     /// Whether both ask the same of a node, so that one look at the nodes serves both.
     func asksTheSame(as other: PendingTask) -> Bool {
         serviceID == other.serviceID && reservation == other.reservation && hostPorts == other.hostPorts

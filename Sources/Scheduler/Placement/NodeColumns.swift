@@ -1,5 +1,6 @@
 import DockerAPI
 import Model
+import Platform
 
 /// Properties of the nodes that do not change while tasks are placed, computed once for all groups with the same
 /// demands.
@@ -65,7 +66,7 @@ struct NodeColumns {
             if let word = unavailability(of: node) { objections.append(.unavailable(word)) }
             if !node.supports(platforms) {
                 let (system, architecture) = (node.platform.os ?? "", node.platform.architecture ?? "")
-                objections.append(.platform("\(system)/\(normalizedArchitecture(architecture))"))
+                objections.append(.platform("\(system)/\(Architecture.name(of: architecture))"))
             }
             if isBeyond(node) { objections.append(.version) }
             if isEncrypted && !node.encrypts { objections.append(.encryption) }

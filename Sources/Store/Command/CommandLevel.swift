@@ -65,6 +65,8 @@ public enum CommandLevel {
     public static let gitHosts = 14
     /// Sites, the floating address, and ports on single addresses.
     public static let addresses = 14
+    /// The architectures of the images of services.
+    public static let architectures = 14
     /// The level of managers that announce none.
     public static let first = 1
 }

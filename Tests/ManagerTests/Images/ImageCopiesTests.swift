@@ -40,6 +40,19 @@ import Testing
         #expect(copies.plan(Self.directory(holdings), on: Self.nodes) == plan)
     }
 
+    @Test func imageOfSeveralArchitecturesIsKeptWholeOnThreeNodes() {
+        var directory = Self.directory(["b": []])
+        var list = HeldImage(digest: "list", id: "list", names: [], size: 1, storedAt: .zero)
+        list.manifests = ["amd64", "arm64"]
+        directory.keep(list, on: "a")
+        for node in ["b", "c", "d"] {
+            let part = HeldImage(digest: "amd64", origins: ["web@list"], id: "id", names: [], size: 1, storedAt: .zero)
+            directory.apply(ImageReport(isWhole: true, images: [part]), from: node)
+        }
+        let plan = ImageCopies(of: [Self.service("web:1@list")]).plan(directory, on: Self.nodes, keepers: Self.nodes)
+        #expect(plan.values.count { $0.contains(ServiceImage(digest: "list", name: "web:1", isPushed: true)) } == 3)
+    }
+
     @Test func aNodeThatIsGoneIsReplaced() {
         let copies = ImageCopies(of: [Self.service("web:1@x")])
         let holdings = Self.directory(["a": ["x"], "b": ["x"], "c": ["x"]])

@@ -40,6 +40,15 @@ import Testing
         #expect(outcome.warning?.hasSuffix("use app:1@old") == (current == "new" ? nil : true))
     }
 
+    @Test(arguments: [("arm64", "list"), ("later", "later")])
+    mutating func imageOfSeveralArchitecturesIsReplacedOnlyByAnotherBuild(newest: String, expected: String) {
+        var list = Self.built("list")
+        list.parts = ["amd64", "arm64"]
+        (choice.named, choice.running) = ([Self.built(newest, at: 2), Self.built("amd64")], [list])
+        (choice.current, choice.isBuiltByStack) = ("list", true)
+        #expect(choice.withoutRegistry?.digest == expected)
+    }
+
     @Test mutating func aBuildThatTheLeaderHasNotHeardOfYetIsTheNewest() {
         (choice.own, choice.named, choice.current) = (Self.held("new", at: 2), [Self.built("old")], "old")
         #expect(choice.withoutRegistry == .init(digest: "new"))

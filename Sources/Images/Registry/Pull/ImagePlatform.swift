@@ -6,13 +6,7 @@ public typealias ImagePlatform = ContentDescriptor.Platform
 
 extension ContentDescriptor.Platform: CustomStringConvertible {
     /// This machine's.
-    public static let current: ImagePlatform = {
-        #if arch(arm64)
-            return ImagePlatform(architecture: "arm64", os: "linux")
-        #else
-            return ImagePlatform(architecture: "amd64", os: "linux")
-        #endif
-    }()
+    public static let current = ImagePlatform(architecture: Architecture.current, os: "linux")
 
     /// Reads `linux/arm64`, `linux/arm/v7`, or an architecture alone.
     ///

@@ -78,6 +78,7 @@ struct ServiceGroups: Sendable {
         for member in (before(task.serviceID) + beside(task.serviceID)).compactMap({ snapshot.get(Service.self, $0) }) {
             task.features.formUnion(member.volumeLimit?.features(for: member.spec.taskTemplate) ?? [])
             task.dispatchLevel = max(task.dispatchLevel, member.spec.taskTemplate.dispatchLevel)
+            task.require(member.platforms(for: member.spec.taskTemplate))
             let demand = member.spec.effectiveTaskSpec.isolationDemand
             if !demand.isEmpty { task.isolations.append(demand) }
         }

@@ -55,13 +55,13 @@ enum ConstraintEnforcer {
         return verdict ?? .lost
     }
 
-    /// Whether the node is one that the service's constraints and platforms allow.
+    /// Whether the node is one that the service's constraints, platforms and image allow.
     static func fits(_ service: Service, on node: Node) -> Bool {
         // There may be thousands of nodes.
         guard service.hasDemands else { return true }
         let placement = service.spec.taskTemplate.placement
         let traits = NodeTraits(node)
-        guard traits.supports(placement?.platforms) else { return false }
+        guard traits.supports(service.platforms(for: service.spec.taskTemplate)) else { return false }
         // Constraints that cannot be read were refused by the API; such a service fits nowhere.
         guard let constraints = try? ConstraintSet(placement?.constraints) else { return false }
         return constraints.isSatisfied(by: traits)
@@ -73,7 +73,7 @@ enum ConstraintEnforcer {
         return fits(service, on: node)
     }
 
-    /// Whether only new constraints of the service are in the way, and not those that the task was made with. Then the update replaces it like
+    /// Whether only new constraints or a new image are in the way, and not those that the task was made with. Then the update replaces it like
     /// all others, instead of all at once. A global service has no other node for it.
     private static func mayWaitForUpdate(_ task: ClusterTask, in service: Service, on node: Node) -> Bool {
         let mayRun = task.boundVolumes == nil ? !node.isDrained && node.status.state != .down : node.keepsBoundTasks
@@ -81,7 +81,7 @@ enum ConstraintEnforcer {
         // Its successor gets a node only when the volume is detached.
         guard task.spec.clusterMounts.isEmpty || service.spec.exclusiveVolume == nil else { return false }
         var former = service
-        former.spec.taskTemplate.placement = task.spec.placement
+        former.spec.taskTemplate = task.spec
         return fits(former, on: node)
     }
 
@@ -97,10 +97,11 @@ enum ConstraintEnforcer {
 }
 
 extension Service {
-    /// Whether it has constraints or platforms.
+    /// Whether it has constraints or platforms, or its image may need certain nodes.
     fileprivate var hasDemands: Bool {
         let placement = spec.taskTemplate.placement
         return placement?.platforms?.isEmpty == false || placement?.constraints?.isEmpty == false
+            || imageArchitectures != nil
     }
 }
 

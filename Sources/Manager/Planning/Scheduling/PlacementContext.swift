@@ -69,6 +69,7 @@ struct PlacementContext {
 
     func pending(_ task: ClusterTask) -> PendingTask {
         var pending = PendingTask(task, companions: companions[task.serviceID] ?? .none)
+        pending.require(snapshot.read(Service.self, task.serviceID) { $0.platforms(for: task.spec) } ?? nil)
         groups.add(to: &pending, snapshot)
         pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)

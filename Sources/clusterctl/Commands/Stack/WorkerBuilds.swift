@@ -29,39 +29,90 @@ enum WorkerBuilds {
             let credentials = logins.compactMapValues { RegistryCredentials(headerValue: $0) }
             headers["X-Registry-Config"] = Data(try JSON.encode(credentials)).base64EncodedString()
         }
-        let worker = try await session.engine.fetch(
-            [BuildNode].self, ["cluster", "builders"], query: [("stack", stack.name)]
-        ).first
         for (keys, build) in distinctBuilds(of: stack) {
-            session.console.line(
-                Terminal.harmless("Building \(keys.joined(separator: ", "))" + (worker.map { " on \($0.name)" } ?? "")))
-            let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
-            var arguments = StackBuilds.arguments(for: build, dockerfile: draft?.path)
-            arguments.values["quiet"] = nil
-            let secrets = build.secrets.compactMapValues { if case .value(let bytes) = $0 { bytes } else { nil } }
-            let image: JSONValue
-            do {
-                image = try await Build.build(
-                    arguments, secrets: secrets, headers: headers,
-                    at: worker.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
-            } catch let error as HTTPError {
-                throw Failure(
-                    "the build on \(worker?.name ?? "the manager") was interrupted: \(error.message)",
-                    hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
-            } catch let failure as Failure {
-                // A step's own exit status must not look like an interruption.
-                throw Failure(
-                    failure.message, hint: failure.hint,
-                    exitStatus: failure.isOutcomeUnknown ? GitHost.interruptedStatus : 1)
+            let services = keys.joined(separator: ", ")
+            let nodes = try await builders(of: build, for: services, in: stack, session)
+            var digests: [String] = []
+            for node in nodes {
+                let target = node?.architecture.map { " for \($0)" } ?? ""
+                session.console.line(
+                    Terminal.harmless("Building \(services)\(target)" + (node.map { " on \($0.name)" } ?? "")))
+                let image = try await run(build, on: node, isOneOfSeveral: nodes.count > 1, headers, session)
+                digests.append(
+                    try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime()))
+                let ports = (image["ExposedPorts"]?.text ?? "").words.compactMap {
+                    UInt16($0.replacing("/tcp", with: ""))
+                }
+                if digests.count == 1 { result.exposedPorts += ports }
             }
-            withExtendedLifetime(draft) {}
-            let digest = try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime())
+            let digest = try await combine(digests, as: build.image, session)
             for name in build.names { result.digests[name] = digest }
-            result.exposedPorts += (image["ExposedPorts"]?.text ?? "").words.compactMap {
-                UInt16($0.replacing("/tcp", with: ""))
-            }
         }
         return result
+    }
+
+    /// One node for each architecture that the image may run on. Nil stands for the manager that was asked.
+    private static func builders(
+        of build: StackBuild, for services: String, in stack: Stack, _ session: Session
+    ) async throws -> [BuildNode?] {
+        let users = stack.services.filter { $0.spec.namesImage(among: Set(build.names)) }
+        let placements = try users.map {
+            String(decoding: try JSON.encode($0.spec.taskTemplate.placement ?? Placement()), as: UTF8.self)
+        }
+        let query: [(String, String?)] = [("stack", stack.name)] + Set(placements).sorted().map { ("placement", $0) }
+        let nodes = try await session.engine.fetch([BuildNode].self, ["cluster", "builders"], query: query)
+        guard nodes.first?.architecture != nil else { return [nodes.first] }
+        let (able, missing) = (nodes.filter { $0.isUnavailable != true }, nodes.filter { $0.isUnavailable == true })
+        let names = missing.map { "\($0.architecture ?? "") (such as \($0.name))" }.joined(separator: " or ")
+        guard !able.isEmpty else {
+            throw Failure(
+                "\(services) cannot be built: no node with \(names) is ready and active",
+                hint: "Nothing was changed. Bring one back, and try again.", exitStatus: GitHost.interruptedStatus)
+        }
+        if !missing.isEmpty {
+            session.console.warn(of: [
+                "no node with \(names) is ready and active, so \(services) will not run on such nodes. "
+                    + "Run 'clusterctl stack rebuild \(stack.name)' when one is back"
+            ])
+        }
+        return able
+    }
+
+    /// - Returns: the summary of the image, with its `ID` and `ExposedPorts`.
+    private static func run(
+        _ build: StackBuild, on node: BuildNode?, isOneOfSeveral: Bool, _ headers: HTTPHeaders, _ session: Session
+    ) async throws -> JSONValue {
+        let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
+        defer { withExtendedLifetime(draft) {} }
+        var arguments = StackBuilds.arguments(for: build, dockerfile: draft?.path)
+        arguments.values["quiet"] = nil
+        let secrets = build.secrets.compactMapValues { if case .value(let bytes) = $0 { bytes } else { nil } }
+        do {
+            return try await Build.build(
+                arguments, secrets: secrets, headers: headers,
+                at: node.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
+        } catch let error as HTTPError {
+            throw Failure(
+                "the build on \(node?.name ?? "the manager") was interrupted: \(error.message)",
+                hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
+        } catch let failure as Failure {
+            let advice =
+                "If it cannot be built for \(node?.architecture ?? ""), give its services another 'platform' in the Compose file."
+            let hints = [failure.hint, isOneOfSeveral ? advice : nil].compactMap(\.self)
+            // A step's own exit status must not look like an interruption.
+            throw Failure(
+                failure.message, hint: hints.isEmpty ? nil : hints.joined(separator: " "),
+                exitStatus: failure.isOutcomeUnknown ? GitHost.interruptedStatus : 1)
+        }
+    }
+
+    /// The digest of one image with the builds for all architectures.
+    private static func combine(_ digests: [String], as name: String, _ session: Session) async throws -> String {
+        if digests.count == 1 { return digests[0] }
+        let image = try await session.engine.fetch(
+            JSONValue.self, ["cluster", "images", "combine"], method: .post,
+            json: ImageCombination(name: name, digests: digests))
+        return try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime())
     }
 
     /// The builds with the services that have each. Builds that differ only in the names of their images are made once.
