@@ -9,6 +9,7 @@ import Platform
 /// Images in a cluster of several processor architectures.
 extension ClusterImages {
     private static let lookupLimit: Duration = .seconds(10)
+    private static let lookupPause: Duration = .milliseconds(250)
 
     /// The architectures of the nodes that can run an image with a digest. Nil if that cannot be found out now.
     ///
@@ -17,11 +18,33 @@ extension ClusterImages {
         of image: PinnedImage, asksRegistry: Bool, login: RegistryCredentials?
     ) async -> [String]? {
         guard let reference = try? ImageReference(image.description) else { return nil }
-        return try? await withTimeLimit(Self.lookupLimit, on: time) { [self] in
-            do { return try await describe(stored: reference).nodeArchitectures } catch {
-                guard asksRegistry else { return nil }
-                return try await registries.describe(reference, login?.meant(for: reference)).nodeArchitectures
+        do {
+            return try await withTimeLimit(Self.lookupLimit, on: time) { [self] in
+                try await describe(reference, asksRegistry: asksRegistry, login: login).nodeArchitectures
             }
+        } catch {
+            if asksRegistry {
+                log.warning("the architectures of an image are unknown", ["image": reference, "error": "\(error)"])
+            }
+            return nil
+        }
+    }
+
+    /// Asks again while a node has the image and does not answer, as is the case just after a join or an election.
+    private func describe(
+        _ reference: ImageReference, asksRegistry: Bool, login: RegistryCredentials?
+    ) async throws -> Registries.Description {
+        var asksRegistry = asksRegistry
+        while true {
+            do { return try await describe(stored: reference) } catch {
+                if asksRegistry, let found = try? await registries.describe(reference, login?.meant(for: reference)) {
+                    return found
+                }
+                if (error as? ImageError)?.code == .notFound { throw error }
+                log.info("no node has described an image yet", ["image": reference, "error": "\(error)"])
+            }
+            asksRegistry = false
+            try await time.pause(for: Self.lookupPause)
         }
     }
 

@@ -20,10 +20,13 @@ enum ServiceWarnings {
     ///   - former: the service before the change; nil for a new one.
     ///   - snapshot: for the warnings that depend on the nodes.
     static func list(for service: Service, after former: Service?, _ snapshot: Snapshot? = nil) -> [String] {
-        unknownLabels(service.spec) + idleLabels(service.spec) + unknownSpreads(service.spec)
-            + canaries(service, after: former) + stopsFirst(service.spec)
-            + PolicyValidation.warnings(about: service.spec) + DatabaseVersion.warnings(for: service, after: former)
-            + (snapshot.map { PortWarnings.warnings(for: service, after: former, $0) } ?? [])
+        let parts: [[String]] = [
+            unknownLabels(service.spec), idleLabels(service.spec), unknownSpreads(service.spec),
+            canaries(service, after: former), stopsFirst(service.spec), PolicyValidation.warnings(about: service.spec),
+            DatabaseVersion.warnings(for: service, after: former),
+            snapshot.map { PortWarnings.warnings(for: service, after: former, $0) } ?? [],
+        ]
+        return parts.flatMap(\.self)
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {
