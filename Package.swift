@@ -189,7 +189,7 @@ let package = Package(
         tests("PoliciesTests", of: ["Policies", "Model", "Platform"]),
         tests("OverlayTests", of: ["Overlay", "Policies", "Model", "Platform", "CLinux"]),
         tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
-        tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"]),
+        tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"], besides: ["haproxy.cfg"]),
         tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "HTTP", "Model", "Platform"]),
         tests(
             "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),

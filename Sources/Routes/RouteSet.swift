@@ -12,10 +12,29 @@ public struct RouteSet: Sendable, Equatable {
     public private(set) var mistake: RouteMistake?
     /// Why routers of Traefik's labels are left out.
     public private(set) var notes: [String] = []
+    /// The standing of the routes that come from Traefik's labels, by their IDs.
+    public private(set) var ranks: [String: TraefikRank] = [:]
 
     /// Whether a service has labels that may ask for routes. Much quicker than reading them.
     public static func mayBeIn(_ spec: ServiceSpec) -> Bool {
         RouteLabels.areIn(spec.labels) || TraefikLabels.areIn(spec)
+    }
+
+    /// The routes that the proxies serve for a service. They have the places of those of its spec.
+    public init(of service: Service, _ settings: ProxySettings) {
+        self.init(of: service.spec, settings)
+        guard TraefikRedirect.applies(to: service) else { return }
+        let plain = Set(plainTraefikRoutes.map(\.id))
+        routes.removeAll { plain.contains($0.id) && $0.tls == .off }
+        for index in routes.indices where plain.contains(routes[index].id) { routes[index].tls = .required }
+    }
+
+    /// The routes of Traefik's labels that reach tasks by plain HTTP, although they are served by HTTPS too.
+    var plainTraefikRoutes: [WebRoute] {
+        let secure = Set(routes.filter(\.needsCertificate).map(\.place))
+        return routes.filter {
+            ranks[$0.id] != nil && $0.tls != .required && $0.reachesTasks && secure.contains($0.place)
+        }
     }
 
     public init(of spec: ServiceSpec, _ settings: ProxySettings) {
@@ -28,6 +47,7 @@ public struct RouteSet: Sendable, Equatable {
             let taken = Set(routes.map(\.place))
             routes += traefik.routes.filter { !taken.contains($0.place) }
             notes = traefik.notes
+            for route in routes where !taken.contains(route.place) { ranks[route.id] = traefik.ranks[route.id] }
         }
         for index in routes.indices where routes[index].options.stickyCookie == RouteValue.defaultCookie {
             routes[index].options.stickyCookie = "\(RouteValue.defaultCookie)-\(spec.name ?? "")"

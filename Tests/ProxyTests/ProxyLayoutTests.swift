@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Platform
 import TestSupport
@@ -42,6 +43,22 @@ import Testing
                         "del map routes.map http://a.test/", "del map routes.map https://a.test/",
                         "disable server b0/1.t1.80",
                     ]))
+    }
+
+    /// `WRITE_GOLDEN=1` writes the file anew.
+    @Test mutating func configurationIsTheGoldenOne() throws {
+        table.listeners.trustedRanges = ["198.51.100.0/24"]
+        table.set("a.test", path: "/admin", tasks: ["t2"]) {
+            $0.options.allowedRanges = ["203.0.113.0/24"]
+            $0.options.rateLimit = .init(requests: 10, seconds: 1)
+            ($0.options.strippedPrefix, $0.options.canaryHeader) = ("/admin", .init("X-Canary", "}"))
+        }
+        let whole = ProxyLayout(table, hasIPv6: true).configuration
+        // The spare backends follow.
+        let text = String(whole.cut(bytes: "backend b2\n").before)
+        let path = #filePath.replacing("ProxyLayoutTests.swift", with: "haproxy.cfg")
+        if getenv("WRITE_GOLDEN") != nil { try Files.write(path, Array(text.utf8)) }
+        #expect(text == (try Files.readText(path)))
     }
 
     @Test func optionsPortsPassthroughAndTooManyRoutesNeedAReload() {

@@ -1,5 +1,6 @@
 internal import HTTP
 internal import Model
+internal import Routes
 internal import Store
 
 /// Writes services as a caller of the API changes them, and notes the change among their versions.
@@ -22,11 +23,24 @@ struct ServiceWriter {
         in transaction: inout Transaction
     ) throws {
         try ServiceRoutes.checkLevel(ofLimitIn: service, level)
+        var service = service
+        if level >= CommandLevel.traefikRedirect,
+            TraefikRedirect.begins(for: service, after: former, stack: { transaction.snapshot.stack(of: service) })
+        {
+            service.redirectsHTTP = true
+        }
         try transaction.put(service)
         // Managers of earlier versions know no versions of services.
         guard level >= CommandLevel.workloads else { return }
         let worked = former.map(rules.hasSettled) ?? false
         try VersionHistory.note(service, after: former, by: author, reason, formerWorked: worked, in: &transaction)
+    }
+}
+
+extension Snapshot {
+    /// The services of the stack that a service belongs to.
+    fileprivate func stack(of service: Service) -> [Service] {
+        service.spec.stack.map { name in all(Service.self) { $0.spec.stack == name } } ?? []
     }
 }
 

@@ -44,6 +44,9 @@ public struct WebRoute: Codable, Sendable, Equatable {
     /// Host and path, which only one service can have: `shop.example.com/api`. A prefix ends with `*`, an exact path with `$`.
     public var place: String { host.text + path + (match == .prefix ? "*" : match == .exact ? "$" : "") }
 
+    /// The beginning of `PATH/?` for all requests that it matches. That text has no other question mark.
+    public var key: String { path + (match == .exact ? "/?" : match == .segments ? "/" : "") }
+
     /// Unique among the routes of a cluster. A service may have one route for HTTP and one for HTTPS in the same place.
     public var id: String { tls == .off ? "http://\(place)" : place }
 

@@ -41,6 +41,8 @@ public struct Service: SpecifiedObject {
     public var mainName: String?
     /// Hosts in Traefik's labels that their writer had no right to. They are not served when these labels are turned on.
     public var deniedHosts: [RouteHost]?
+    /// True if its routes from Traefik's labels redirect HTTP to HTTPS. Those from before version 0.4.0 do not. An extra field.
+    public var redirectsHTTP: Bool?
     /// The architectures that its images run on, by digest. Only a cluster with several architectures records them. An extra field.
     public var imageArchitectures: [String: [String]]?
     /// Only in answers to `GET /services?status=true`.
@@ -79,6 +81,7 @@ public struct Service: SpecifiedObject {
         case volumeLimit = "VolumeLimit"
         case mainName = "MainName"
         case deniedHosts = "DeniedHosts"
+        case redirectsHTTP = "RedirectsHTTP"
         case imageArchitectures = "ImageArchitectures"
         case serviceStatus = "ServiceStatus"
     }

@@ -9,7 +9,7 @@ extension SettingTable {
         martlet.update.canary martlet.update.strategy martlet.update.keep martlet.update.max-errors
         martlet.update.share-volumes martlet.init.order martlet.init.once martlet.placement.lost-node
         martlet.backup martlet.backup.exclude martlet.backup.pause martlet.stopped martlet.allow.mode
-        martlet.job.timeout martlet.update.check
+        martlet.job.timeout martlet.update.check martlet.traefik.redirect
         """: .harmless,
         "martlet.backup.command martlet.backup.check": .init(.runsCommand),
         // It names the variables that a run may be given.

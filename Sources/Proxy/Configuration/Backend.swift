@@ -142,7 +142,7 @@ struct Backend {
     private func rules(for login: RouteOptions.Login) -> [String] {
         let hashes = login.users.filter(Self.needsScript).map { user in
             "http-request set-var(txn.hash) str(\(HAProxyWord.literal(user.value))) "
-                + "if { http_auth_user -m str -- \(HAProxyWord.literal(user.name)) }"
+                + "if { http_auth_user -m bin \(HAProxyWord.bytes(user.name)) }"
         }
         return hashes + [
             "http-request track-sc1 req.fhdr(authorization),concat(/\(name)),sha2 table logins",
@@ -183,7 +183,7 @@ struct Backend {
         let canaries = [("req.hdr", options.canaryHeader), ("req.cook", options.canaryCookie)].compactMap {
             fetch, field in
             field.map {
-                "use-server %[\(canary)] if { \(fetch)(\($0.name)) -m str -- \(HAProxyWord.literal($0.value)) } { \(canary) -m found }"
+                "use-server %[\(canary)] if { \(fetch)(\($0.name)) -m bin \(HAProxyWord.bytes($0.value)) } { \(canary) -m found }"
             }
         }
         guard let cookie = options.stickyCookie else { return canaries }

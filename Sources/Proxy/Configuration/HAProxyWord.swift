@@ -7,7 +7,10 @@ enum HAProxyWord {
         text.isEmpty ? "\"\"" : escaping(text) { $0.isAlphanumeric || "-._/:".utf8.contains($0) }
     }
 
-    /// The same where HAProxy reads a format, in which `%` begins an expression.
+    /// A pattern for `-m bin`. In a condition, HAProxy takes the word `}` as syntax however it is escaped.
+    static func bytes(_ text: String) -> String { Digest.hex(Array(text.utf8)) }
+
+    /// `literal` for a place where HAProxy reads a format, in which `%` begins an expression.
     static func format(_ text: String) -> String {
         literal(text.split(byte: "%", omittingEmptySubsequences: false).joined(separator: "%%"))
     }

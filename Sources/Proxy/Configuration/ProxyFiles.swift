@@ -26,6 +26,7 @@ enum ProxyFiles {
     static func listEntry(of host: String) -> String { "\(certificate(of: host)) \(host == "*" ? "!*" : host)" }
 
     /// `await_task` holds a request for 30 s at most. It sleeps first, because the route's last task may not be disabled yet.
+    /// `join_forwarded_for` makes one header of several.
     /// `matches_apr1` is MD5-crypt with Apache's prefix.
     static let scriptText = #"""
         core.register_action("await_task", { "http-req" }, function(txn)
@@ -34,6 +35,11 @@ enum ProxyFiles {
                 core.msleep(50)
                 if txn.c:nbsrv(backend) > 0 or txn.f:stopping() == 1 then return end
             end
+        end)
+
+        core.register_action("join_forwarded_for", { "http-req" }, function(txn)
+            local lines = txn.http:req_get_headers()["x-forwarded-for"]
+            txn.http:req_set_header("X-Forwarded-For", table.concat(lines, ", ", 0, #lines))
         end)
 
         core.register_fetches("matches_apr1", function(txn)

@@ -23,9 +23,7 @@ enum ProxyMap: String, CaseIterable {
                 && route.options.isInMaintenance != true
             let value =
                 (backend?.name ?? SharedSections.closedBackend) + service + (waits ? SharedSections.holdMark : "")
-            // A request's key ends with `/?`, and has no other question mark.
-            let key =
-                "://\(route.host)\(route.path)" + (route.match == .exact ? "/?" : route.match == .segments ? "/" : "")
+            let key = "://\(route.host)\(route.key)"
             if route.needsCertificate { routes["https" + key] = value }
             if route.tls == .passthrough, backend != nil { names[route.host.text] = value }
             if route.tls == .off || route.tls == .optional {

@@ -50,7 +50,9 @@ struct SharedSections: Equatable {
             [
                 "default-path config", "uid 65534", "gid 65534", "chroot \(ProxyFiles.emptyFolder)",
                 "stats socket unix@\(ProxyFiles.workerSocket) mode 600 level admin", "fd-hard-limit 200000",
-                "tune.bufsize 32768", "tune.maxrewrite 5120", "ssl-load-extra-files none",
+                "tune.bufsize 65536", "tune.maxrewrite 5120", "tune.http.maxhdr 1000",
+                // An upload by HTTP/2 sends this much in each round trip.
+                "tune.h2.initial-window-size 4194304", "ssl-load-extra-files none",
                 // Otherwise it loads all of the system's roots, for a client that nothing uses.
                 "httpclient.ssl.verify none", "lua-load-per-thread \(ProxyFiles.script)",
             ])
@@ -147,18 +149,38 @@ struct SharedSections: Equatable {
             "http-request del-header \($0)"
         }
         let (client, host) = ("X-Forwarded-For", "http-request set-header X-Forwarded-Host %[req.fhdr(host)]")
+        let port = "http-request set-header X-Forwarded-Port %[dst_port]"
         let rest = [
             "http-request set-header X-Forwarded-Proto %[var(txn.scheme)]", "http-request set-header X-Real-IP %[src]",
         ]
         guard !listeners.trustedRanges.isEmpty else {
-            return scheme + removals + ["http-request add-header \(client) %[src]", host] + rest
+            return scheme + removals + ["http-request add-header \(client) %[src]", host, port] + rest
         }
-        return Self.acl("trusted src", listeners.trustedRanges) + scheme + removals.map { "\($0) unless trusted" } + [
-            "http-request set-var(txn.scheme) str(https) if { req.hdr(x-forwarded-proto) -i https }",
+        let isSecure = "{ req.hdr(x-forwarded-proto) -i https }"
+        let fromPeer = [
+            "http-request set-var(txn.scheme) str(https) if \(isSecure)",
+            "http-request lua.join_forwarded_for if { req.fhdr_cnt(\(client)) gt 1 }",
             "http-request set-header \(client) '%[req.fhdr(\(client))], %[src]' if { req.fhdr(\(client)) -m found }",
             "http-request set-header \(client) %[src] unless { req.fhdr(\(client)) -m found }",
             host + " unless { req.fhdr(x-forwarded-host) -m found }",
-        ] + [-2, -3].map { "http-request set-src req.hdr_ip(\(client),\($0)) if trusted" } + rest
+            "acl has_port req.fhdr(x-forwarded-port) -m found",
+            "http-request set-header X-Forwarded-Port 443 if \(isSecure) !has_port", port + " unless has_port",
+        ]
+        let trust = Self.acl("trusted src", listeners.trustedRanges) + scheme + removals.map { "\($0) unless trusted" }
+        return trust + fromPeer + Self.takeClient(from: client, entry: -2) + Self.takeClient(from: client, entry: -3)
+            + rest
+    }
+
+    /// Makes an entry of the header the client's address, if the present one is trusted. An entry that is no address gives 0.0.0.0,
+    /// because the entries before it are the client's own claim. `req.hdr` would let the client hide entries behind a quotation mark.
+    private static func takeClient(from header: String, entry: Int) -> [String] {
+        let variable = "txn.hop\(-entry)"
+        let withoutPort = #"regsub("^\[([^]]*)\](:[0-9]+)?$","\1"),regsub("^([0-9.]+):[0-9]+$","\1")"#
+        return [
+            #"http-request set-var(\#(variable)) 'req.fhdr(\#(header)),word(\#(entry),", "),\#(withoutPort)' if trusted"#,
+            "http-request set-src ipv4(0.0.0.0) if { var(\(variable)) -m len gt 0 }",
+            "http-request set-src var(\(variable)) if { var(\(variable)) -m len gt 0 }",
+        ]
     }
 
     /// Looks up scheme, host and path: for the exact host, then for its wildcard, then for the default.

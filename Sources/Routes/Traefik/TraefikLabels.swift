@@ -14,6 +14,14 @@ struct TraefikLabels {
     /// Whether they have a rule in the form of Traefik 1.
     private(set) var hasFormerRule = false
 
+    /// The value of `traefik.enable` if it is neither true nor false. Traefik ignores such a container.
+    private(set) var unreadableSwitch: String?
+
+    /// Reads true and false in the spellings of Go.
+    static func flag(_ text: String) -> Bool? {
+        ["1": true, "t": true, "true": true, "0": false, "f": false, "false": false][text.lowercased()]
+    }
+
     static func areIn(_ spec: ServiceSpec) -> Bool {
         [spec.labels, spec.taskTemplate.containerSpec?.labels].contains { labels in
             labels?.keys.contains { $0.hasPrefix(bytes: prefix) } ?? false
@@ -22,20 +30,21 @@ struct TraefikLabels {
 
     /// Empty with `traefik.enable=false`. The labels of the service replace those of its containers.
     init(of spec: ServiceSpec) {
-        var isEnabled = true
+        var enable = "true"
         for labels in [spec.taskTemplate.containerSpec?.labels, spec.labels] {
             for (label, value) in (labels ?? [:]).sorted(by: { $0.key < $1.key }) {
                 guard let parts = label.after(bytes: Self.prefix)?.lowercased().split(byte: ".", maxSplits: 3) else {
                     continue
                 }
-                if parts == ["enable"] { isEnabled = value.lowercased() != "false" }
+                if parts == ["enable"] { enable = value }
                 if parts.suffix(2) == ["frontend", "rule"] { hasFormerRule = true }
                 guard parts.count == 4 else { continue }
                 objects["\(parts[0]).\(parts[1])", default: [:]][String(parts[2]), default: [:]][String(parts[3])] =
                     value
             }
         }
-        if !isEnabled { (objects, hasFormerRule) = ([:], false) }
+        if Self.flag(enable) == nil { unreadableSwitch = RouteMistake.shown(enable) }
+        if Self.flag(enable) != true { (objects, hasFormerRule) = ([:], false) }
     }
 
     /// The objects of a kind, sorted by name.

@@ -4,6 +4,10 @@ import Platform
 
 /// Turns Traefik's middlewares into the options of a route.
 struct TraefikMiddlewares {
+    /// The middlewares that keep no client out.
+    static let harmlessKinds: Set<Substring> = [
+        "redirectscheme", "redirectregex", "compress", "stripprefix", "headers",
+    ]
     /// Middlewares of one router, with those of its chains.
     private static let limit = 64
     /// Settings of `headers` that are true or false, with the header that they stand for.
@@ -22,13 +26,12 @@ struct TraefikMiddlewares {
     /// `http` or `tcp`.
     let kind: String
 
-    /// Whether a router has a middleware that may keep clients out.
-    static func mayProtect(_ router: TraefikLabels.Settings, _ labels: TraefikLabels) -> Bool {
-        let harmless: Set<Substring> = ["redirectscheme", "redirectregex", "compress", "stripprefix", "headers"]
-        return RouteValue.list(router["middlewares"] ?? "").contains { name in
-            let settings = try? labels.object("http.middlewares", name)
-            return settings?.keys.allSatisfy { harmless.contains($0.cut(byte: ".").before) } != true
-        }
+    /// The kinds of a router's middlewares. One that the labels do not define has the kind `unknown`.
+    static func kinds(of router: TraefikLabels.Settings, _ labels: TraefikLabels) -> Set<Substring> {
+        Set(
+            RouteValue.list(router["middlewares"] ?? "").flatMap { name in
+                (try? labels.object("http.middlewares", name))?.keys.map { $0.cut(byte: ".").before } ?? ["unknown"]
+            })
     }
 
     func apply(_ list: String, to route: inout WebRoute) throws(RouteMistake) {

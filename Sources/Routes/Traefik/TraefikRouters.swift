@@ -6,7 +6,16 @@ struct TraefikRouters {
     private static let plainEntryPoints: Set = ["web", "http", "insecure", "web-insecure"]
     private static let secureEntryPoints: Set = ["websecure", "web-secure", "https", "secure"]
 
+    /// A router whose rule is understood.
+    private struct Router {
+        let name: String
+        let settings: TraefikLabels.Settings
+        let places: [WebRoute]
+    }
+
     private(set) var routes: [WebRoute] = []
+    /// By the IDs of the routes.
+    private(set) var ranks: [String: TraefikRank] = [:]
     private(set) var notes: [String] = []
     private let labels: TraefikLabels
 
@@ -15,22 +24,30 @@ struct TraefikRouters {
         if labels.hasFormerRule {
             notes.append("the labels of Traefik 1 are not read. Use those of Traefik 2, or martlet.route")
         }
-        var found: [WebRoute] = []
-        // A router with an unknown rule whose middlewares might guard a part of what the others serve.
+        if let value = labels.unreadableSwitch {
+            notes.append(
+                "\(WarningStart.traefikRouter)s are not served: traefik.enable must be true or false, not '\(value)'")
+        }
+        var (web, passed) = ([Router](), [WebRoute]())
+        // A router with an unknown rule that might guard a part of what the others serve.
         var guardian: String?
         for kind in ["http", "tcp", "udp"] {
             for (name, router) in labels.all("\(kind).routers").prefix(RouteSet.limit) {
                 let name = RouteMistake.shown(name)
                 do {
                     guard kind != "udp" else { throw RouteMistake("UDP is not supported") }
-                    found += try TraefikRule.routes(of: router["rule"] ?? "").map { route(at: $0, name, kind, router) }
+                    let places = try TraefikRule.routes(of: router["rule"] ?? "")
+                    if kind == "http" { web.append(Router(name: name, settings: router, places: places)) }
+                    if kind == "tcp" { passed += places.map { route(at: $0, name, kind, router) } }
                 } catch {
                     notes.append("\(WarningStart.traefikRouter) \(name) is not served: \(error)")
-                    if TraefikMiddlewares.mayProtect(router, labels) { guardian = guardian ?? name }
+                    if kind == "http", guards(router) { guardian = guardian ?? name }
                 }
             }
         }
-        guard found.count <= RouteSet.limit else {
+        guard web.flatMap(\.places).count + passed.count <= RouteSet.limit, let chosen = chosenRoutes(of: web),
+            case let found = chosen + passed, found.count <= RouteSet.limit
+        else {
             notes.append("\(WarningStart.traefikRouter)s are not served: they have more than \(RouteSet.limit) routes")
             return
         }
@@ -39,13 +56,56 @@ struct TraefikRouters {
         guard let guardian else { return }
         for index in routes.indices where routes[index].problem == nil {
             routes[index].problem =
-                "\(WarningStart.traefikRouter) \(guardian) is not served, and its middlewares may protect this route"
+                "\(WarningStart.traefikRouter) \(guardian) is not served, and it may protect this route"
         }
+    }
+
+    /// The routes that give each request to the router that Traefik would choose.
+    private mutating func chosenRoutes(of routers: [Router]) -> [WebRoute]? {
+        let precedence = TraefikPrecedence(routers: routers.map(standing))
+        guard let choices = precedence.choices else { return nil }
+        var found: [WebRoute] = []
+        for choice in choices {
+            let parts: [(Int?, WebRoute.TLS)] =
+                choice.http == choice.https
+                ? [(choice.https, .optional)] : [(choice.https, .required), (choice.http, .off)]
+            for case (let first?, let tls) in parts {
+                for index in [first] + precedence.rivals(of: first, at: choice.place) {
+                    var route = route(at: choice.place, routers[index].name, "http", routers[index].settings)
+                    // A router with an unknown entry point is closed for HTTPS, and redirects HTTP.
+                    if route.tls != .required { route.tls = tls }
+                    ranks[route.id] = precedence.routers[first].rank
+                    found.append(route)
+                }
+            }
+        }
+        return found
+    }
+
+    private func standing(of router: Router) -> TraefikPrecedence.Router {
+        let (settings, place) = (router.settings, router.places[0])
+        let (tls, guards) = (try? Self.tls(of: settings, "http", at: place), guards(settings))
+        let given = settings["priority"].flatMap { Int($0) } ?? 0
+        // An unknown entry point is usually another port. A router with protection may still be meant for these two.
+        let priority = tls == nil && !guards ? .min : given != 0 ? given : settings["rule"]?.utf8.count ?? 0
+        return TraefikPrecedence.Router(
+            rank: TraefikRank(priority: priority, guards: guards), tls: tls ?? (guards ? .optional : .required),
+            redirectsToHTTPS: route(at: place, router.name, "http", settings).redirectsToHTTPS, places: router.places)
+    }
+
+    /// Whether a router may keep clients out: by a middleware, or by sending them to another service, such as `noop@internal`.
+    private func guards(_ router: TraefikLabels.Settings) -> Bool {
+        let kinds = TraefikMiddlewares.kinds(of: router, labels)
+        if !kinds.isSubset(of: TraefikMiddlewares.harmlessKinds) { return true }
+        guard let service = router["service"], !kinds.contains(where: { $0.hasPrefix("redirect") }) else {
+            return false
+        }
+        return (try? labels.object("http.services", service)) == nil
     }
 
     private mutating func add(_ given: WebRoute) {
         var route = given
-        let redirectsToHTTPS = route.options.redirect.map { $0.origin == nil } ?? false
+        let redirectsToHTTPS = route.redirectsToHTTPS
         if route.tls != .required, routes.contains(where: { $0.place == route.place && $0.tls == .required }) {
             // The route with TLS redirects by itself.
             if let problem = route.problem { return notes.append("\(problem). HTTP is redirected to HTTPS instead") }
@@ -69,7 +129,10 @@ struct TraefikRouters {
         var route = place
         do {
             route.tls = try Self.tls(of: router, kind, at: place)
-            // Certificates come from the cluster's settings, and the longest path wins.
+            if let priority = router["priority"], Int(priority) == nil {
+                throw RouteMistake(priority, mustBe: "a priority")
+            }
+            // Certificates come from the cluster's settings.
             let isKnown = { (key: String) in
                 SettingTable.traefikSettings["router.\(key)"] != nil || key == "tls.options" && router[key] == "default"
             }
@@ -100,7 +163,7 @@ struct TraefikRouters {
             return .passthrough
         }
         let asksForTLS =
-            router["tls"].map { $0.lowercased() != "false" } ?? router.keys.contains { $0.hasPrefix("tls.") }
+            router["tls"].map { TraefikLabels.flag($0) != false } ?? router.keys.contains { $0.hasPrefix("tls.") }
         let (isPlain, isSecure) = (
             !points.isDisjoint(with: plainEntryPoints), !points.isDisjoint(with: secureEntryPoints)
         )
@@ -135,4 +198,8 @@ struct TraefikRouters {
             }
         }
     }
+}
+
+extension WebRoute {
+    fileprivate var redirectsToHTTPS: Bool { options.redirect.map { $0.origin == nil } ?? false }
 }

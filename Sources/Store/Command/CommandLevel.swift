@@ -67,6 +67,8 @@ public enum CommandLevel {
     public static let addresses = 14
     /// The architectures of the images of services.
     public static let architectures = 14
+    /// The redirect to HTTPS for new services with Traefik's labels.
+    public static let traefikRedirect = 14
     /// The level of managers that announce none.
     public static let first = 1
 }

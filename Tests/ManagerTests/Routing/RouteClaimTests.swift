@@ -24,6 +24,23 @@ import Testing
         AssignmentPlan(world.snapshot).proxies.table.routes.mapValues(\.serviceName)
     }
 
+    @Test(arguments: [nil, "red"])
+    func protectingRouterOfAnotherServiceClosesTheRoutesOfItsTeamOnly(team: String?) throws {
+        var world = try World.withTeamsAndDomains()
+        try world.changeProxy { $0.readsTraefikLabels = true }
+        try world.route("shop", nil, as: team) { [open = rule("red.test")] in
+            $0.labels = ($0.labels ?? [:]).merging(open) { $1 }
+        }
+        try world.route("block", nil) {
+            $0.labels = [
+                "traefik.http.routers.b.rule": "PathPrefix(`/admin`)",
+                "traefik.http.routers.b.service": "noop@internal",
+            ]
+        }
+        let routes = AssignmentPlan(world.snapshot).proxies.table.routes.mapValues(\.route.reachesTasks)
+        #expect(routes["red.test"] == true && routes["red.test/admin*"] == (team == nil ? false : nil))
+    }
+
     @Test func teamCannotPublishAPortOfTheProxyInHostMode() throws {
         var world = try World.withTeamsAndDomains()
         try world.route("shop", "shop.test")

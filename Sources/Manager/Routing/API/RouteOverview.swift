@@ -107,7 +107,8 @@ struct RouteOverview {
         summary.isInMaintenance = route.options.isInMaintenance == true
         summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
         summary.problem =
-            route.problem ?? rival(of: entry) ?? taskProblem(of: entry) ?? portProblem(of: entry)
+            route.problem ?? rival(of: entry) ?? plan.table.routes[route.id]?.route.problem ?? taskProblem(of: entry)
+            ?? portProblem(of: entry)
             ?? listenerProblem(of: route)
         return summary
     }

@@ -60,6 +60,7 @@ struct ProxyPlan: Sendable {
     private mutating func makeTable(_ snapshot: Snapshot, after former: ProxyPlan?) {
         table.listeners = snapshot.proxySettings.listeners
         addRoutes()
+        TraefikGuards(services).close(&table)
         addDashboard(snapshot)
         if let former, former.stamps == stamps, former.ownCertificates == ownCertificates,
             hasSameHosts(as: former.table)

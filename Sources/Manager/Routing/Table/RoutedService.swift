@@ -19,9 +19,12 @@ final class RoutedService: Sendable {
         var certificates: [RouteHost: OwnCertificate] = [:]
         /// Why labels give no route.
         var notes: [String] = []
+        /// See `RouteSet.ranks`.
+        let ranks: [String: TraefikRank]
 
         init(of service: Service, _ snapshot: Snapshot) {
-            let set = RouteSet(of: service.spec, snapshot.proxySettings)
+            let set = RouteSet(of: service, snapshot.proxySettings)
+            ranks = set.ranks
             notes = set.notes + [set.mistake?.description].compactMap(\.self)
             if let obstacle = service.spec.routingObstacle, !set.routes.isEmpty {
                 notes.append(obstacle)
@@ -69,7 +72,8 @@ final class RoutedService: Sendable {
 
     /// Whether it adds the same to the table of the proxies.
     func servesSame(as other: RoutedService) -> Bool {
-        routes == other.routes && claims.certificates == other.claims.certificates
+        routes == other.routes && claims.certificates == other.claims.certificates && claims.ranks == other.claims.ranks
+            && service.team == other.service.team
     }
 
     private init(
