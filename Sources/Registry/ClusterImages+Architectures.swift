@@ -41,7 +41,7 @@ extension ClusterImages {
                     return found
                 }
                 if (error as? ImageError)?.code == .notFound { throw error }
-                log.info("no node has described an image yet", ["image": reference, "error": "\(error)"])
+                log.debug("no node has described an image yet", ["image": reference, "error": "\(error)"])
             }
             asksRegistry = false
             try await time.pause(for: Self.lookupPause)

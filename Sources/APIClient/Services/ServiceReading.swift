@@ -30,11 +30,21 @@ package struct ServiceReading: Sendable {
         for place in tasks.indices where tasks[place].jobIteration != nil {
             tasks[place].slot = tasks[place].slot.map { $0 + 1 }
         }
-        let (nodes, byService) = (try await engine.nodeNames(), Dictionary(grouping: tasks, by: \.serviceID))
+        let (nodes, byService) = (try await engine.nodes(), Dictionary(grouping: tasks, by: \.serviceID))
+        let (names, down) = (nodes.namesByID, Set(nodes.filter { $0.status.state == .down }.map(\.id)))
         let readings = services.map {
-            ($0.id, ServiceReading(service: $0, tasks: byService[$0.id] ?? [], nodes: nodes))
+            (
+                $0.id,
+                ServiceReading(service: $0, tasks: awaited(byService[$0.id] ?? [], of: $0, down: down), nodes: names)
+            )
         }
         return Dictionary(readings) { first, _ in first }
+    }
+
+    /// A global service updates a node that is down when it is back, so nothing waits for its tasks to start.
+    static func awaited(_ tasks: [ClusterTask], of service: Service, down: Set<String>) -> [ClusterTask] {
+        guard service.spec.mode?.global != nil else { return tasks }
+        return tasks.filter { $0.status.state == .running || !down.contains($0.nodeID ?? "") }
     }
 
     /// - Parameter former: tasks that had ended before the wait began.

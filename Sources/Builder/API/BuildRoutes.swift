@@ -53,6 +53,7 @@ package struct BuildRoutes: Sendable {
             let ports = (result.image.configuration.execution?.exposedPorts ?? [:]).keys.sorted()
             let summary: [String: String?] = [
                 "ID": id.description, "ExposedPorts": ports.isEmpty ? nil : ports.joined(separator: " "),
+                "Architecture": result.image.configuration.architecture,
             ]
             try await writer.write(json: ["aux": summary.compactMapValues(\.self)])
             if request.isQuiet { return try await writer.write(json: ["stream": "\(id)\n"]) }

@@ -24,7 +24,14 @@ struct ImageBuild: Sendable {
         var images: [String: BuildBase] = [:]
         while true {
             switch try BuildPlanner.plan(file, request.options, images: images.mapValues(\.configuration)) {
-            case .ready(let graph): return await findingCacheImages(for: Plan(graph: graph, images: images))
+            case .ready(var graph):
+                for (name, base) in images.sorted(by: { $0.key < $1.key }) {
+                    let own = Architecture.name(of: base.configuration.architecture)
+                    guard !own.isEmpty, own != Architecture.current else { continue }
+                    graph.warnings.append(
+                        "The image \(name) is for \(own), and this build is for \(Architecture.current)")
+                }
+                return await findingCacheImages(for: Plan(graph: graph, images: images))
             case .needs(let names): for name in names.sorted() { images[name] = try await base(name) }
             }
         }

@@ -26,9 +26,10 @@ enum ServiceCheck {
     static func plans(_ request: HTTPRequest, _ api: ClusterAPI) async throws -> [String: ServicePlan] {
         let trial = try await trial(request, api, upTo: Limits.plannedChanges)
         let view = try AccessView(trial.transaction.snapshot, tokenID: trial.tokenID)
+        let changes = await api.withArchitectures(trial.accepted)
         return try await RehearsalBudget.run { budget in
             UpdateRehearsal.plans(
-                of: trial.accepted, in: trial.beforeServices, at: trial.transaction.now, within: budget
+                of: changes, in: trial.beforeServices, at: trial.transaction.now, within: budget
             ).mapValues {
                 view.redacting($0)
             }

@@ -142,7 +142,9 @@ struct ServiceRoutes: Sendable {
         }
         let running = tasks.filter { $0.status.state == .running && $0.desiredState == .running && isUp($0) }.count
         let completed = completedCount(tasks, in: service)
-        let active = tasks.filter { $0.desiredState <= .running && !$0.status.state.isTerminal }.count
+        let wanted = tasks.filter { $0.desiredState <= .running && !$0.status.state.isTerminal }
+        // During an update, a node has two tasks of a global service.
+        let active = service.spec.mode?.global == nil ? wanted.count : Set(wanted.map(\.nodeID)).count
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
@@ -196,10 +198,11 @@ struct ServiceRoutes: Sendable {
         return warnings.isEmpty ? nil : warnings
     }
 
-    /// Why routers of Traefik's labels are not served.
+    /// Why routers of Traefik's labels are not served, or served in another way.
     private static func routerWarnings(of service: Service, _ snapshot: Snapshot) -> [String] {
         let set = RouteSet(of: service.spec, snapshot.proxySettings)
         return set.notes + Set(set.routes.compactMap(\.problem)).sorted()
+            + TraefikRedirect.warnings(about: service, snapshot.proxySettings)
     }
 
     /// - Returns: what the user is warned of.
@@ -239,7 +242,7 @@ struct ServiceRoutes: Sendable {
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
                 ServiceWarnings.list(for: kept, after: service, transaction.snapshot)
-                + Self.routerWarnings(of: kept, transaction.snapshot)
+                + Self.routerWarnings(of: transaction.get(Service.self, kept.id) ?? kept, transaction.snapshot)
                 + volumes.lostBinding + volumes.dataWarnings
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [

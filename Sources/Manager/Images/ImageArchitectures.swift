@@ -81,6 +81,23 @@ extension ClusterAPI {
             .flatMap { RegistryCredentials(headerValue: String(decoding: $0.credentials.bytes, as: UTF8.self)) }
         return await operations.findArchitectures(image, true, login ?? stored)
     }
+
+    /// Planned changes with the architectures of those images that have a digest, or that a node has.
+    func withArchitectures(_ changes: [UpdateRehearsal.Change]) async -> [UpdateRehearsal.Change] {
+        guard snapshot.hasSeveralArchitectures else { return changes }
+        var result: [UpdateRehearsal.Change] = []
+        for (var service, former) in changes {
+            var image = service.spec.taskTemplate.image
+            image.digest = image.digest ?? operations.imageDigest(of: image.familiarName)
+            // A build does not exist yet.
+            if service.spec.labels?[PinnedImage.builtLabel] == nil {
+                service.spec = service.spec.pinning(image, unlessSameAs: former?.spec)
+            }
+            result.append(
+                (service.noting(await architectures(of: service.spec, for: former?.id, nil), snapshot), former))
+        }
+        return result
+    }
 }
 
 extension Service {

@@ -23,7 +23,7 @@ enum BuilderRoutes {
         }
         leader.post("/cluster/builders/{id}/build", .write(.image, .all, reach: .possible)) { api, request in
             let (id, snapshot) = (try request.capture("id"), api.snapshot)
-            guard let node = snapshot.get(Node.self, id), node.takesBuilds, node.hasBuilder,
+            guard let node = snapshot.get(Node.self, id), node.status.state == .ready, node.hasBuilder,
                 node.spec.role != .manager || snapshot.hasSeveralArchitectures,
                 let client = api.nodeClient?(node.id, node.description.hostname)
             else { throw Refusal(.notFound, "the node \(id.prefix(64)) is no worker that can build now") }
@@ -44,21 +44,23 @@ enum BuilderRoutes {
         }
     }
 
-    /// One node for each architecture that services with these placements may run on. It is a manager only where no worker can build.
+    /// One node for each architecture that services with these placements may run on, also after a drain. Managers
+    /// that are drained are meant to run nothing. A manager builds only where no worker is ready.
     static func builders(in snapshot: Snapshot, for stack: String, placements: [Placement]) -> [BuildNode] {
         let kinds = Dictionary(grouping: snapshot.all(Node.self) { !$0.status.hasLeft }, by: \.architecture)
         let rules = placements.map { (platforms: $0.platforms, constraints: try? ConstraintSet($0.constraints)) }
         let wanted = kinds.sorted { $0.key < $1.key }.compactMap { architecture, nodes -> BuildNode? in
             let host = nodes.first { node in
                 let traits = NodeTraits(node)
-                return node.spec.availability != .drain
+                return (node.spec.availability != .drain || node.spec.role != .manager)
                     && rules.contains {
                         traits.supports($0.platforms) && $0.constraints?.isSatisfied(by: traits) == true
                     }
             }
             guard let host else { return nil }
-            let able = ranked(nodes.filter(\.takesBuilds), for: stack)
-            let node = able.first { $0.spec.role != .manager } ?? able.first ?? host
+            let able = ranked(nodes.filter { $0.status.state == .ready }, for: stack)
+            let workers = able.filter { $0.spec.role != .manager }
+            let node = workers.first(where: \.isActive) ?? workers.first ?? able.first ?? host
             var builder = BuildNode(id: node.id, name: node.description.hostname, architecture: architecture)
             builder.isUnavailable = able.isEmpty ? true : nil
             return builder

@@ -29,7 +29,8 @@ public enum Objection: Sendable, Equatable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .unavailable(let word): return word
-        case .platform(let platform): return "is \(platform), which the image is not made for"
+        case .platform(let platform):
+            return "is \(platform), which its image, its platform or a member of its group rules out"
         case .version: return "has to be upgraded first, for options that its version does not know"
         case .encryption:
             return "cannot encrypt: install wireguard-tools there, and wireguard-go if its kernel has no WireGuard"

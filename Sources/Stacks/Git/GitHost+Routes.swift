@@ -107,7 +107,10 @@ extension GitHost {
         let releases = try await engine(as: caller).releases(of: stack)
         let commit = (releases.current ?? releases.last)?.source?.commit
         // The child says so if no manager has the commit.
-        if let commit { try? await exclusively(stack) { try await obtain(commit, of: stack) } }
+        if let commit, await repository(of: stack).git.commit(commit) == nil {
+            // Git drops the commit of a push that is overtaken, so this waits for the push to end.
+            try? await afterOthers(stack) { try await obtain(commit, of: stack) }
+        }
         // Only a commit of the followed repository may use its credentials for submodules.
         let followed = await clusterState?.settings.first { $0.id == stack }?.upstream
         let upstream = followed?.deployed?.contains(commit ?? "") == true ? followed : nil

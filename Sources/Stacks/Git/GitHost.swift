@@ -137,6 +137,11 @@ package final class GitHost: Sendable {
             busy[stack, default: 0] += 1
         }
         defer { busy.withLock { $0[stack] = $0[stack].flatMap { $0 > 1 ? $0 - 1 : nil } } }
+        return try await afterOthers(stack, body)
+    }
+
+    /// The same, without taking over from a push whose release hangs.
+    func afterOthers<Value>(_ stack: String, _ body: () async throws -> Value) async throws -> Value {
         await locks.enter(stack)
         defer { locks.leave(stack) }
         return try await body()

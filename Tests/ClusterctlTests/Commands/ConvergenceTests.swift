@@ -27,6 +27,14 @@ import Testing
         return task
     }
 
+    @Test func globalServiceDoesNotWaitForANodeThatWasLostDuringItsUpdate() {
+        let tasks = [task("a", nil, .running, on: "n1"), task("b", nil, .preparing, on: "n2", desired: .ready)]
+        let verdicts = [[], ["n2"]].map {
+            judge(service(.global), ServiceReading.awaited(tasks, of: service(.global), down: Set($0))).verdict
+        }
+        #expect(verdicts == [.converging, .converged])
+    }
+
     private func judge(_ service: Service, _ tasks: [ClusterTask]) -> Convergence {
         Convergence(service: service, tasks: tasks, nodes: nodes)
     }

@@ -60,8 +60,9 @@ import Testing
         #expect(nodes == ["node3"])
     }
 
-    @Test mutating func mainTaskGoesWhereTheImageOfItsMemberFits() throws {
+    @Test(arguments: [false, true]) mutating func mainTaskGoesWhereTheImageOfItsMemberFits(runsBefore: Bool) throws {
         try deploy("web", .replicated(3), madeFor: ["amd64", "arm64"])
+        if runsBefore { try world.settle() }
         try deploy("helper", .replicated(1), madeFor: ["arm64"], labels: [GroupLabels.besideLabel: "web"])
         try world.settle()
         #expect(nodes == ["node3"] && world.running("helper").count == 3)
@@ -89,7 +90,11 @@ import Testing
         #expect(builders(world, Placement()) == ["amd64 node2", "arm64 node3"])
         #expect(builders(world, Placement(constraints: ["node.role==manager"])) == ["amd64 node2"])
         #expect(builders(world, Placement(platforms: [.init(architecture: "arm64", os: "linux")])) == ["arm64 node3"])
+        for node in ["node1", "node3"] { try world.change(Node.self, node) { $0.spec.availability = .drain } }
+        #expect(builders(world, Placement()) == ["amd64 node2", "arm64 node3"])
         for node in ["node2", "node3"] { try world.change(Node.self, node) { $0.status.state = .down } }
         #expect(builders(world, Placement()) == ["amd64 node1", "arm64 none"])
+        try world.change(Node.self, "node2") { $0.description.platform.architecture = "aarch64" }
+        #expect(builders(world, Placement()) == ["arm64 none"], "a drained manager is meant to run nothing")
     }
 }

@@ -107,6 +107,14 @@ struct InvariantWatch {
         }) {
             return true
         }
+        // The image of a member of its group does not run there.
+        let architecture = before.read(Node.self, task.nodeID ?? "", \.architecture) ?? ""
+        if before.all(Service.self).contains(where: {
+            $0.spec.group?.service == task.serviceName
+                && $0.imageArchitectures?.values.contains { !$0.contains(architecture) } == true
+        }) {
+            return true
+        }
         // Another node has copied its volume.
         if before.operations.contains(where: {
             $0.sourceID == task.nodeID && !$0.phase.isOver && $0.steps[$0.targetID] != nil && task.boundVolumes != nil

@@ -40,6 +40,30 @@ enum ConstraintEnforcer {
             else { continue }
             if !mayWaitForUpdate(task, in: service, on: node) { draft.desire(.shutdown, of: task) }
         }
+        followMembers(of: service, &draft)
+    }
+
+    /// Replaces main tasks that were placed before a member came whose image does not run on their nodes. Those that run go one at a time.
+    private static func followMembers(of service: Service, _ draft: inout Draft) {
+        let snapshot = draft.snapshot
+        let members = (draft.groups.beside(service.id) + draft.groups.before(service.id))
+            .compactMap { snapshot.get(Service.self, $0) }.filter { $0.imageArchitectures != nil }
+        guard !members.isEmpty, service.spec.replicas != nil else { return }
+        let suits = { (node: Node) in
+            members.allSatisfy { NodeTraits(node).supports($0.platforms(for: $0.spec.taskTemplate)) }
+        }
+        let wanted = draft.tasks(of: service.id) { $0.desiredState <= .running && !$0.status.state.isTerminal }
+        let misplaced = wanted.filter {
+            $0.status.state >= .assigned && !snapshot.isBound($0)
+                && snapshot.read(Node.self, $0.nodeID ?? "", suits) == false
+        }
+        guard !misplaced.isEmpty,
+            snapshot.contains(Node.self, where: { $0.isWell && $0.isActive && suits($0) && fits(service, on: $0) })
+        else { return }
+        let isSteady = wanted.allSatisfy { $0.status.state == .running }
+        for task in isSteady ? Array(misplaced.prefix(1)) : misplaced.filter({ $0.status.state < .running }) {
+            draft.desire(.shutdown, of: task)
+        }
     }
 
     private static func judge(_ nodeID: String, _ service: Service, isBound: Bool, _ draft: Draft) -> Verdict {

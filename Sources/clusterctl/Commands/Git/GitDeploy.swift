@@ -63,7 +63,7 @@ enum GitDeploy: Command {
             guard await deployment.git.commit(source.commit) != nil else {
                 throw Failure(
                     "no manager that is up has the commit \(source.commit.prefix(8))",
-                    hint: "Start the manager that it was pushed to, or push it to another one.")
+                    hint: "Push it again, or start the manager that it was pushed to.")
             }
             return source
         }

@@ -29,15 +29,20 @@ enum WorkerBuilds {
             let credentials = logins.compactMapValues { RegistryCredentials(headerValue: $0) }
             headers["X-Registry-Config"] = Data(try JSON.encode(credentials)).base64EncodedString()
         }
-        for (keys, build) in distinctBuilds(of: stack) {
+        let builds = BuildChain(distinctBuilds(of: stack))
+        for (keys, given) in builds.all {
+            var build = given
+            // Its base is in no registry, and a stranger may own that name there.
+            if builds.hasOwnBase(build) { build.pulls = false }
             let services = keys.joined(separator: ", ")
-            let nodes = try await builders(of: build, for: services, in: stack, session)
+            let nodes = try await builders(of: builds.names(needing: given), for: services, in: stack, session)
             var digests: [String] = []
             for node in nodes {
                 let target = node?.architecture.map { " for \($0)" } ?? ""
                 session.console.line(
                     Terminal.harmless("Building \(services)\(target)" + (node.map { " on \($0.name)" } ?? "")))
                 let image = try await run(build, on: node, isOneOfSeveral: nodes.count > 1, headers, session)
+                try check(image, isFor: node?.architecture, services)
                 digests.append(
                     try await session.engine.digest(ofNewImage: image["ID"]?.text ?? "", clock: SystemTime()))
                 let ports = (image["ExposedPorts"]?.text ?? "").words.compactMap {
@@ -51,11 +56,11 @@ enum WorkerBuilds {
         return result
     }
 
-    /// One node for each architecture that the image may run on. Nil stands for the manager that was asked.
+    /// One node for each architecture that these images may run on. Nil stands for the manager that was asked.
     private static func builders(
-        of build: StackBuild, for services: String, in stack: Stack, _ session: Session
+        of images: Set<String>, for services: String, in stack: Stack, _ session: Session
     ) async throws -> [BuildNode?] {
-        let users = stack.services.filter { $0.spec.namesImage(among: Set(build.names)) }
+        let users = stack.services.filter { $0.spec.namesImage(among: images) }
         let placements = try users.map {
             String(decoding: try JSON.encode($0.spec.taskTemplate.placement ?? Placement()), as: UTF8.self)
         }
@@ -66,13 +71,13 @@ enum WorkerBuilds {
         let names = missing.map { "\($0.architecture ?? "") (such as \($0.name))" }.joined(separator: " or ")
         guard !able.isEmpty else {
             throw Failure(
-                "\(services) cannot be built: no node with \(names) is ready and active",
+                "\(services) cannot be built: no node with \(names) is up",
                 hint: "Nothing was changed. Bring one back, and try again.", exitStatus: GitHost.interruptedStatus)
         }
         if !missing.isEmpty {
             session.console.warn(of: [
-                "no node with \(names) is ready and active, so \(services) will not run on such nodes. "
-                    + "Run 'clusterctl stack rebuild \(stack.name)' when one is back"
+                "no node with \(names) is up, so \(services) will not run on such nodes. "
+                    + "When one is back, run 'clusterctl stack rebuild \(stack.name)', or push again if this release has failed"
             ])
         }
         return able
@@ -97,13 +102,24 @@ enum WorkerBuilds {
                 hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
         } catch let failure as Failure {
             let advice =
-                "If it cannot be built for \(node?.architecture ?? ""), give its services another 'platform' in the Compose file."
+                "If the cause is the architecture \(node?.architecture ?? ""), limit its services with 'platform' in a Compose file."
             let hints = [failure.hint, isOneOfSeveral ? advice : nil].compactMap(\.self)
             // A step's own exit status must not look like an interruption.
             throw Failure(
                 failure.message, hint: hints.isEmpty ? nil : hints.joined(separator: " "),
                 exitStatus: failure.isOutcomeUnknown ? GitHost.interruptedStatus : 1)
         }
+    }
+
+    /// An image has the architecture of its base, wherever it is built.
+    private static func check(_ image: JSONValue, isFor architecture: String?, _ services: String) throws {
+        guard let architecture, let actual = image["Architecture"]?.text, Architecture.name(of: actual) != architecture
+        else { return }
+        throw Failure(
+            "\(services) cannot be built for \(architecture), because its base image is only for \(actual)",
+            hint:
+                "Nothing was changed. Use a base image that has both, or set 'platform: linux/\(actual)' in a Compose file."
+        )
     }
 
     /// The digest of one image with the builds for all architectures.

@@ -1,0 +1,45 @@
+import Compose
+import Model
+import Platform
+
+/// The builds of a stack, and which of them use the image of another one in `FROM` or `COPY --from`.
+struct BuildChain {
+    private static let dockerfileBytes = 1 << 20
+
+    /// With the services that have each.
+    let all: [(keys: [String], build: StackBuild)]
+    /// For each build, the images that its Dockerfile and its arguments may name, as nodes list them.
+    private let mentions: [Set<String>]
+
+    init(_ all: [(keys: [String], build: StackBuild)]) {
+        self.all = all
+        mentions = all.map(\.build).map { build in
+            let path = build.dockerfilePath ?? build.context + "/Dockerfile"
+            let text = build.dockerfileText ?? (try? Files.readText(path, limit: Self.dockerfileBytes)) ?? ""
+            let lines = text.lines.filter { line in
+                let lower = line.lowercased()
+                return ["from", "arg"].contains(lower.words.first) || lower.cut(bytes: "from=").after != nil
+            }
+            let words = lines.flatMap { $0.split { $0.isWhitespace || "=,\"'".contains($0) } }.map(String.init)
+            return Set((words + build.arguments.values).map { PinnedImage($0).familiarName }).subtracting(build.names)
+        }
+    }
+
+    /// Whether a build uses the image of another one.
+    func hasOwnBase(_ build: StackBuild) -> Bool {
+        let built = Set(all.flatMap(\.build.names))
+        return all.indices.contains { all[$0].build == build && !mentions[$0].isDisjoint(with: built) }
+    }
+
+    /// The names of a build's image, and of all images that are built from it.
+    func names(needing build: StackBuild) -> Set<String> {
+        var (names, count) = (Set(build.names), 0)
+        while count < names.count {
+            count = names.count
+            for index in all.indices where !mentions[index].isDisjoint(with: names) {
+                names.formUnion(all[index].build.names)
+            }
+        }
+        return names
+    }
+}
