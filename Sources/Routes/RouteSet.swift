@@ -29,9 +29,9 @@ public struct RouteSet: Sendable, Equatable {
         for index in routes.indices where plain.contains(routes[index].id) { routes[index].tls = .required }
     }
 
-    /// The routes of Traefik's labels that reach tasks by plain HTTP, although they are served by HTTPS too.
+    /// The routes of Traefik's labels that reach tasks by plain HTTP, although they are served by HTTPS with a certificate too.
     var plainTraefikRoutes: [WebRoute] {
-        let secure = Set(routes.filter(\.needsCertificate).map(\.place))
+        let secure = Set(routes.filter { $0.needsCertificate && ($0.host.isLocal || $0.host.isPublic) }.map(\.place))
         return routes.filter {
             ranks[$0.id] != nil && $0.tls != .required && $0.reachesTasks && secure.contains($0.place)
         }

@@ -9,7 +9,11 @@ import Testing
 
     /// - Parameter routers: for each, its rule and then settings.
     private static func service(_ routers: [[String]]) -> Service {
-        var labels = ["traefik.http.middlewares.login.ipallowlist.sourcerange": "192.0.2.0/24"]
+        var labels = [
+            "traefik.http.middlewares.login.ipallowlist.sourcerange": "192.0.2.0/24",
+            "traefik.http.middlewares.vpn.ipallowlist.sourcerange": "198.51.100.0/24",
+            "traefik.http.middlewares.slow.ratelimit.average": "100",
+        ]
         for (number, router) in routers.enumerated() {
             for setting in ["rule=" + router[0]] + router.dropFirst() {
                 let (key, value) = setting.cut(byte: "=")
@@ -70,6 +74,19 @@ import Testing
         ] as [([[String]], [String])])
     func requestGoesToTheRouterThatTraefikChooses(routers: [[String]], expected: [String]) {
         #expect(Self.routes(of: Self.service(routers)) == expected)
+    }
+
+    @Test(arguments: [("slow", "a.test/x* optional guarded"), ("vpn", "a.test/x* optional closed")])
+    func protectionIsNotLostToAWiderRouterWithOtherMiddlewares(middleware: String, expected: String) {
+        let wide = ["Host(`a.test`)", "priority=100", "middlewares=\(middleware)"]
+        let service = Self.service([wide, ["Host(`a.test`) && PathPrefix(`/x`)", Self.login]])
+        #expect(Self.routes(of: service).last == expected)
+    }
+
+    @Test func routerWithoutAHostIsNotRedirectedBecauseItHasNoCertificate() {
+        var service = Self.service([["PathPrefix(`/x`)"]])
+        service.redirectsHTTP = true
+        #expect(Self.routes(of: service) == ["*/x* optional open"])
     }
 
     @Test(arguments: [("0", 0), ("F", 0), ("no", 0), ("1", 1), ("True", 1)])

@@ -6,7 +6,7 @@ extension Story {
         Story("answers", seconds: 50, needs: "haproxy", "python3", "rsync", "openssl"),
         Story("anywhere", seconds: 25, needs: "docker", "python3"),
         Story("api-tls", seconds: 20, needs: "docker", "openssl", "python3"),
-        Story("architectures", seconds: 25, needs: "git", "setarch", "docker-registry"),
+        Story("architectures", seconds: 50, needs: "git", "setarch", "docker-registry"),
         Story("at-rest", seconds: 30, needs: "docker", "openssl", "python3"),
         Story("backup-drills", seconds: 30, needs: "restic"),
         Story("backup-gateway", seconds: 90, needs: "restic", "rclone", "sshd"),

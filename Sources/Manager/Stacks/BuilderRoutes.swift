@@ -19,7 +19,9 @@ enum BuilderRoutes {
             guard !placements.isEmpty, snapshot.hasSeveralArchitectures else {
                 return try .json(builders(in: snapshot, for: stack))
             }
-            return try .json(builders(in: snapshot, for: stack, placements: placements))
+            let found = builders(in: snapshot, for: stack, placements: placements)
+            try checkNoDataIsLeftOut(by: found, of: stack, try api.view(for: request))
+            return try .json(found)
         }
         leader.post("/cluster/builders/{id}/build", .write(.image, .all, reach: .possible)) { api, request in
             let (id, snapshot) = (try request.capture("id"), api.snapshot)
@@ -66,6 +68,24 @@ enum BuilderRoutes {
             return builder
         }
         return wanted.isEmpty ? builders(in: snapshot, for: stack) : wanted
+    }
+
+    /// A release without an architecture would take a built service away from its volume there.
+    static func checkNoDataIsLeftOut(by builders: [BuildNode], of stack: String, _ view: AccessView) throws {
+        let (missing, snapshot) = (builders.filter { $0.isUnavailable == true }.map(\.architecture), view.snapshot)
+        guard !missing.isEmpty else { return }
+        let built = view.all(Service.self).filter {
+            $0.spec.stack == stack && $0.spec.labels?[PinnedImage.builtLabel] != nil
+        }
+        for task in built.flatMap({ snapshot.tasks(ofService: $0.id) }) where task.desiredState <= .running {
+            guard snapshot.isBound(task), let node = snapshot.get(Node.self, task.nodeID ?? ""),
+                missing.contains(node.architecture)
+            else { continue }
+            throw HTTPError(
+                .conflict,
+                "\(task.serviceName) has its data on \(node.description.hostname), and no node that can build for "
+                    + "\(node.architecture) is up. Nothing was changed. Bring one back, and try again")
+        }
     }
 
     /// The order is the same for each build of a stack, so that it finds its cache.

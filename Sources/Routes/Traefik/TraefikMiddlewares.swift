@@ -4,9 +4,9 @@ import Platform
 
 /// Turns Traefik's middlewares into the options of a route.
 struct TraefikMiddlewares {
-    /// The middlewares that keep no client out.
+    /// The middlewares that do not depend on who the client is.
     static let harmlessKinds: Set<Substring> = [
-        "redirectscheme", "redirectregex", "compress", "stripprefix", "headers",
+        "redirectscheme", "redirectregex", "compress", "stripprefix", "headers", "ratelimit", "buffering",
     ]
     /// Middlewares of one router, with those of its chains.
     private static let limit = 64
@@ -26,12 +26,12 @@ struct TraefikMiddlewares {
     /// `http` or `tcp`.
     let kind: String
 
-    /// The kinds of a router's middlewares. One that the labels do not define has the kind `unknown`.
-    static func kinds(of router: TraefikLabels.Settings, _ labels: TraefikLabels) -> Set<Substring> {
-        Set(
-            RouteValue.list(router["middlewares"] ?? "").flatMap { name in
-                (try? labels.object("http.middlewares", name))?.keys.map { $0.cut(byte: ".").before } ?? ["unknown"]
-            })
+    /// The kinds of a router's middlewares, by their names. One that the labels do not define has the kind `unknown`.
+    static func kinds(of router: TraefikLabels.Settings, _ labels: TraefikLabels) -> [String: Set<Substring>] {
+        RouteValue.list(router["middlewares"] ?? "").reduce(into: [:]) { kinds, name in
+            let settings = try? labels.object("http.middlewares", name)
+            kinds[name] = Set(settings?.keys.map { $0.cut(byte: ".").before } ?? ["unknown"])
+        }
     }
 
     func apply(_ list: String, to route: inout WebRoute) throws(RouteMistake) {

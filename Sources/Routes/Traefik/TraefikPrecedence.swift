@@ -9,6 +9,8 @@ struct TraefikPrecedence {
     /// What the decision needs of a router.
     struct Router {
         let rank: TraefikRank
+        /// What may keep clients out: the names of middlewares, or that of another service.
+        let protection: Set<String>
         let tls: WebRoute.TLS
         let redirectsToHTTPS: Bool
         let places: [WebRoute]
@@ -56,17 +58,33 @@ struct TraefikPrecedence {
         }
     }
 
+    /// A router that is at least as narrow as the protecting winner of a place, and has protection that the winner lacks. Neither may
+    /// serve the place then.
+    func contender(of index: Int, at place: WebRoute, for tls: WebRoute.TLS) -> Int? {
+        let winner = routers[index]
+        guard winner.rank.guards, let own = narrowness(of: index, at: place) else { return nil }
+        return routers.indices.first { other in
+            guard let narrowness = narrowness(of: other, at: place),
+                Set([routers[other].tls, tls]) != [.off, .required]
+            else { return false }
+            return !routers[other].protection.isSubset(of: winner.protection)
+                && (narrowness > own || narrowness == own && routers[other].tls == winner.tls)
+        }
+    }
+
     /// Nil if the place needs no route, because the routes `around` it lead to the right routers. The nearest of them is the last.
     private func choice(at place: WebRoute, within around: [Choice]) -> Choice? {
         let (http, https) = (first(at: place) { $0 != .required }, secure(at: place))
         // A route for HTTPS alone redirects HTTP, which needs no protection.
         let (outerHTTP, outerHTTPS) = (around.last?.http, around.last { $0.https != nil }?.https)
-        func isNeeded(_ router: Int?, _ outer: Int?) -> Bool {
-            router.map { owns($0, place) || outer != nil && outer != $0 } ?? false
+        func isNeeded(_ router: Int?, _ outer: Int?, for tls: WebRoute.TLS) -> Bool {
+            guard let router else { return false }
+            return owns(router, place) || outer != nil && outer != router
+                || contender(of: router, at: place, for: tls) != nil
         }
         var choice = Choice(place: place)
-        if isNeeded(https, outerHTTPS) { choice.https = https }
-        if isNeeded(http, outerHTTP) { choice.http = http }
+        if isNeeded(https, outerHTTPS, for: .required) { choice.https = https }
+        if isNeeded(http, outerHTTP, for: .off) { choice.http = http }
         if http == https, choice.http != nil || choice.https != nil { (choice.http, choice.https) = (http, https) }
         // Traefik's own service may have redirected HTTP, so a wider router must not open what has TLS here.
         if let secure = choice.https, secure != http, let http, !owns(http, place) { choice.http = nil }
@@ -88,8 +106,7 @@ struct TraefikPrecedence {
     /// winner, whatever its priority: earlier versions chose by the path alone, and an upgrade must not open anything.
     private func first(at place: WebRoute, where serves: (WebRoute.TLS) -> Bool) -> Int? {
         let matching = routers.indices.filter { serves(routers[$0].tls) }.compactMap { index in
-            let widths = routers[index].places.filter { $0.covers(place) }.map(\.narrowness)
-            return widths.max().map { (index: index, rank: routers[index].rank, narrowness: $0) }
+            narrowness(of: index, at: place).map { (index: index, rank: routers[index].rank, narrowness: $0) }
         }
         guard let top = matching.max(by: { ($0.rank.priority, $0.narrowness) < ($1.rank.priority, $1.narrowness) })
         else { return nil }
@@ -98,6 +115,11 @@ struct TraefikPrecedence {
             $0.rank.guards && ($0.narrowness >= top.narrowness || $0.rank.priority == top.rank.priority)
         }
         return (guards.max { $0.narrowness < $1.narrowness } ?? top).index
+    }
+
+    /// Nil if the router does not match all requests of the place.
+    private func narrowness(of router: Int, at place: WebRoute) -> Int? {
+        routers[router].places.filter { $0.covers(place) }.map(\.narrowness).max()
     }
 
     private func owns(_ router: Int, _ place: WebRoute) -> Bool {

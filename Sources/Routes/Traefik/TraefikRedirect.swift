@@ -29,7 +29,7 @@ public enum TraefikRedirect {
         if let first = plain.first, service.spec.labels?[label] == nil {
             warnings.append(
                 "\(name) serves \(first.place)\(plain.count > 1 ? " and other routes" : "") by plain HTTP too. If Traefik's own service has "
-                    + "redirected to HTTPS, add the label \(label)=true. With false, this warning ends")
+                    + "redirected to HTTPS, add \(label)=true to its deploy.labels. With false, this warning ends")
         }
         let words = (container?.command ?? []) + (container?.args ?? []) + (container?.env ?? [])
         for word in words {

@@ -41,7 +41,7 @@ struct TraefikRouters {
                     if kind == "tcp" { passed += places.map { route(at: $0, name, kind, router) } }
                 } catch {
                     notes.append("\(WarningStart.traefikRouter) \(name) is not served: \(error)")
-                    if kind == "http", guards(router) { guardian = guardian ?? name }
+                    if kind == "http", !protection(of: router).isEmpty { guardian = guardian ?? name }
                 }
             }
         }
@@ -74,6 +74,12 @@ struct TraefikRouters {
                     var route = route(at: choice.place, routers[index].name, "http", routers[index].settings)
                     // A router with an unknown entry point is closed for HTTPS, and redirects HTTP.
                     if route.tls != .required { route.tls = tls }
+                    if let other = precedence.contender(of: first, at: choice.place, for: tls) {
+                        route.problem =
+                            route.problem
+                            ?? "\(WarningStart.traefikRouter) \(routers[first].name) outranks \(routers[other].name), and lacks its "
+                            + "protection. Give \(routers[other].name) a higher priority"
+                    }
                     ranks[route.id] = precedence.routers[first].rank
                     found.append(route)
                 }
@@ -84,23 +90,25 @@ struct TraefikRouters {
 
     private func standing(of router: Router) -> TraefikPrecedence.Router {
         let (settings, place) = (router.settings, router.places[0])
-        let (tls, guards) = (try? Self.tls(of: settings, "http", at: place), guards(settings))
+        let (tls, protection) = (try? Self.tls(of: settings, "http", at: place), protection(of: settings))
+        let guards = !protection.isEmpty
         let given = settings["priority"].flatMap { Int($0) } ?? 0
         // An unknown entry point is usually another port. A router with protection may still be meant for these two.
         let priority = tls == nil && !guards ? .min : given != 0 ? given : settings["rule"]?.utf8.count ?? 0
         return TraefikPrecedence.Router(
-            rank: TraefikRank(priority: priority, guards: guards), tls: tls ?? (guards ? .optional : .required),
+            rank: TraefikRank(priority: priority, guards: guards), protection: protection,
+            tls: tls ?? (guards ? .optional : .required),
             redirectsToHTTPS: route(at: place, router.name, "http", settings).redirectsToHTTPS, places: router.places)
     }
 
-    /// Whether a router may keep clients out: by a middleware, or by sending them to another service, such as `noop@internal`.
-    private func guards(_ router: TraefikLabels.Settings) -> Bool {
+    /// What may keep clients out of a router: middlewares, or another service such as `noop@internal`.
+    private func protection(of router: TraefikLabels.Settings) -> Set<String> {
         let kinds = TraefikMiddlewares.kinds(of: router, labels)
-        if !kinds.isSubset(of: TraefikMiddlewares.harmlessKinds) { return true }
-        guard let service = router["service"], !kinds.contains(where: { $0.hasPrefix("redirect") }) else {
-            return false
-        }
-        return (try? labels.object("http.services", service)) == nil
+        let names = Set(kinds.filter { !$0.value.isSubset(of: TraefikMiddlewares.harmlessKinds) }.keys)
+        guard let service = router["service"], (try? labels.object("http.services", service)) == nil,
+            !kinds.values.joined().contains(where: { $0.hasPrefix("redirect") })
+        else { return names }
+        return names.union(["service \(service)"])
     }
 
     private mutating func add(_ given: WebRoute) {

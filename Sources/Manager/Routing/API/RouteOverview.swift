@@ -24,7 +24,7 @@ struct RouteOverview {
     /// - Parameter serviceIDs: nil for all services.
     func listing(of serviceIDs: Set<String>?) -> RouteListing {
         let services = services.filter { serviceIDs?.contains($0.service.id) != false }
-        let entries = services.flatMap(\.routes) + (serviceIDs == nil ? dashboard : [])
+        let entries = routes(of: services) + (serviceIDs == nil ? dashboard : [])
         var listing = RouteListing(
             routes: entries.map(summary).sorted { ($0.id, $0.service) < ($1.id, $1.service) },
             warnings: alerts(about: services, entries, withDownNodes: true).map(\.reason))
@@ -48,13 +48,21 @@ struct RouteOverview {
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
     var findings: [Finding] {
         let services = services
-        return alerts(about: services, services.flatMap(\.routes) + dashboard, withDownNodes: false).map {
+        return alerts(about: services, routes(of: services) + dashboard, withDownNodes: false).map {
             Finding($0, for: .service)
         }
     }
 
     private var services: [RoutedService] {
         plan.services.values.filter { view.shows($0.service) }.sorted { $0.service.name ?? "" < $1.service.name ?? "" }
+    }
+
+    /// With those that `TraefikGuards` has added to close a path.
+    private func routes(of services: [RoutedService]) -> [ProxyRoute] {
+        let own = services.flatMap(\.routes)
+        let (serviceIDs, known) = (Set(services.map(\.service.id)), Set(own.map(\.route.id)))
+        return own
+            + plan.table.routes.values.filter { serviceIDs.contains($0.serviceID) && !known.contains($0.route.id) }
     }
 
     private var dashboard: [ProxyRoute] { view.isWhole ? plan.table.routes.values.filter(\.isDashboard) : [] }

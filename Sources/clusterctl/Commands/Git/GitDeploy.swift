@@ -63,7 +63,9 @@ enum GitDeploy: Command {
             guard await deployment.git.commit(source.commit) != nil else {
                 throw Failure(
                     "no manager that is up has the commit \(source.commit.prefix(8))",
-                    hint: "Push it again, or start the manager that it was pushed to.")
+                    hint:
+                        "If its push still runs, try again afterwards. Otherwise push it again, or start the manager that it was pushed to."
+                )
             }
             return source
         }

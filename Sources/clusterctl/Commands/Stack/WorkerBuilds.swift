@@ -77,7 +77,7 @@ enum WorkerBuilds {
         if !missing.isEmpty {
             session.console.warn(of: [
                 "no node with \(names) is up, so \(services) will not run on such nodes. "
-                    + "When one is back, run 'clusterctl stack rebuild \(stack.name)', or push again if this release has failed"
+                    + "When one is back, run 'clusterctl stack rebuild \(stack.name)'"
             ])
         }
         return able
