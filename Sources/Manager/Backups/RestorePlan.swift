@@ -64,9 +64,10 @@ struct RestorePlan {
     }
 
     private mutating func add(_ rows: [VolumeBackup], _ request: OperationRequest, _ rules: OperationRules) throws {
+        // The lack of a right must not be hidden by another refusal.
+        for row in rows { try rules.view.check(.write, row) }
         // Newest first: a restore on another node takes the other volumes of its tasks from the same backup or an earlier one.
         for row in rows.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
-            try rules.view.check(.write, row)
             try add(row, request, rules)
         }
     }
