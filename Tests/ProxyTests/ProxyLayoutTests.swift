@@ -45,7 +45,7 @@ import Testing
                     ]))
     }
 
-    /// `WRITE_GOLDEN=1` writes the file anew.
+    /// Set `WRITE_GOLDEN=1` to regenerate `haproxy.cfg`.
     @Test mutating func configurationIsTheGoldenOne() throws {
         table.listeners.trustedRanges = ["198.51.100.0/24"]
         table.set("a.test", path: "/admin", tasks: ["t2"]) {

@@ -14,7 +14,7 @@ struct TraefikRouters {
     }
 
     private(set) var routes: [WebRoute] = []
-    /// By the IDs of the routes.
+    /// The rank of each route, by route ID.
     private(set) var ranks: [String: TraefikRank] = [:]
     private(set) var notes: [String] = []
     private let labels: TraefikLabels

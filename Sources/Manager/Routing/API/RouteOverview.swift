@@ -57,7 +57,7 @@ struct RouteOverview {
         plan.services.values.filter { view.shows($0.service) }.sorted { $0.service.name ?? "" < $1.service.name ?? "" }
     }
 
-    /// With those that `TraefikGuards` has added to close a path.
+    /// The routes of the services, including the closed routes that `TraefikGuards` adds.
     private func routes(of services: [RoutedService]) -> [ProxyRoute] {
         let own = services.flatMap(\.routes)
         let (serviceIDs, known) = (Set(services.map(\.service.id)), Set(own.map(\.route.id)))

@@ -6,7 +6,7 @@ import Platform
 struct BuildChain {
     private static let dockerfileBytes = 1 << 20
 
-    /// With the services that have each.
+    /// The builds, each with the names of its services.
     let all: [(keys: [String], build: StackBuild)]
     /// For each build, the images that its Dockerfile and its arguments may name, as nodes list them.
     private let mentions: [Set<String>]
