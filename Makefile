@@ -127,11 +127,15 @@ docs: build
 	.build/debug/clusterctl help --format markdown >docs/manual/clusterctl.md
 	.build/debug/clusterd --help=markdown >docs/manual/clusterd.md
 
+bench: export RATIOS = $(CURDIR)/.build/ratios.tsv
 bench: release
-	@$(DEPS) bench
+	@$(DEPS) demo bench
+	@: >'$(RATIOS)'
 	deploy/bench/containers
 	deploy/bench/replicas
 	deploy/bench/failover
+	deploy/bench/kv
+	@deploy/bench/ratios.py table '$(RATIOS)'
 
 bench-hosts: release
 	deploy/bench/hosts
