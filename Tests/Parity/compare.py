@@ -15,7 +15,7 @@ VARYING_TEXT = [
     (r"(?!0001)\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"),
     (r"SWMTKN-\S+", "TOKEN"),
     (r"\b([0-9a-f]{64}|[0-9a-f]{12}|[0-9a-z]{25})\b", "ID"),
-    (r"\b02:42(:[0-9a-f]{2}){4}", "MAC"),
+    (r"\b(?!02:00)[0-9a-f]{2}(:[0-9a-f]{2}){5}", "MAC"),
     (r"\b(10|172)\.(?!20\d\.)\d+\.\d+\.\d+", "ADDRESS"),
     (r"\b(Less than a|About a|\d+) (second|minute)s?", "DURATION"),
     (r"\bhost[12]\b", "HOST"),
