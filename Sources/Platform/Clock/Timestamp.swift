@@ -78,9 +78,9 @@ public struct Timestamp: Hashable, Comparable, Sendable, CustomStringConvertible
 
     /// Reads RFC 3339, with `Z` or an offset, at most nine digits of the second counted; nil when it is something else.
     public init?(_ text: String) {
-        var reader = DigitReader(Array(text.utf8.prefix(64)))
-        guard text.utf8.count <= 64,
-            let year = reader.number(4), reader.skip("-"), let month = reader.number(2), reader.skip("-"),
+        guard text.utf8.count <= 64 else { return nil }
+        var reader = DigitReader(Array(text.utf8))
+        guard let year = reader.number(4), reader.skip("-"), let month = reader.number(2), reader.skip("-"),
             let day = reader.number(2), reader.skip("T") || reader.skip("t") || reader.skip(" "),
             let hour = reader.number(2), reader.skip(":"), let minute = reader.number(2), reader.skip(":"),
             let second = reader.number(2), (1...12).contains(month), (1...31).contains(day),

@@ -11,7 +11,7 @@ public enum JSON {
     public static func encode(_ value: some Encodable) throws -> [UInt8] {
         let output = JSONOutput()
         _ = try output.append(value)
-        return output.bytes
+        return output.text.bytes
     }
 
     /// The same with one member or element on each line, for people to read.
@@ -41,9 +41,9 @@ public enum JSON {
 
     /// The text as a JSON string, for documents that are written by hand.
     public static func quoted(_ text: String) -> String {
-        var bytes: [UInt8] = []
-        text.write(to: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
+        var quoted = JSONText()
+        text.write(to: &quoted)
+        return String(decoding: quoted.bytes, as: UTF8.self)
     }
 
     /// Reads a value that `bytes` hold from the first to the last. A byte-order mark is skipped, and so is a comma after the last

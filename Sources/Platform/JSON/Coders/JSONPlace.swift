@@ -13,8 +13,10 @@ final class JSONPlace: Encoder {
         /// The first bytes of the name: mostly they say which of two comes first.
         var order: UInt64
         var text: Range<Int>
-        /// Where the value is written bit by bit, by somebody who was given its place.
-        var place: JSONPlace?
+        /// The index in `nested` of a value that is written bit by bit, by somebody who was given its place.
+        var place: Int?
+
+        var unquotedName: Range<Int> { name.dropFirst().dropLast() }
     }
 
     /// Up to so many are sorted where they are.
@@ -22,15 +24,17 @@ final class JSONPlace: Encoder {
 
     let output: JSONOutput
     private let start: Int
-    private var shape = Shape.plain(nil)
-    private var parts: [Part] = []
+    // Unchecked for the same reason as `JSONOutput.text`.
+    @exclusivity(unchecked) private var shape = Shape.plain(nil)
+    @exclusivity(unchecked) private var parts: [Part] = []
+    private var nested: [JSONPlace] = []
 
     var codingPath: [any CodingKey] { [] }
     var userInfo: [CodingUserInfoKey: Any] { [:] }
 
     init(_ output: JSONOutput) {
         self.output = output
-        start = output.bytes.count
+        start = output.text.count
     }
 
     // MARK: Parts
@@ -45,24 +49,20 @@ final class JSONPlace: Encoder {
     }
 
     func add(_ write: (JSONOutput) throws -> Range<Int>) rethrows {
-        parts.append(Part(name: 0..<0, order: 0, text: try write(output)))
+        let text = try write(output)
+        parts.append(Part(name: 0..<0, order: 0, text: text))
     }
 
     /// A place for a value that others write.
     func place(_ name: String?) -> JSONPlace {
         let name = name.map { output.append($0) } ?? 0..<0
         let place = JSONPlace(output)
-        parts.append(Part(name: name, order: order(of: name), text: 0..<0, place: place))
+        parts.append(Part(name: name, order: order(of: name), text: 0..<0, place: nested.count))
+        nested.append(place)
         return place
     }
 
-    private func order(of name: Range<Int>) -> UInt64 {
-        var order: UInt64 = 0
-        for index in name.lowerBound + 1..<max(name.lowerBound + 1, name.lowerBound + 9) {
-            order = order << 8 | (index < name.upperBound - 1 ? UInt64(output.bytes[index]) : 0)
-        }
-        return order
-    }
+    private func order(of name: Range<Int>) -> UInt64 { output.text.beginning(of: name.dropFirst().dropLast()) }
 
     func put(_ text: Range<Int>) { shape = .plain(text) }
 
@@ -71,24 +71,27 @@ final class JSONPlace: Encoder {
     /// Puts the value together, and says where its text stands.
     func close() -> Range<Int> {
         if case .plain(let text?) = shape { return text }
-        return output.compose(from: start) { compose($0, into: &$1) }
+        let end = output.text.count
+        compose(in: &output.text)
+        output.text.remove(start..<end)
+        return start..<output.text.count
     }
 
-    private func compose(_ bytes: [UInt8], into text: inout [UInt8]) {
+    /// Appends the whole value to the text that has its parts.
+    private func compose(in text: inout JSONText) {
         switch shape {
-        case .plain(let range): if let range { text += bytes[range] } else { text += [0x7b, 0x7d] }
-        case .array: compose(bytes, into: &text, from: UInt8(ascii: "["), to: UInt8(ascii: "]"))
+        case .plain(let range): if let range { text.append(copyOf: range) } else { text.append(verbatim: "{}") }
+        case .array: compose(in: &text, from: UInt8(ascii: "["), to: UInt8(ascii: "]"))
         case .object:
-            sortParts(bytes)
-            compose(bytes, into: &text, from: UInt8(ascii: "{"), to: UInt8(ascii: "}"))
+            Self.sort(&parts, in: text)
+            compose(in: &text, from: UInt8(ascii: "{"), to: UInt8(ascii: "}"))
         }
     }
 
-    /// By name. Of two with the same name the later one counts.
-    private func sortParts(_ bytes: [UInt8]) {
+    /// Sorts members by name. Of two with the same name the later one counts.
+    private static func sort(_ parts: inout [Part], in text: borrowing JSONText) {
         func comes(_ one: Part, before other: Part) -> Bool {
-            if one.order != other.order { return one.order < other.order }
-            return bytes[one.name].dropLast().lexicographicallyPrecedes(bytes[other.name].dropLast())
+            one.order == other.order ? text.sorts(one.unquotedName, before: other.unquotedName) : one.order < other.order
         }
         if parts.count > Self.fewParts {
             parts.sort { comes($0, before: $1) || !comes($1, before: $0) && $0.name.lowerBound < $1.name.lowerBound }
@@ -106,15 +109,15 @@ final class JSONPlace: Encoder {
         }
     }
 
-    private func compose(_ bytes: [UInt8], into text: inout [UInt8], from first: UInt8, to last: UInt8) {
+    private func compose(in text: inout JSONText, from first: UInt8, to last: UInt8) {
         text.append(first)
         for (index, part) in parts.enumerated() {
             if index > 0 { text.append(UInt8(ascii: ",")) }
             if !part.name.isEmpty {
-                text += bytes[part.name]
+                text.append(copyOf: part.name)
                 text.append(UInt8(ascii: ":"))
             }
-            if let place = part.place { place.compose(bytes, into: &text) } else { text += bytes[part.text] }
+            if let place = part.place { nested[place].compose(in: &text) } else { text.append(copyOf: part.text) }
         }
         text.append(last)
     }
@@ -147,6 +150,13 @@ private struct JSONMembers<Key: CodingKey>: KeyedEncodingContainerProtocol {
 
     func encode(_ value: some Encodable, forKey key: Key) throws {
         try place.add(key.stringValue) { try $0.append(value) }
+    }
+
+    func encode(_ value: String, forKey key: Key) { place.add(key.stringValue) { $0.append(value) } }
+
+    /// Most members are absent. The default implementation looks up the metadata of the optional for each of them.
+    func encodeIfPresent(_ value: (some Encodable)?, forKey key: Key) throws {
+        if let value { try encode(value, forKey: key) }
     }
 
     func nestedContainer<Nested: CodingKey>(

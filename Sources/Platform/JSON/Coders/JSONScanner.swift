@@ -93,6 +93,8 @@ struct JSONScanner {
         let start = position + 1
         var (index, kind, isASCII) = (start, JSONSource.Token.Kind.string, true)
         while index < text.count {
+            if isASCII { index += text[index...].withUnsafeBufferPointer(JSONEscapes.plainLength) }
+            guard index < text.count else { break }
             let byte = text[index]
             if byte >= 0x80 { isASCII = false }
             if byte == UInt8(ascii: "\"") {
@@ -151,6 +153,22 @@ struct JSONScanner {
 
 /// Escapes in strings.
 enum JSONEscapes {
+    /// The number of bytes at the beginning that are ASCII and need no escape.
+    static func plainLength(of bytes: UnsafeBufferPointer<UInt8>) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var length = 0
+        while length + 8 <= bytes.count {
+            let word = UInt64(
+                littleEndian: UnsafeRawBufferPointer(bytes).loadUnaligned(fromByteOffset: length, as: UInt64.self))
+            // The subtractions set the high bit of the first control character, quote or backslash, and of no ASCII byte before it.
+            let (quotes, backslashes) = ((word ^ (ones * 0x22)) &- ones, (word ^ (ones * 0x5c)) &- ones)
+            let marks = (word | (word &- ones * 0x20) | quotes | backslashes) & (ones * 0x80)
+            if marks != 0 { return length + marks.trailingZeroBitCount / 8 }
+            length += 8
+        }
+        return bytes[length...].firstIndex { !(0x20..<0x80).contains($0) || $0 == 0x22 || $0 == 0x5c } ?? bytes.count
+    }
+
     /// Nil for an escape that there is not, and for what is not UTF-8.
     static func text(_ bytes: ArraySlice<UInt8>) -> String? {
         var plain: [UInt8] = []

@@ -50,17 +50,30 @@ final class JSONSource: Sendable {
     /// The text of a string, or nil where it is not UTF-8 or has an escape for half a character.
     func text(of token: Token) -> String? {
         let range = Int(token.start)..<Int(token.end)
-        if token.kind == .string { return String(validating: bytes[range], as: UTF8.self) }
-        return JSONEscapes.text(bytes[range])
+        guard token.kind == .string else { return JSONEscapes.text(bytes[range]) }
+        // The scanner has refused what is not UTF-8.
+        return bytes[range].withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// Whether the name is this token's.
-    func isNamed(_ token: Token, _ name: UnsafeBufferPointer<UInt8>) -> Bool {
-        if token.kind == .escaped { return text(of: token).map { $0.utf8.elementsEqual(name) } ?? false }
-        let start = Int(token.start)
-        guard Int(token.end) - start == name.count else { return false }
-        for index in 0..<name.count where bytes[start + index] != name[index] { return false }
-        return true
+    /// The value of the first member of that name in an object.
+    func member(_ name: String, of object: Int) -> Int? {
+        var name = name
+        return name.withUTF8 { name in
+            var index = object + 1
+            let end = Int(tokens[object].next)
+            while index < end {
+                let (start, kind) = (Int(tokens[index].start), tokens[index].kind)
+                if kind == .escaped {
+                    if text(of: tokens[index])?.utf8.elementsEqual(name) == true { return index + 1 }
+                } else if Int(tokens[index].end) - start == name.count {
+                    var same = 0
+                    while same < name.count, bytes[start + same] == name[same] { same += 1 }
+                    if same == name.count { return index + 1 }
+                }
+                index = Int(tokens[index + 1].next)
+            }
+            return nil
+        }
     }
 
     /// The first member of each name in an object.

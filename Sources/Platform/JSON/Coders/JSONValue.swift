@@ -32,11 +32,13 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     func decodeNil() -> Bool { isNull }
 
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        if type == Data.self {
-            guard let data = try Data(base64Encoded: decode(String.self)) as? Value else { throw damaged("not base64") }
-            return data
-        }
-        return try type.init(from: self)
+        try type == Data.self ? base64(type) : type.init(from: self)
+    }
+
+    /// Not inlined: the cast would look up the metadata of an optional for every value that is decoded.
+    @inline(never) private func base64<Value>(_ type: Value.Type) throws -> Value {
+        guard let data = try Data(base64Encoded: decode(String.self)) as? Value else { throw damaged("not base64") }
+        return data
     }
 
     func decode(_ type: String.Type) throws -> String {
@@ -108,14 +110,16 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
 
     init(value: JSONValue) {
         self.value = value
-        // Only the key type of a dictionary accepts every name, even an empty one.
-        ignoresCase = value.source.isLenient && Key(stringValue: "") == nil
+        ignoresCase = value.source.isLenient && !Self.isDictionary
         if ignoresCase {
             places = value.source.foldedMembers(of: value.index)
         } else {
             places = Int(value.token.next) - value.index > 512 ? value.source.members(of: value.index) : nil
         }
     }
+
+    /// Only the key type of a dictionary accepts every name, even an empty one.
+    @inline(never) private static var isDictionary: Bool { Key(stringValue: "") != nil }
 
     var codingPath: [any CodingKey] { value.codingPath }
 
@@ -138,18 +142,7 @@ private struct JSONObject<Key: CodingKey>: KeyedDecodingContainerProtocol {
                 JSONValue(source: value.source, index: $0)
             }
         }
-        var name = name
-        return name.withUTF8 { name in
-            var index = value.index + 1
-            let end = Int(value.token.next)
-            while index < end {
-                if value.source.isNamed(value.source.tokens[index], name) {
-                    return JSONValue(source: value.source, index: index + 1)
-                }
-                index = Int(value.source.tokens[index + 1].next)
-            }
-            return nil
-        }
+        return value.source.member(name, of: value.index).map { JSONValue(source: value.source, index: $0) }
     }
 
     private func member(_ key: some CodingKey) throws -> JSONValue {
