@@ -38,6 +38,7 @@ public final class Manager: Sendable {
     private let logs = LogBroker()
     private let term = Mutex<Term?>(nil)
     private let redirects = Mutex(RedirectRate())
+    let standbys = StandbyAgents()
     private let admission: Admission
     private let acme: ACMEEnvironment?
     private let alertSender: AlertSender
@@ -148,6 +149,7 @@ public final class Manager: Sendable {
             { await backups?.run() }, { await controllers?.run() }, alerts.run, { await drills?.run() },
             architectures.run, { await images?.run() }, { await merge?.run() },
             LogRemovalLoop(api: api(nodeClient)).run,
+            { [standbys, members] in await standbys.invite(naming: members.managers()) },
         ]
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = (loops + watches).map { loop in Task { await loop() } }
@@ -206,7 +208,7 @@ public final class Manager: Sendable {
     /// does.
     public func serve(_ connection: any DispatchConnection, nodeID: String) async {
         do {
-            guard let first = try await connection.receive() else { return connection.close() }
+            guard let first = try await standbys.firstMessage(on: connection) else { return connection.close() }
             if dispatcher == nil { await waitForLeader() }
             if let dispatcher {
                 try await dispatcher.serve(connection, nodeID: nodeID, first: first)

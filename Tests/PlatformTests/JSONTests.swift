@@ -96,6 +96,14 @@ import Testing
         try compare(Dictionary(uniqueKeysWithValues: (0..<2_000).map { ("key\n\($0)", $0) }))
     }
 
+    /// Strings are searched eight bytes at a time.
+    @Test(arguments: ["\"", "\\", "\n", "\u{0}", "\u{1f}", " ", "!", "#", "]", "\u{7f}", "ä", "\u{1F600}"])
+    func aSpecialCharacterIsFoundAtEachPlaceOfAString(character: String) throws {
+        for place in 0...18 {
+            try compare(String(repeating: "a", count: place) + character + String(repeating: "b", count: 18 - place))
+        }
+    }
+
     @Test func aNumberThatJSONDoesNotKnowIsRefused() {
         #expect(throws: EncodingError.self) { try JSON.encode([Double.nan]) }
     }

@@ -1,3 +1,4 @@
+import Daemon
 import HTTP
 import Platform
 
@@ -36,10 +37,10 @@ actor Fleet {
     }
 
     /// Has the nodes join, a few at a time. Each connects as soon as it is a member.
-    func recruit(_ count: Int) async throws {
+    func recruit(_ numbers: Range<Int>) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for number in 0..<count {
-                if number >= Limits.joins { try await group.next() }
+            for number in numbers {
+                if number - numbers.lowerBound >= Limits.joins { try await group.next() }
                 group.addTask { try await self.add(number) }
             }
             try await group.waitForAll()
@@ -66,11 +67,15 @@ actor Fleet {
     struct Total: Encodable {
         let nodes: Int
         let connected: Int
+        /// Idle channels to followers.
+        let standbys: Int
         let tally: TaskBoard.Tally
     }
 
     private func total(since instant: Int64) -> Total {
-        Total(nodes: agents.count, connected: board.connected(since: instant), tally: board.total)
+        Total(
+            nodes: agents.count, connected: board.connected(since: instant),
+            standbys: agents.reduce(0) { $0 + $1.standbys.count }, tally: board.total)
     }
 
     /// Makes nodes silent that were not yet; answers how many tasks they had.

@@ -22,6 +22,7 @@ actor SimulatedAgent {
     private let number: Int
     private let member: Recruiter.Member
     private let authentication: CertificateAuthentication
+    nonisolated let standbys: StandbyChannels
     private let loop: EventLoop
     private let board: TaskBoard
     private var managers: [ManagerEndpoint]
@@ -40,7 +41,13 @@ actor SimulatedAgent {
         self.loop = loop
         self.board = board
         managers = member.managers
-        authentication = CertificateAuthentication(CurrentCredentials(member.credentials))
+        let authentication = CertificateAuthentication(CurrentCredentials(member.credentials))
+        self.authentication = authentication
+        standbys = StandbyChannels(time: loop.time) { manager in
+            try await Channel.connect(
+                to: Self.address(of: manager), purpose: .dispatch, authentication: authentication,
+                expecting: manager.nodeID, loop: loop, timeout: Limits.connect)
+        }
     }
 
     func run() async {
@@ -67,15 +74,27 @@ actor SimulatedAgent {
 
     private struct Redirected: Error {}
 
-    private func serve(_ onRegistered: () -> Void) async throws {
-        guard let address = managers.first.flatMap({ SocketAddress.parse($0.address) }) else { return }
+    private static func address(of manager: ManagerEndpoint?) throws -> SocketAddress {
+        guard let address = manager.flatMap({ SocketAddress.parse($0.address) }) else {
+            throw HTTPError(.serviceUnavailable, "no manager is known")
+        }
+        return address
+    }
+
+    private func connect() async throws -> Channel {
+        if let invitation = await standbys.takeInvitation() { return invitation.channel }
         // After the turn, real agents ask the next manager, which sends them back to the leader.
-        let channel = try await Channel.connect(
-            to: address, purpose: .dispatch, authentication: authentication, loop: loop, timeout: Limits.connect,
-            patience: DispatchLimits.turn(heartbeat: heartbeat))
+        return try await Channel.connect(
+            to: Self.address(of: managers.first), purpose: .dispatch, authentication: authentication, loop: loop,
+            timeout: Limits.connect, patience: DispatchLimits.turn(heartbeat: heartbeat))
+    }
+
+    private func serve(_ onRegistered: () -> Void) async throws {
+        let channel = try await connect()
         dispatch = channel
         defer { channel.close() }
         var registration = member.registration
+        registration.level = DispatchLevel.current
         registration.statuses = tasks.statuses
         networks = networkChanges.reduce(networks) { $0.applying($1) ?? NetworkState() }
         networkChanges = []
@@ -89,6 +108,7 @@ actor SimulatedAgent {
         while let message = try await channel.receive(json: ManagerMessage.self) {
             // Of a host that is lost nothing is heard, but its connection stays.
             if isSilent { continue }
+            standbys.note(message, on: channel)
             switch message {
             case .registered(let session):
                 onRegistered()
@@ -145,11 +165,9 @@ actor SimulatedAgent {
     }
 
     private func readCatalog() async throws -> Int {
-        guard let address = managers.first.flatMap({ SocketAddress.parse($0.address) }) else {
-            throw HTTPError(.serviceUnavailable, "no manager is known")
-        }
         let channel = try await Channel.connect(
-            to: address, purpose: .discovery, authentication: authentication, loop: loop, timeout: Limits.restart)
+            to: Self.address(of: managers.first), purpose: .discovery, authentication: authentication, loop: loop,
+            timeout: Limits.restart)
         defer { channel.close() }
         let client = HTTPClient(host: "manager", name: "manager", loop: loop) { channel.stream }
         defer { client.close() }

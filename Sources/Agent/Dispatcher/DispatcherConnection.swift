@@ -8,11 +8,16 @@ public protocol DispatcherConnection: Sendable {
     func close()
     /// Opens one more connection to the manager, answers its requests about containers of this node on it, and returns when it ends.
     func serveContainerCalls() async throws
+    /// True if a new leader has invited the node, together with thousands of others.
+    var isInvited: Bool { get }
 }
 
 extension DispatcherConnection {
     /// Of a connection whose manager asks for none.
     public func serveContainerCalls() async throws {}
+
+    /// False for a connection that the node has just opened.
+    public var isInvited: Bool { false }
 }
 
 /// Finds a manager to talk to.
@@ -21,4 +26,11 @@ public protocol DispatcherConnector: Sendable {
     ///
     /// - Parameter turn: see `DispatchLimits.turn(heartbeat:)`.
     func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection
+    /// Closes the connections that it keeps for later.
+    func close()
+}
+
+extension DispatcherConnector {
+    /// Does nothing, for a connector that keeps no connections.
+    public func close() {}
 }

@@ -109,6 +109,7 @@ public actor DispatcherSession {
 
     /// Runs until the task is cancelled, or the cluster says that it has removed the node.
     public func run() async {
+        defer { connector.close() }
         var attempt = 0
         while !Task.isCancelled {
             do {
@@ -212,7 +213,8 @@ public actor DispatcherSession {
     private func register(_ connection: any DispatcherConnection) async throws -> Session {
         // A manager that does not answer is left: closing ends the wait for it.
         let watchdog = Task {
-            try await time.sleep(for: Self.registrationTimeout)
+            try await time.sleep(
+                for: connection.isInvited ? DispatchLimits.turn(heartbeat: heartbeatPeriod) : Self.registrationTimeout)
             connection.close()
         }
         defer { watchdog.cancel() }
@@ -273,6 +275,8 @@ public actor DispatcherSession {
             await logs.begin(subscription, over: connection, inBatches: features.contains(.logBatches))
         case .logCancel(let id): await logs.cancel(id)
         case .logMore(let id, let bytes): await logs.allow(bytes, of: id)
+        // The connector has acted on it.
+        case .standBy: break
         case .renewCertificate: onRenewal()
         case .callContainers: serveContainerCalls(connection)
         case .serviceImages(let images): worker.images?.keep(images)

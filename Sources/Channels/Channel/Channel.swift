@@ -10,6 +10,8 @@ public final class Channel: Sendable {
     /// After so much silence of the network the other end counts as lost; TCP by itself would wait for minutes, on a partition
     /// that healed as well. A raw stream may be stalled by its reader for longer.
     public static let lossLimit = Duration.seconds(6)
+    /// The silence before the first TCP probe, on a channel whose loss is noticed in another way.
+    static let rareProbes = Duration.seconds(60)
     /// Bytes to read at a time between frames.
     private static let readSize = 64 << 10
 
@@ -138,6 +140,9 @@ public final class Channel: Sendable {
         }
         return try result.get()
     }
+
+    /// Has the end that connected probe an idle connection once a minute. The usual probes of thousands of nodes keep a manager busy.
+    public func probeRarely() { try? socket?.endWhenLost(within: Self.lossLimit, probingAfter: Self.rareProbes) }
 
     /// Closes at once.
     public func close() { stream.close() }

@@ -28,7 +28,7 @@ public final class ChannelListener: Sendable {
                 // A manager misses the heartbeats of an agent by itself. Probing thousands of them would only keep it busy.
                 try stream.endWhenLost(
                     within: Channel.lossLimit, mayStall: !channel.purpose.isFramed,
-                    probingAfter: channel.purpose == .dispatch ? .seconds(60) : nil)
+                    probingAfter: channel.purpose == .dispatch ? Channel.rareProbes : nil)
             } catch {
                 let from = stream.remoteAddress?.description ?? "unknown"
                 log.debug("handshake failed", ["from": from, "error": "\(error)"])

@@ -91,8 +91,7 @@ actor AgentRole {
             worker: worker,
             connector: ManagerConnector(
                 links: links, containers: environment.containers, known: { managers() + identity.managers.shuffled() },
-                whereabouts: whereabouts,
-                search: search),
+                whereabouts: whereabouts, search: search, standbys: StandbyChannels(links)),
             volumes: EngineVolumes(of: environment.agent, work: environment.volumes), proxy: proxy, floating: floating,
             onSites: { map in
                 await sites.follow(map)

@@ -17,6 +17,8 @@ struct ManagerConnector: DispatcherConnector {
     var whereabouts = Whereabouts()
     /// Where to find managers when none of these responds.
     var search: ManagerSearch?
+    /// Nil keeps no channels to followers.
+    var standbys: StandbyChannels?
 
     enum Limits {
         /// How long a manager is alone with the question before the next one is asked beside it: one whose host is gone does
@@ -31,6 +33,7 @@ struct ManagerConnector: DispatcherConnector {
     ///
     /// - Parameter turn: the head start of the first manager whose host has answered.
     func connect(to managers: [ManagerEndpoint], turn: Duration) async throws -> any DispatcherConnection {
+        if let invitation = await standbys?.takeInvitation() { return link(over: invitation, isInvited: true) }
         var seen: Set<String> = []
         let addresses = whereabouts.corrected(managers + known() + whereabouts.found).map(\.address)
             .filter { seen.insert($0).inserted }
@@ -45,8 +48,16 @@ struct ManagerConnector: DispatcherConnector {
             guard !others.isEmpty else { throw error }
             answer = try await first(of: others, turn: turn)
         }
+        return link(over: answer, isInvited: false)
+    }
+
+    func close() { standbys?.close() }
+
+    private func link(over answer: Answer, isInvited: Bool) -> AgentLink {
         search?.end()
-        return AgentLink(channel: answer.channel, address: answer.address, links: links, containers: containers)
+        return AgentLink(
+            channel: answer.channel, address: answer.address, isInvited: isInvited, links: links,
+            containers: containers, standbys: standbys)
     }
 
     private typealias Answer = (channel: Channel, address: String)
@@ -158,14 +169,20 @@ private struct AgentLink: DispatcherConnection {
     let channel: Channel
     /// Where the manager answered.
     let address: String
+    let isInvited: Bool
     let links: ClusterLinks
     let containers: HTTPServer?
+    let standbys: StandbyChannels?
 
     func send(_ message: AgentMessage) async throws {
         if case .logBatch(let batch) = message { return try await channel.sendWhole(bytes: batch.encoded) }
         try await channel.sendWhole(json: message)
     }
-    func receive() async throws -> ManagerMessage? { try await channel.receive(json: ManagerMessage.self) }
+    func receive() async throws -> ManagerMessage? {
+        let message = try await channel.receive(json: ManagerMessage.self)
+        if let message { standbys?.note(message, on: channel) }
+        return message
+    }
     func close() { channel.close() }
 
     func serveContainerCalls() async throws {

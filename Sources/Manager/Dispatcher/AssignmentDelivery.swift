@@ -18,6 +18,8 @@ struct AssignmentDelivery {
     let level: Int
     /// The edition of the `SitePlan` that the agent was told.
     private var toldSites: UInt64?
+    /// The managers at which the agent was told to stand by.
+    private var toldStandby: [ManagerEndpoint] = []
     /// As the agent was told it last; its network state is the last that was sent.
     private var told: AssignmentPlan.Assignment?
     private var sequence: UInt64 = 0
@@ -42,6 +44,15 @@ struct AssignmentDelivery {
         guard level >= DispatchLevel.sites, toldSites != plan.sites.edition else { return [] }
         toldSites = plan.sites.edition
         return [.sites(plan.sites.map)]
+    }
+
+    /// The order to stand by at the managers of a large cluster, if the agent lacks it. It counts as sent.
+    mutating func standby(at managers: [ManagerEndpoint], nodeCount: Int) -> ManagerMessage? {
+        guard level >= DispatchLevel.standbyChannels, nodeCount > DispatchLimits.nodesWithoutStandby,
+            toldStandby != managers
+        else { return nil }
+        toldStandby = managers
+        return .standBy(managers)
     }
 
     /// Compares the node's assignment with what it was told. What is returned counts as sent.

@@ -222,6 +222,9 @@ actor Dispatcher {
                 told[session.nodeID] = managers
                 try await session.connection.send(.managers(managers))
             }
+            if let order = deliveries[session.id]?.standby(at: managers, nodeCount: liveness.nodeCount) {
+                try await session.connection.send(order)
+            }
             if let time { try await compare(time, of: session.nodeID) }
         case .taskStatuses(let statuses):
             await reports.add(Array(statuses.prefix(DispatchLimits.statusesPerMessage)), from: session.nodeID)
@@ -293,7 +296,11 @@ actor Dispatcher {
             let unheard = store.snapshot.all(Node.self) { $0.status.state == .ready && !liveness.hasHeard(of: $0.id) }
             if unheard.isEmpty { return }
             do {
-                try await mark(unheard, .unknown)
+                // Thousands register meanwhile, and need not be written twice.
+                for start in stride(from: 0, to: unheard.count, by: Command.writesLimit) {
+                    let batch = unheard[start...].prefix(Command.writesLimit)
+                    try await mark(batch.filter { !liveness.hasHeard(of: $0.id) }, .unknown)
+                }
             } catch {
                 log.warning("cannot update the state of nodes after a change of the leader", ["error": "\(error)"])
                 try? await clock.pause(for: Limits.sweepInterval)

@@ -43,6 +43,9 @@ struct Liveness {
     /// How often nodes are to speak, as of the last look.
     private(set) var period: Duration
 
+    /// The number of nodes, as of the last look.
+    var nodeCount: Int { nodes.entries.count }
+
     /// - Parameter begin: of the term.
     init(_ snapshot: Snapshot, begin: Duration) {
         self.begin = begin

@@ -20,6 +20,8 @@ public enum DispatchLevel {
     public static let sites = 1
     /// An agent takes `FloatingOrder`, and a manager `FloatingReport`.
     public static let floatingAddress = 1
+    /// An agent takes `ManagerMessage.standBy`.
+    public static let standbyChannels = 1
     /// An agent understands `PublishedPort.addresses`.
     public static let portAddresses = 1
     /// An agent serves the routes for which `WebRoute.needsLevelOne` is true.

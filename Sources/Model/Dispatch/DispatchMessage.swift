@@ -75,6 +75,9 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     case sites(SiteMap)
     /// For agents that reach `DispatchLevel.floatingAddress`.
     case floatingAddress(FloatingOrder)
+    /// The agent is to keep an idle dispatch channel to each of these managers but the leader. A manager that begins to lead sends
+    /// `managers` on it. For agents that reach `DispatchLevel.standbyChannels`.
+    case standBy([ManagerEndpoint])
 }
 
 /// The bounds and periods of the dispatcher protocol.
@@ -107,6 +110,8 @@ public enum DispatchLimits {
     public static func turn(heartbeat period: Duration) -> Duration {
         min(max(period * 2.5, .seconds(5)), .seconds(20))
     }
+    /// In a cluster with more nodes than this, agents keep idle channels to the followers.
+    public static let nodesWithoutStandby = 2_000
     /// Bytes of secrets and configs in one message, unless one alone is more.
     public static let fileBytesPerMessage = 2 << 20
     /// Bytes of tasks in one message, unless one alone is more. A frame has room for 16 MB.

@@ -20,6 +20,18 @@ import Testing
         return cluster
     }
 
+    @Test func onlyCurrentAgentsOfALargeClusterAreToldToStandBy() {
+        let managers = ["m1", "m2"].map { ManagerEndpoint(nodeID: $0, address: "192.0.2.9:2377") }
+        let large = DispatchLimits.nodesWithoutStandby + 1
+        var released = AssignmentDelivery(features: .current)
+        #expect(released.standby(at: managers, nodeCount: large) == nil)
+        var current = AssignmentDelivery(features: .current, level: DispatchLevel.current)
+        #expect(current.standby(at: managers, nodeCount: large - 1) == nil)
+        #expect(current.standby(at: managers, nodeCount: large) == .standBy(managers))
+        #expect(current.standby(at: managers, nodeCount: large) == nil)
+        #expect(current.standby(at: [managers[0]], nodeCount: large) == .standBy([managers[0]]))
+    }
+
     /// An agent of an earlier version would open the port to everybody.
     @Test func onlyAgentsThatCanKeepAPortLocalAreToldOfIt() async throws {
         let cluster = try await cluster()

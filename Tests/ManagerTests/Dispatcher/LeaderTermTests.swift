@@ -85,6 +85,25 @@ import Testing
         await served
     }
 
+    @Test(arguments: [false, true])
+    func aNewLeaderInvitesAnAgentThatStandsByAndRefusesARemovedOne(isRemoved: Bool) async throws {
+        let cluster = try await TestCluster()
+        if !isRemoved { try await cluster.addNode("n1") }
+        let manager = Manager(
+            store: cluster.store, proposer: cluster.proposer, members: cluster.members, clock: cluster.time)
+        let link = TestLink()
+        async let served: Void = manager.serve(link, nodeID: "n1")
+        try await eventually { manager.standbys.count == 1 }
+        manager.startLeading()
+        #expect(await link.hear() == .managers([ManagerEndpoint(nodeID: "m1", address: "192.0.2.9:2377")]))
+        link.register("n1")
+        if isRemoved { #expect(await link.refusal() != nil) } else { #expect(await link.session() != nil) }
+        #expect(manager.standbys.count == 0)
+        manager.stopLeading()
+        link.close()
+        await served
+    }
+
     /// What was placed on a node that died together with the former leader was started elsewhere 16 s later.
     @Test func aNewLeaderPlacesNothingOnANodeThatItHasNotHeard() async throws {
         let cluster = try await TestCluster()

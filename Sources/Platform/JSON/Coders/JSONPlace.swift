@@ -91,7 +91,8 @@ final class JSONPlace: Encoder {
     /// Sorts members by name. Of two with the same name the later one counts.
     private static func sort(_ parts: inout [Part], in text: borrowing JSONText) {
         func comes(_ one: Part, before other: Part) -> Bool {
-            one.order == other.order ? text.sorts(one.unquotedName, before: other.unquotedName) : one.order < other.order
+            one.order == other.order
+                ? text.sorts(one.unquotedName, before: other.unquotedName) : one.order < other.order
         }
         if parts.count > Self.fewParts {
             parts.sort { comes($0, before: $1) || !comes($1, before: $0) && $0.name.lowerBound < $1.name.lowerBound }
