@@ -37,7 +37,7 @@ help:
 	@echo 'make lint       the style: swift format, ESLint and tsc for the dashboard, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
 	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md)'
-	@echo 'make bench      containers, replicas and failover, beside Docker (deploy/bench); make bench-kv: the key-value store, beside etcd'
+	@echo 'make bench      containers, replicas and failover, beside Docker (deploy/bench); make bench-kv: keys and the catalog, beside etcd and Consul'
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
 	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
@@ -135,6 +135,7 @@ bench: release
 	deploy/bench/replicas
 	deploy/bench/failover
 	deploy/bench/kv
+	deploy/bench/consul
 	@deploy/bench/ratios.py table '$(RATIOS)'
 
 bench-hosts: release
@@ -163,6 +164,7 @@ bench-images: release
 bench-kv: release
 	@$(DEPS) bench
 	deploy/bench/kv
+	deploy/bench/consul
 
 bench-names:
 	@$(DEPS) build bench

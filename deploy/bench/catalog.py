@@ -4,8 +4,10 @@
 Usage: catalog.py health WATCHERS ADDRESS...     the last address is where the instance is registered
        catalog.py size NODES INSTANCES ADDRESS... so many instances on each of the nodes
        catalog.py restart NODES SOCKET ADDRESS... nodes of simulate-agents, which answers at the socket, begin anew at once
+CATALOG_PORTS names other ports for HTTP and DNS than "8500 8600".
 """
 import json
+import os
 import random
 import select
 import socket
@@ -15,7 +17,7 @@ import sys
 import threading
 import time
 
-PORT, DNS_PORT = 8500, 8600
+PORT, DNS_PORT = map(int, os.environ.get("CATALOG_PORTS", "8500 8600").split())
 LIMIT = 120  # seconds for anything
 
 
@@ -90,12 +92,12 @@ def health(count, addresses):
         index = {}
         for address in addresses:
             while True:
-                _, index[address], body = Client(address).ask("GET", "/v1/health/service/bench?passing")
+                _, index[address], body = Client(address).ask("GET", "/v1/health/service/bench?passing&cached")
                 if b'"bench"' in body:
                     break
                 time.sleep(0.05)
         for client in watchers.values():
-            client.send("GET", f"/v1/health/service/bench?passing&wait=300s&index={index[client.host]}")
+            client.send("GET", f"/v1/health/service/bench?passing&cached&wait=300s&index={index[client.host]}")
         time.sleep(2)
         times.append(turn(home, watchers, addresses))
         done(home.ask("PUT", "/v1/agent/check/pass/service:bench"), "recovery")

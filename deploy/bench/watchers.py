@@ -2,7 +2,7 @@
 """Many watchers of one key: how long from a change until the last of them has it.
 
 Usage: watchers.py DIALECT HOST PORT COUNT [ROUNDS]. Prints: milliseconds to half of them, to the last (medians of the
-rounds), and how many there were. Dialects as in kv.lua.
+rounds), and how many there were. DIALECT is martlet, or one of etcd's interfaces: grpc or v2.
 """
 import base64
 import resource
@@ -30,18 +30,34 @@ def text64(text):
     return base64.b64encode(text.encode()).decode()
 
 
+def frame(kind: int, flags: int, stream: int, payload: bytes) -> bytes:
+    """A frame of HTTP/2 (RFC 9113 section 4.1)."""
+    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
+
+
+def grpc_watch() -> bytes:
+    """The start of a connection, and the call Watch with a request for the key."""
+    fields = [(":method", "POST"), (":scheme", "http"), (":path", "/etcdserverpb.Watch/Watch"), (":authority", host),
+              ("content-type", "application/grpc"), ("te", "trailers")]
+    block = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in fields).encode()
+    message = bytes([0x0A, len(KEY) + 2, 0x0A, len(KEY)]) + KEY.encode()
+    settings, acknowledgement = frame(4, 0, 0, b""), frame(4, 1, 0, b"")
+    call = frame(1, 4, 1, block) + frame(0, 0, 1, struct.pack(">BI", 0, len(message)) + message)
+    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + acknowledgement + call
+
+
 def watch():
-    if dialect == "v3":
-        return request("POST", "/v3/watch", f'{{"create_request":{{"key":"{text64(KEY)}"}}}}'.encode())
+    if dialect == "grpc":
+        return grpc_watch()
     if dialect == "v2":
         return request("GET", f"/v2/keys/{KEY}?wait=true&stream=true")
     return request("GET", f"/v1/kv/{KEY}?watch")
 
 
 def put(value):
-    if dialect == "v3":
+    if dialect == "grpc":
         body = f'{{"key":"{text64(KEY)}","value":"{text64(value)}"}}'
-        return request("POST", "/v3/kv/put", body.encode()), text64(value).encode()
+        return request("POST", "/v3/kv/put", body.encode()), value.encode()
     if dialect == "v2":
         return request("PUT", f"/v2/keys/{KEY}", b"value=" + value.encode()), value.encode()
     return request("PUT", f"/v1/kv/{KEY}", value.encode()), text64(value).encode()
