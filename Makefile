@@ -36,8 +36,9 @@ help:
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
 	@echo 'make lint       the style: swift format, ESLint and tsc for the dashboard, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
-	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md)'
-	@echo 'make bench      containers, replicas and failover, beside Docker (deploy/bench); make bench-kv: keys and the catalog, beside etcd and Consul'
+	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
+	@echo 'make bench      about 40 minutes: Martlet beside Docker, Nomad, etcd and Consul, with one table of ratios at the end'
+	@echo 'make bench-kv   only keys and the catalog, beside etcd and Consul'
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
 	@echo 'make bench-proxy   routes, beside a plain HAProxy, Caddy and Traefik'
 	@echo 'make bench-volumes   moves, failover and backups of PostgreSQL, and the cost of copies'
@@ -126,14 +127,18 @@ docs: build
 	mkdir -p docs/manual
 	.build/debug/clusterctl help --format markdown >docs/manual/clusterctl.md
 	.build/debug/clusterd --help=markdown >docs/manual/clusterd.md
+	deploy/bench/ratios.py chart docs/ratios.tsv >docs/ratios.svg
 
 bench: export RATIOS = $(CURDIR)/.build/ratios.tsv
 bench: release
 	@$(DEPS) demo bench
+	$(COMPILE) $(RELEASE) --product simulate-agents
 	@: >'$(RATIOS)'
 	deploy/bench/containers
 	deploy/bench/replicas
 	deploy/bench/failover
+	deploy/bench/placements
+	deploy/bench/idle peers
 	deploy/bench/kv
 	deploy/bench/consul
 	@deploy/bench/ratios.py table '$(RATIOS)'
@@ -147,7 +152,7 @@ bench-sites: release
 
 bench-idle: release
 	@$(DEPS) demo test
-	deploy/bench/idle
+	deploy/bench/idle routes
 
 bench-logs: release
 	@$(DEPS) demo bench

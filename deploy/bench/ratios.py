@@ -1,10 +1,18 @@
 #!/usr/bin/env python3
-"""Prints the rows that `compare` in deploy/bench/lib has recorded, as a table.
+"""Prints the rows that `compare` in deploy/bench/lib has recorded.
 
-Usage: ratios.py table FILE
+ratios.py table FILE    all rows
+ratios.py chart FILE    an SVG with a bar for each piece of work, beside the peer that does it best
 """
+import html
+import math
 import sys
 from dataclasses import dataclass
+
+# These colours have enough contrast on white and on dark backgrounds.
+TEXT, AHEAD, BEHIND = "#747d88", "#2f8fd8", "#d9772b"
+WIDTH, TOP, ROW_HEIGHT = 860, 48, 19
+BARS_LEFT, BARS_RIGHT = 365, 615
 
 
 @dataclass(frozen=True)
@@ -60,7 +68,49 @@ def table(rows: list[Row]) -> str:
     )
 
 
+def against_best_peers(rows: list[Row]) -> list[Row]:
+    """For each piece of work, the row with the smallest lead."""
+    works = dict.fromkeys(row.what for row in rows)
+    return [min((row for row in rows if row.what == what), key=lambda row: row.lead) for what in works]
+
+
+def chart(rows: list[Row]) -> str:
+    rows = sorted(against_best_peers(rows), key=lambda row: -row.lead)
+    low = math.floor(math.log2(min(1, rows[-1].lead)))
+    high = math.ceil(math.log2(max(2, rows[0].lead)))
+    height = TOP + ROW_HEIGHT * len(rows) + 4
+
+    def x(lead: float) -> float:
+        return round(BARS_LEFT + (math.log2(lead) - low) / (high - low) * (BARS_RIGHT - BARS_LEFT), 1)
+
+    def text(left: float, baseline: int, anchor: str, words: str, more: str = "") -> str:
+        return f'<text x="{left}" y="{baseline}" text-anchor="{anchor}"{more}>{html.escape(words)}</text>'
+
+    title = "How many times better Martlet is than the best peer"
+    parts = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}"',
+        f' font-family="Helvetica, Arial, sans-serif" font-size="13" fill="{TEXT}" role="img">',
+        f"<title>{title}</title>",
+        text(WIDTH / 2, 16, "middle", title, ' font-size="15" font-weight="bold"'),
+    ]
+    for lead in (2.0 ** power for power in range(low, high + 1)):
+        parts.append(text(x(lead), TOP - 8, "middle", f"{lead:g}" if lead >= 1 else f"1/{1 / lead:g}"))
+        parts.append(f'<path d="M{x(lead)} {TOP - 3}V{height}" stroke="{TEXT}" opacity="{1 if lead == 1 else 0.25}"/>')
+    for index, row in enumerate(rows):
+        top = TOP + index * ROW_HEIGHT
+        colour = AHEAD if row.lead >= 1 else BEHIND
+        lead = f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
+        parts += [
+            text(BARS_LEFT - 10, top + 13, "end", row.what),
+            f'<path d="M{x(1)} {top + 9}H{x(row.lead)}" stroke="{colour}" stroke-width="12"/>',
+            text(BARS_RIGHT + 46, top + 13, "end", lead, f' fill="{colour}" font-weight="bold"'),
+            text(BARS_RIGHT + 54, top + 13, "start", row.peer, ' font-size="12"'),
+        ]
+    return "\n".join([*parts, "</svg>"])
+
+
 if __name__ == "__main__":
-    if len(sys.argv) != 3 or sys.argv[1] != "table":
+    formats = {"table": table, "chart": chart}
+    if len(sys.argv) != 3 or sys.argv[1] not in formats:
         sys.exit(__doc__)
-    print(table(read(sys.argv[2])))
+    print(formats[sys.argv[1]](read(sys.argv[2])))
