@@ -99,11 +99,11 @@ def chart(rows: list[Row]) -> str:
     for index, row in enumerate(rows):
         top = TOP + index * ROW_HEIGHT
         colour = AHEAD if row.lead >= 1 else BEHIND
-        lead = f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
+        label = f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
         parts += [
             text(BARS_LEFT - 10, top + 13, "end", row.what),
             f'<path d="M{x(1)} {top + 9}H{x(row.lead)}" stroke="{colour}" stroke-width="12"/>',
-            text(BARS_RIGHT + 46, top + 13, "end", lead, f' fill="{colour}" font-weight="bold"'),
+            text(BARS_RIGHT + 46, top + 13, "end", label, f' fill="{colour}" font-weight="bold"'),
             text(BARS_RIGHT + 54, top + 13, "start", row.peer, ' font-size="12"'),
         ]
     return "\n".join([*parts, "</svg>"])
