@@ -89,6 +89,10 @@ struct NodeNetworks: Sendable {
     /// Most changes are the same for all nodes, and are computed once.
     private func changes(from old: Part?, to new: Part) -> OverlayNetworkChanges? {
         if let old {
+            // Most networks of a node are as they were.
+            if old.entry === new.entry, old.hasTasks == new.hasTasks, old.acquaintances == new.acquaintances {
+                return nil
+            }
             let shared = new.entry.difference(from: old.entry)
             let keepsPeers =
                 new.acquaintances == nil

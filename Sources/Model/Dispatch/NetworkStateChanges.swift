@@ -35,7 +35,7 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
     /// In place of `endpoints`, for agents that take `.packedEndpoints`.
     public var packedEndpoints: Shared<PackedEndpoints>?
     /// Endpoints that became ready and did not change otherwise.
-    public var ready: [String]
+    @Shared public var ready: [String]
     /// Endpoints that are no longer ready and did not change otherwise.
     public var unready: [String]
     public var removedEndpoints: [String]
@@ -51,7 +51,7 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
         self.id = id
         self.settings = settings
         _endpoints = Shared(wrappedValue: endpoints)
-        self.ready = ready
+        _ready = Shared(wrappedValue: ready)
         self.unready = unready
         self.removedEndpoints = removedEndpoints
         self.services = services
@@ -116,7 +116,7 @@ extension OverlayNetworkChanges {
 
     private mutating func compareEndpoints(_ old: [Endpoint], _ new: [Endpoint]) {
         let before = Dictionary(old.map { ($0.taskID, $0) }) { first, _ in first }
-        var changed: [Endpoint] = []
+        var (changed, becameReady): ([Endpoint], [String]) = ([], [])
         for endpoint in new {
             guard var former = before[endpoint.taskID] else {
                 changed.append(endpoint)
@@ -127,12 +127,13 @@ extension OverlayNetworkChanges {
             if former != endpoint {
                 changed.append(endpoint)
             } else if endpoint.isReady {
-                ready.append(endpoint.taskID)
+                becameReady.append(endpoint.taskID)
             } else {
                 unready.append(endpoint.taskID)
             }
         }
         endpoints = changed
+        ready = becameReady
         let after = Set(new.map(\.taskID))
         removedEndpoints = old.map(\.taskID).filter { !after.contains($0) }
     }

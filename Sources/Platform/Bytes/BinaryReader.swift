@@ -50,10 +50,16 @@ public struct BinaryReader<Failure: MalformedBytesError> {
     @inlinable
     public mutating func string() throws(Failure) -> String {
         let start = try pass(Int(try integer(UInt32.self)))
-        guard let text = String(validating: bytes[start..<position], as: UTF8.self) else {
+        guard let text = bytes[start..<position].withUnsafeBufferPointer(Self.text) else {
             throw .malformed("not UTF-8 before byte \(position)")
         }
         return text
+    }
+
+    /// Nil if the bytes are not UTF-8. `String(validating:)` takes several times as long as decoding, and ASCII does not need it.
+    @inlinable
+    static func text(_ bytes: UnsafeBufferPointer<UInt8>) -> String? {
+        bytes.reduce(0, |) < 0x80 ? String(decoding: bytes, as: UTF8.self) : String(validating: bytes, as: UTF8.self)
     }
 
     /// So many bytes as they are.

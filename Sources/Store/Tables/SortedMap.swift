@@ -161,18 +161,12 @@ private struct KeyBeginning {
     private let number: UInt64
 
     init(_ key: String) {
-        var number: UInt64 = 0
-        var room = 8
-        for byte in key.utf8 {
-            guard byte < 0x80 else {
-                self.number = Self.unknown
-                return
-            }
-            guard room > 0 else { continue }
-            number = number << 8 | UInt64(byte)
-            room -= 1
+        var key = key
+        number = key.withUTF8 { bytes in
+            guard bytes.reduce(0, |) < 0x80 else { return Self.unknown }
+            let first = bytes.prefix(8)
+            return first.reduce(0) { $0 << 8 | UInt64($1) } << (64 - 8 * first.count)
         }
-        self.number = room < 8 ? number << (8 * UInt64(room)) : 0
     }
 
     /// Nil where the whole keys have to be compared.

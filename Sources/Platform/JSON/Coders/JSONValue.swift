@@ -32,7 +32,9 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     func decodeNil() -> Bool { isNull }
 
     func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        try type == Data.self ? base64(type) : type.init(from: self)
+        // The elements of lists and dictionaries come here, and most of them are strings.
+        if type == String.self { return unsafeBitCast(try decode(String.self), to: type) }
+        return try type == Data.self ? base64(type) : type.init(from: self)
     }
 
     /// Not inlined: the cast would look up the metadata of an optional for every value that is decoded.
