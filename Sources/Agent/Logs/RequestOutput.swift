@@ -67,7 +67,7 @@ struct RequestOutput: Sendable {
         _ lines: [AccessLogTail.Line], _ former: [String: LogOwner], into archive: inout LogArchive
     ) throws {
         for (route, lines) in Dictionary(grouping: lines, by: \.route) {
-            let names = String(decoding: route, as: UTF8.self).split(byte: ":").map(String.init) + ["", "", ""]
+            let names = route.split(byte: ":").map(String.init) + ["", "", ""]
             var counts = durations[names[0]] ?? DurationCounts()
             for case let milliseconds? in lines.lazy.map(\.milliseconds) { counts.count(milliseconds: milliseconds) }
             durations[names[0]] = counts

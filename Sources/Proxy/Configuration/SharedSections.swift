@@ -19,7 +19,8 @@ struct SharedSections: Equatable {
     private static let logging = ["log stdout len 4096 format raw daemon info", "option dontlognull"]
     /// `AccessLog` reads the lines. The host is last, because only it can contain spaces.
     private static let logStart = "%Ts.%ms %[var(txn.route)] %s"
-    private static let requestLog = logging + ["log-format '\(logStart) %ST/%ts %B %Ta %ci %HM %HPO %[var(txn.host)]'"]
+    /// The client's address as text. Formatting an address is slow, so it is done once for each connection.
+    private static let peerVariable = "sess.client"
     /// A reload may begin while a request waits for a task.
     private static let dispatch = [
         "use_backend relay if { stopping } || { var(txn.relay) -m found }", "use_backend %[var(txn.route),field(1,:)]",
@@ -50,6 +51,10 @@ struct SharedSections: Equatable {
         title + "\n" + lines.map { "    \($0)\n" }.joined()
     }
 
+    private static func requestLog(client: String = "%ci") -> [String] {
+        logging + ["log-format '\(logStart) %ST/%ts %B %Ta \(client) %HM %HPO %[var(txn.host)]'"]
+    }
+
     /// The rule that sends a request to the same URL by HTTPS.
     static func redirectToHTTPS(_ listeners: ProxyListeners, code: Int) -> String {
         "http-request redirect location \(listeners.origin(of: "%[var(txn.host)]", isSecure: true))%[pathq] code \(code)"
@@ -62,6 +67,8 @@ struct SharedSections: Equatable {
                 "default-path config", "uid 65534", "gid 65534", "chroot \(ProxyFiles.emptyFolder)",
                 "stats socket unix@\(ProxyFiles.workerSocket) mode 600 level admin", "fd-hard-limit 200000",
                 "tune.bufsize 65536", "tune.maxrewrite 5120", "tune.http.maxhdr 1000",
+                // Long lists are trees, and a short one is searched more quickly than the cache.
+                "tune.pattern.cache-size 0",
                 // An upload by HTTP/2 sends this much in each round trip.
                 "tune.h2.initial-window-size 4194304", "ssl-load-extra-files none",
                 // Otherwise it loads all of the system's roots, for a client that nothing uses.
@@ -162,9 +169,15 @@ struct SharedSections: Equatable {
             "http-request set-var(txn.relay) bool(true) if { stopping } || !METH_GET !{ http_first_req } !grpc",
             "http-request allow if { var(txn.relay) -m found }",
         ]
+        // Behind a trusted proxy, the requests of one connection have different clients.
+        let start =
+            listeners.trustedRanges.isEmpty
+            ? Self.requestLog(client: "%[var(\(Self.peerVariable))]") + proxyProtocol
+                + ["tcp-request session set-var(\(Self.peerVariable)) src,lower"]
+            : Self.requestLog() + proxyProtocol
         return Self.section(
             "frontend web",
-            sockets + Self.requestLog + proxyProtocol + probes + forwarding + choice + lookUp + Self.dispatch)
+            sockets + start + probes + forwarding + choice + lookUp + Self.dispatch)
     }
 
     /// Keeps the cluster's own probes out of the log, and their key from the tasks.
@@ -193,7 +206,7 @@ struct SharedSections: Equatable {
         ]
         return [
             Self.section("backend relay", back),
-            Self.section("frontend relayed", front + Self.requestLog + lookUp + Self.dispatch),
+            Self.section("frontend relayed", front + Self.requestLog() + lookUp + Self.dispatch),
         ]
     }
 
@@ -204,13 +217,15 @@ struct SharedSections: Equatable {
         let removals = ["X-Forwarded -m beg", "X_Forwarded -m beg", "Forwarded", "X_Real_IP"].map {
             "http-request del-header \($0)"
         }
-        let (client, host) = ("X-Forwarded-For", "http-request set-header X-Forwarded-Host %[req.fhdr(host)]")
-        let port = "http-request set-header X-Forwarded-Port %[dst_port]"
-        let rest = [
-            "http-request set-header X-Forwarded-Proto %[var(txn.scheme)]", "http-request set-header X-Real-IP %[src]",
-        ]
+        let (client, host) = ("X-Forwarded-For", "http-request add-header X-Forwarded-Host %[req.fhdr(host)]")
+        let port = "http-request add-header X-Forwarded-Port %[dst_port]"
+        let proto = "X-Forwarded-Proto %[var(txn.scheme)]"
         guard !listeners.trustedRanges.isEmpty else {
-            return scheme + removals + ["http-request add-header \(client) %[src]", host, port] + rest
+            let peer = "%[var(\(Self.peerVariable))]"
+            return scheme + removals + [
+                "http-request add-header \(client) \(peer)", host, port, "http-request add-header \(proto)",
+                "http-request set-header X-Real-IP \(peer)",
+            ]
         }
         let isSecure = "{ req.hdr(x-forwarded-proto) -i https }"
         let fromPeer = [
@@ -224,7 +239,7 @@ struct SharedSections: Equatable {
         ]
         let trust = Self.acl("trusted src", listeners.trustedRanges) + scheme + removals.map { "\($0) unless trusted" }
         return trust + fromPeer + Self.takeClient(from: client, entry: -2) + Self.takeClient(from: client, entry: -3)
-            + rest
+            + ["http-request set-header \(proto)", "http-request set-header X-Real-IP %[src]"]
     }
 
     /// Makes an entry of the header the client's address, if the present one is trusted. An entry that is no address gives 0.0.0.0,
@@ -248,15 +263,18 @@ struct SharedSections: Equatable {
         let unknown = "unless { var(txn.route) -m found }"
         let answer = "path,field(4,/),map(\(ProxyMap.challenges.rawValue))"
         return [
+            "http-request set-var(txn.host) req.fhdr(host),field(1,:/),rtrim(.),lower",
+            "http-request set-var(txn.path) path", #"acl unusual path_sub /. % // ; \\"#,
+            // Most requests need no further rule. The path of a challenge is unusual, because it contains `/.`.
+            "\(search("txn.host")) unless unusual",
+            "http-request allow if { var(txn.route) -m found } !{ var(txn.route) -m end \(Self.holdMark) }",
             "http-request return content-type text/plain lf-string %[\(answer)] "
                 + "if { path_beg /.well-known/acme-challenge/ } { \(answer) -m found }",
-            "http-request set-var(txn.host) req.fhdr(host),field(1,:/),rtrim(.),lower",
             // The path is compared as the most lenient server would read it, so that no spelling gets round a route's protection.
-            "http-request set-var(txn.path) path", #"acl unusual path_sub /. % // ; \\"#,
             "http-request deny deny_status 400 if unusual !{ path,url_dec -m found }",
             #"http-request set-var(txn.path) 'path,url_dec,regsub("[/\\\\;?]+(\\.[/\\\\;?]+)*",/,g)' if unusual"#,
             "http-request deny deny_status 400 if unusual { var(txn.path),concat(/) -m sub /../ }",
-            search("txn.host"),
+            "\(search("txn.host")) if unusual",
             #"http-request set-var(txn.wider) 'var(txn.host),regsub("^[^.]*",*)' \#(unknown)"#,
             "\(search("txn.wider")) \(unknown)", "http-request set-var(txn.wider) str(*) \(unknown)",
             "\(search("txn.wider")) \(unknown)",

@@ -60,8 +60,8 @@ public struct AccessLog: Sendable {
             let descriptor = try Files.open(file, O_WRONLY)
             var bytes = Self.read(file, from: 0, upTo: 2 * Limits.fileBytes)
             let erased = Self.wholeLines(bytes).split(separator: UInt8(ascii: "\n")).filter { line in
-                let names = AccessLogTail.Line(line)?.route.split(separator: UInt8(ascii: ":")) ?? []
-                return names.count > 1 && services.contains(String(decoding: names[1], as: UTF8.self))
+                let names = AccessLogTail.Line(line)?.route.split(byte: ":") ?? []
+                return names.count > 1 && services.contains(String(names[1]))
             }.map(\.indices)
             guard !erased.isEmpty else { continue }
             for range in erased {

@@ -1,3 +1,4 @@
+import Glibc
 public import Platform
 
 /// Reads each line of the access log once, also across restarts of the daemon, and rotates the log. All calls block.
@@ -6,32 +7,53 @@ public struct AccessLogTail: Sendable {
     public struct Line {
         public let bytes: ArraySlice<UInt8>
         public let time: Timestamp
-        /// `BACKEND:SERVICE-ID:SERVICE`, or `-` if no route matched.
-        public let route: ArraySlice<UInt8>
         /// The duration of a request. Nil for a connection that may last for hours, such as a WebSocket.
         public let milliseconds: Int64?
+        /// The offsets of the route in `bytes`.
+        private let routeOffsets: Range<Int>
+
+        /// `BACKEND:SERVICE-ID:SERVICE`, or `-` if no route matched.
+        public var route: String {
+            bytes.withUnsafeBytes {
+                String(decoding: UnsafeRawBufferPointer(rebasing: $0[routeOffsets]), as: UTF8.self)
+            }
+        }
 
         /// Nil for HAProxy's other messages. See `AccessLog.record` for the format.
         init?(_ bytes: ArraySlice<UInt8>) {
-            var rest = bytes
-            func field(upTo separator: Unicode.Scalar = " ") -> ArraySlice<UInt8> {
-                let field = rest.prefix { $0 != UInt8(ascii: separator) }
-                rest = rest[field.endIndex...].dropFirst()
-                return field
-            }
-            guard let seconds = Self.number(field(upTo: ".")), let fraction = Self.number(field()), fraction < 1_000
-            else { return nil }
+            guard let fields = bytes.withUnsafeBytes(Self.fields) else { return nil }
             self.bytes = bytes
-            time = Timestamp(seconds: seconds, nanoseconds: Int32(fraction) * 1_000_000)
-            route = field()
-            let (_, status, _, duration) = (field(), Self.number(field().prefix(3)), field(), Self.number(field()))
-            guard !rest.isEmpty else { return nil }
-            milliseconds = status ?? 0 >= 200 ? duration : nil
+            time = fields.time
+            routeOffsets = fields.route
+            milliseconds = fields.milliseconds
         }
 
-        private static func number(_ digits: ArraySlice<UInt8>) -> Int64? {
-            guard (1...10).contains(digits.count), digits.allSatisfy(\.isDigit) else { return nil }
-            return digits.reduce(0) { $0 * 10 + Int64($1 & 15) }
+        /// Works with offsets, because each slice of an array would count a reference.
+        private static func fields(of line: UnsafeRawBufferPointer) -> (
+            time: Timestamp, route: Range<Int>, milliseconds: Int64?
+        )? {
+            var position = 0
+            func field(upTo separator: UInt8 = UInt8(ascii: " ")) -> Range<Int> {
+                let field = position..<line.offset(of: separator, from: position)
+                position = min(field.upperBound + 1, line.count)
+                return field
+            }
+            func number(_ digits: Range<Int>) -> Int64? {
+                guard (1...10).contains(digits.count) else { return nil }
+                var number: Int64 = 0
+                for offset in digits {
+                    guard line[offset].isDigit else { return nil }
+                    number = number * 10 + Int64(line[offset] & 15)
+                }
+                return number
+            }
+            guard let seconds = number(field(upTo: UInt8(ascii: "."))), let fraction = number(field()), fraction < 1_000
+            else { return nil }
+            let route = field()
+            let (_, status, _, duration) = (field(), number(field().prefix(3)), field(), number(field()))
+            guard position < line.count else { return nil }
+            let time = Timestamp(seconds: seconds, nanoseconds: Int32(fraction) * 1_000_000)
+            return (time, route, status ?? 0 >= 200 ? duration : nil)
         }
     }
 
@@ -73,6 +95,22 @@ public struct AccessLogTail: Sendable {
     }
 
     private static func lines(in bytes: ArraySlice<UInt8>) -> [Line] {
-        bytes.split(separator: UInt8(ascii: "\n")).compactMap(Line.init)
+        bytes.withUnsafeBytes { buffer in
+            var (lines, start) = ([Line](), 0)
+            while start < buffer.count {
+                let end = buffer.offset(of: UInt8(ascii: "\n"), from: start)
+                if let line = Line(bytes[bytes.startIndex + start..<bytes.startIndex + end]) { lines.append(line) }
+                start = end + 1
+            }
+            return lines
+        }
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// The offset of the next such byte, or the end.
+    fileprivate func offset(of byte: UInt8, from start: Int) -> Int {
+        guard let base = baseAddress, let found = memchr(base + start, Int32(byte), count - start) else { return count }
+        return UnsafeRawPointer(found) - base
     }
 }
