@@ -53,6 +53,10 @@ package final class DirectoryDisk: Disk {
 }
 
 private final class RegularFile: DiskFile {
+    /// The size of one write of zeros. Linux caches a file in pieces as large as the writes that filled it, and each later sync
+    /// goes through all blocks of the piece that it touches.
+    private static let zeroBytes = 16 << 10
+
     private let descriptor: Descriptor
     private let path: String
 
@@ -113,7 +117,7 @@ private final class RegularFile: DiskFile {
             if status == 0 { break }
             if status != EINTR { throw SystemError(errno: status, call: "posix_fallocate", subject: path) }
         }
-        let zeros = [UInt8](repeating: 0, count: min(size - begin, 1 << 20))
+        let zeros = [UInt8](repeating: 0, count: min(size - begin, Self.zeroBytes))
         for offset in stride(from: begin, to: size, by: zeros.count) {
             try write(offset + zeros.count > size ? Array(zeros[..<(size - offset)]) : zeros, at: offset)
         }
