@@ -10,7 +10,9 @@ public struct Schema: Sendable {
     /// The types of the tables' objects, in their order.
     private let types: [ObjectIdentifier]
     /// Kinds are few, and looked up for every command: by their bytes, in the order of names.
-    private let spelled: [(name: [UInt8], kind: any CommandKind)]
+    private let spellings: [[UInt8]]
+    private let spelledKinds: [any CommandKind]
+    private let partTypes: [ObjectIdentifier]
 
     /// Programmer error to give a table or a kind twice.
     public init(tables: [TableSchema], kinds: [any CommandKind] = [], parts: [any StatePart.Type] = []) {
@@ -20,7 +22,9 @@ public struct Schema: Sendable {
         types = self.tables.map(\.type)
         self.kinds = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
         self.parts = parts.sorted { $0.name < $1.name }
-        spelled = all.sorted { $0.name < $1.name }.map { (Array($0.name.utf8), $0) }
+        partTypes = self.parts.map { ObjectIdentifier($0) }
+        spelledKinds = all.sorted { $0.name < $1.name }
+        spellings = spelledKinds.map { Array($0.name.utf8) }
         precondition(Set(tables.map(\.name)).count == tables.count, "a table registered twice")
     }
 
@@ -123,13 +127,12 @@ public struct Schema: Sendable {
     ]
 
     func kind(spelled name: ArraySlice<UInt8>) -> (any CommandKind)? {
-        for index in spelled.indices where spelled[index].name.count == name.count {
-            if spelled[index].name[...] == name { return spelled[index].kind }
-        }
-        return nil
+        spellings.firstIndex { $0.count == name.count && $0[...] == name }.map { spelledKinds[$0] }
     }
 
     func partIndex(_ name: String) -> Int? { parts.firstIndex { $0.name == name } }
+
+    func partIndex(_ type: Any.Type) -> Int? { partTypes.firstIndex(of: ObjectIdentifier(type)) }
 
     func tableIndex(_ name: String) -> Int? { tables.firstIndex { $0.name == name } }
 

@@ -17,7 +17,7 @@ public struct Snapshot: Sendable {
 
     /// The part of that type, as of this revision; programmer error where it is not registered.
     public func part<Part: StatePart>(_ type: Part.Type) -> Part {
-        guard let index = schema.partIndex(Part.name), let part = parts[index] as? Part else {
+        guard let index = schema.partIndex(type), let part = parts[index] as? Part else {
             preconditionFailure("part \(Part.name) is not registered")
         }
         return part

@@ -146,7 +146,7 @@ final class DiscoveryNode: Sendable {
     private nonisolated(nonsending) func respond(to request: HTTPRequest, of caller: Caller?) async -> HTTPResponse {
         do {
             // Whatever else is open here: a token is worth something elsewhere too.
-            if caller?.isAnonymous ?? true, let known = tokens, request.path.utf8.starts(with: "/v1/acl/".utf8) {
+            if caller?.isAnonymous ?? true, request.path.hasPrefix(bytes: "/v1/acl/"), let known = tokens {
                 // Never left to the state: it may have a token that is not known here yet.
                 throw known.tokens.count == known.userCount
                     ? DiscoveryAPI.withoutTokens

@@ -84,9 +84,9 @@ public struct DiscoveryAPI: Sendable {
     private nonisolated(nonsending) func answer(_ request: HTTPRequest) async throws -> HTTPResponse {
         try Self.checkDatacenter(request.query["dc"], cluster.catalog?.datacenter ?? Self.datacenter)
         let path = request.path
+        if path.utf8.starts(with: "/v1/kv/".utf8) || path == "/v1/kv" { return try await keys(request) }
         if !request.method.isSafe, let query = try QueryPath(path) { return try await change(query, request) }
         if CatalogAPI.hasPath(of: request) { return try await catalog(request) }
-        if path.utf8.starts(with: "/v1/kv/".utf8) || path == "/v1/kv" { return try await keys(request) }
         if path.utf8.starts(with: "/v1/session/".utf8) {
             return try await session(String(path.after(bytes: "/v1/session/") ?? ""), request)
         }

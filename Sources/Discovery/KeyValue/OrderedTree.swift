@@ -184,22 +184,23 @@ struct OrderedTree<Element: TreeElement>: Sendable {
 
     /// The child that has the key's place.
     private static func childIndex(of key: Key, in node: Node) -> Int {
-        var low = 0
-        var high = node.separators.count
-        while low < high {
-            let middle = (low + high) / 2
-            if Element.precedes(key, node.separators[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
+        count(of: node.separators) { !Element.precedes(key, $0) }
     }
 
     /// How many elements come before the key.
     private static func position(of key: Key, in elements: [Element]) -> Int {
+        count(of: elements) { Element.precedes($0, key: key) }
+    }
+
+    /// Counts the leading items for which `isBefore` holds, by binary search. The span lends each item without a reference count.
+    @inline(__always)
+    private static func count<Item>(of items: [Item], where isBefore: (borrowing Item) -> Bool) -> Int {
+        let span = items.span
         var low = 0
-        var high = elements.count
+        var high = span.count
         while low < high {
             let middle = (low + high) / 2
-            if Element.precedes(elements[middle], key: key) { low = middle + 1 } else { high = middle }
+            if isBefore(span[middle]) { low = middle + 1 } else { high = middle }
         }
         return low
     }

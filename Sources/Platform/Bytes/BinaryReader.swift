@@ -33,9 +33,8 @@ public struct BinaryReader<Failure: MalformedBytesError> {
     @inlinable
     public mutating func integer<Value: FixedWidthInteger>(_ type: Value.Type = Value.self) throws(Failure) -> Value {
         let start = try pass(MemoryLayout<Value>.size)
-        var value: Value = 0
-        withUnsafeMutableBytes(of: &value) { $0.copyBytes(from: bytes[start..<position]) }
-        return Value(littleEndian: value)
+        let offset = start - bytes.startIndex
+        return Value(littleEndian: bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: offset, as: Value.self) })
     }
 
     /// A byte string; throws for one that is longer than `limit`.

@@ -74,9 +74,11 @@ extension StringProtocol {
     public func contains(byte: Unicode.Scalar) -> Bool { utf8.contains(UInt8(ascii: byte)) }
 
     /// Whether the text begins with these bytes, whatever accent follows them.
+    @inlinable
     public func hasPrefix(bytes prefix: String) -> Bool { utf8.starts(with: prefix.utf8) }
 
     /// The rest behind these bytes; `nil` if the text does not begin with them.
+    @inlinable
     public func after(bytes prefix: String) -> SubSequence? {
         hasPrefix(bytes: prefix) ? self[utf8.index(startIndex, offsetBy: prefix.utf8.count)...] : nil
     }

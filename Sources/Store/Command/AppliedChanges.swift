@@ -80,7 +80,7 @@ public struct AppliedChanges {
     }
 
     private func index<Part: StatePart>(of type: Part.Type) -> Int {
-        guard let index = snapshot.schema.partIndex(Part.name) else {
+        guard let index = snapshot.schema.partIndex(type) else {
             preconditionFailure("part \(Part.name) is not registered")
         }
         return index
