@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 # These colours have enough contrast on white and on dark backgrounds.
 TEXT, AHEAD, BEHIND = "#747d88", "#2f8fd8", "#d9772b"
-WIDTH, TOP, ROW_HEIGHT = 860, 48, 19
-BARS_LEFT, BARS_RIGHT = 365, 615
+WIDTH, TOP, ROW_HEIGHT = 870, 48, 19
+BARS_LEFT, BARS_RIGHT = 345, 555
 
 
 @dataclass(frozen=True)
