@@ -141,6 +141,8 @@ bench: release
 	deploy/bench/idle peers
 	deploy/bench/kv
 	deploy/bench/consul
+	SYSTEMS='martlet haproxy' deploy/bench/proxy rates
+	deploy/bench/volumes rates
 	@deploy/bench/ratios.py table '$(RATIOS)'
 
 bench-hosts: release
