@@ -150,6 +150,7 @@ public final class Manager: Sendable {
             architectures.run, { await images?.run() }, { await merge?.run() },
             LogRemovalLoop(api: api(nodeClient)).run,
             { [standbys, members] in await standbys.invite(naming: members.managers()) },
+            SleepLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher).run,
         ]
         // Ended by `stopLeading`: a term has no scope of its own.
         let tasks = (loops + watches).map { loop in Task { await loop() } }

@@ -36,6 +36,8 @@ public actor NodeProxy {
         static let upkeepDelay: Duration = .seconds(2)
         /// Between two readings of the counters, unless an update watches them.
         static let sample: Duration = .seconds(5)
+        /// The longest message at `SleepRules.wakePort`.
+        static let wakeBytes = 256
     }
 
     /// Whether this host has HAProxy.
@@ -47,7 +49,10 @@ public actor NodeProxy {
     private let log = Logger("proxy")
     /// Nil while `reconcile` has it.
     private var driver: ProxyDriver?
-    private var dashboard: DashboardPort
+    private var dashboard: LocalPort
+    /// Takes the IDs of the services that requests wait for.
+    private var wakePort: LocalPort?
+    private var use = RouteUse()
     /// The table whose messages are arriving.
     private var incoming = ProxyTable()
     /// The last complete table; at first, the one that an earlier daemon has saved.
@@ -74,7 +79,7 @@ public actor NodeProxy {
         _ places: Places, loop: EventLoop, sandbox: @escaping @Sendable () async throws -> String,
         onDashboardVisit: @escaping @Sendable (any ByteStream) async -> Void
     ) async throws {
-        dashboard = DashboardPort(loop: loop, sandbox: sandbox, onVisit: onDashboardVisit)
+        dashboard = LocalPort(number: ProxyRoute.dashboardPort, loop: loop, sandbox: sandbox, onVisit: onDashboardVisit)
         let wakes = Signal()
         (self.places, time, self.wakes) = (places, loop.time, wakes)
         meter = TrafficMeter(at: loop.time.monotonic)
@@ -83,6 +88,10 @@ public actor NodeProxy {
                 try ProxyDriver(places, loop: loop, sandbox: sandbox, onExit: wakes.wake),
                 ProxyDirectory(path: places.directory).savedTable
             )
+        }
+        wakePort = LocalPort(number: SleepRules.wakePort, loop: loop, sandbox: sandbox) { [weak self] stream in
+            guard let id = try? await stream.read(upTo: Limits.wakeBytes) else { return }
+            await self?.noteWaitingRequest(for: String(decoding: id, as: UTF8.self))
         }
         Metrics.shared.add { [weak self] in await self?.meter.metrics }
     }
@@ -130,7 +139,10 @@ public actor NodeProxy {
 
     /// Runs until it is cancelled. HAProxy goes on.
     public func run() async {
-        defer { dashboard.close() }
+        defer {
+            dashboard.close()
+            wakePort?.close()
+        }
         var nextUpkeep = time.monotonic
         await ControlLoop(to: "update the proxy", on: time, wokenBy: wakes).run {
             let former = report?.revision
@@ -152,7 +164,7 @@ public actor NodeProxy {
     private func reconcile() async {
         guard let table, var driver = driver.take() else { return }
         defer { self.driver = driver }
-        await followWithDashboard(table)
+        await followWithPorts(table)
         let isCurrent = isFromLeader
         // The saved table may be a moment older than what the running proxy has.
         guard isCurrent || driver.layout != nil || !driver.isRunning else { return }
@@ -163,6 +175,9 @@ public actor NodeProxy {
             } else {
                 let api = driver.api
                 let hasChanged = try await driver.serve(table) { await sample($0, of: $1, api) }
+                if table.hasSleep, use.needsSample(for: table), let layout = driver.layout {
+                    await sample(layout, of: driver.worker, api)
+                }
                 try await driver.closeRevokedStreams(by: table)
                 if hasChanged || report?.busyTasks.isEmpty != true {
                     next.busyTasks = try await driver.busyTasks(besides: table)
@@ -174,6 +189,7 @@ public actor NodeProxy {
             next.problem = "\(error)"
         }
         next.isRunning = driver.isRunning
+        next.usedServices = next.isRunning && table.hasSleep ? use.services(usedIn: table) : []
         if next.problem != nil {
             next.ports = driver.process?.ports.map { $0 + table.tcpPorts.filter { !driver.takenPorts.contains($0) } }
         }
@@ -186,10 +202,16 @@ public actor NodeProxy {
         listener?.wake()
     }
 
-    private func followWithDashboard(_ table: ProxyTable) async {
-        var port = dashboard
-        do { try await port.follow(table) } catch { log.warning("cannot serve the dashboard", ["error": "\(error)"]) }
-        dashboard = port
+    private func followWithPorts(_ table: ProxyTable) async {
+        var (dashboard, wakePort) = (dashboard, wakePort)
+        do { try await dashboard.set(isOpen: table.routes.values.contains(where: \.isDashboard)) } catch {
+            log.warning("cannot serve the dashboard", ["error": "\(error)"])
+        }
+        do { try await wakePort?.set(isOpen: table.hasSleep) } catch {
+            log.warning("requests wake sleeping stacks late", ["error": "\(error)"])
+        }
+        self.dashboard = dashboard
+        self.wakePort = wakePort
     }
 
     private func stop(_ driver: inout ProxyDriver) async throws {
@@ -210,6 +232,7 @@ public actor NodeProxy {
         guard let table, let driver, let layout = driver.layout else { return }
         if isWatched || time.monotonic - meter.lastReport >= Limits.sample {
             await sample(layout, of: driver.worker, driver.api)
+            reportUse()
             driver.process?.clearMessages()
             if let report = meter.report(at: time.monotonic) {
                 traffic = report
@@ -226,6 +249,30 @@ public actor NodeProxy {
     }
 
     private func sample(_ layout: ProxyLayout, of worker: Int32?, _ api: RuntimeAPI) async {
-        if let rows = try? await api.statistics() { meter.add(rows, of: worker, layout) }
+        let rows = try? await api.statistics()
+        if let rows { meter.add(rows, of: worker, layout) }
+        guard layout.table.hasSleep else {
+            use = RouteUse()
+            return
+        }
+        var sample: RouteUse.Sample?
+        if let rows { sample = try? await api.takeUse(besides: rows) }
+        use.add(sample, of: worker, layout.table, at: time.monotonic)
+    }
+
+    // MARK: Sleep
+
+    private func noteWaitingRequest(for serviceID: String) {
+        guard let table else { return }
+        use.noteWaiting(for: serviceID, in: table, at: time.monotonic)
+        reportUse()
+    }
+
+    /// Updates the report, unless a newer table is about to replace it.
+    private func reportUse() {
+        guard let table, table.hasSleep, let present = report, present.revision == table.revision, present.isRunning
+        else { return }
+        report?.usedServices = use.services(usedIn: table)
+        if report != present { listener?.wake() }
     }
 }

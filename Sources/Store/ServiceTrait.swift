@@ -13,6 +13,8 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
     case standby
     /// It has mounts, and no records of its volumes yet.
     case unrecordedMounts
+    /// It has the label for sleep, or a state of sleep.
+    case sleep
 
     static let index = "trait"
     static let imageIndex = "image"
@@ -32,6 +34,7 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
         case .dottedName: service.name?.utf8.contains(UInt8(ascii: ".")) == true
         case .groupMember: service.spec.group != nil
         case .networkPolicy: service.spec.hasPolicyLabels
+        case .sleep: service.sleep != nil || service.spec.labels?[ServiceSleep.label] != nil
         case .standby: service.serving != nil
         case .unrecordedMounts:
             service.hasVolumeRecords != true && service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false

@@ -53,6 +53,7 @@ import Testing
             $0.options.rateLimit = .init(requests: 10, seconds: 1)
             ($0.options.strippedPrefix, $0.options.canaryHeader) = ("/admin", .init("X-Canary", "}"))
         }
+        table.routes["a.test/admin"]?.sleep = .asleep
         table.set("b.test") {
             $0.options.audience = .readers
             $0.options.hidesLogin = true

@@ -10,6 +10,9 @@ extension Service {
         return spec.isJob || isRestarted || status.completedTasks < status.desiredTasks - status.runningTasks
     }
 
+    /// Whether its tasks would run if its stack were not asleep.
+    package var isSleeping: Bool { isAsleep && !spec.isStopped && !spec.runsToCompletion }
+
     /// Whether its update or rollback has stopped, after a failure or for the promotion of canaries.
     package var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
 
@@ -59,4 +62,14 @@ extension Service {
 extension ServiceSpec {
     /// Whether its tasks are meant to end: it is a job or an init service.
     package var runsToCompletion: Bool { isJob || group?.role == .before }
+}
+
+extension [Service] {
+    /// One sentence for each stack that has the label for sleep and cannot sleep, sorted.
+    package var sleepObstacles: [String] {
+        let sentences = compactMap { service in
+            service.sleep?.obstacle.map { Terminal.harmless("\(service.spec.stack ?? "") stays awake: \($0)") }
+        }
+        return Set(sentences).sorted()
+    }
 }

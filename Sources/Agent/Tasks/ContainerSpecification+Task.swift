@@ -21,6 +21,7 @@ extension ContainerSpecification {
         stopSignal = spec.stopSignal
         if let grace = spec.stopGracePeriod { stopGrace = .nanoseconds(max(0, grace)) }
         healthCheck = spec.healthcheck
+        checksHealthEarly = task.isForWaking
         hostname = spec.hostname
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false

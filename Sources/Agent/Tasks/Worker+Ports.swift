@@ -7,6 +7,8 @@ import Platform
 extension Worker {
     private enum PortLimits {
         static let polls = Backoff(from: .milliseconds(10), to: .milliseconds(250))
+        /// The longest of these pauses while requests wait for a stack to wake. After two seconds it is a hundredth of the time so far.
+        static let wakingPoll: Duration = .milliseconds(20)
         /// After this time, the task's status names the port. Earlier it would flash up during every start.
         static let patience: Duration = .seconds(2)
     }
@@ -34,7 +36,8 @@ extension Worker {
             let (problem, pause): (String, Duration)
             if let closed = await closedPorts(of: machine).first {
                 problem = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
-                pause = polls.next()
+                let quick = max(PortLimits.wakingPoll, (time.monotonic - start) / 100)
+                pause = machine.task.isForWaking == true ? min(polls.next(), quick) : polls.next()
             } else if let failure = await ask(machine.task, within: AnswerLimits.times.pause(after: attempts)) {
                 problem = failure
                 pause = AnswerLimits.pauses.pause(after: attempts)

@@ -50,7 +50,7 @@ struct ServiceConversion {
         var spec = ServiceSpec(name: name, taskTemplate: task)
         try deployment(&spec, image)
         try routes(of: &spec, &files)
-        spec.adoptConfiningLabels()
+        spec.adoptLabels()
         if let main { spec.labels?[GroupLabels.besideLabel] = names.scoped(main) }
         if spec.group != nil { spec.labels?[Stack.replicasLabel] = nil }
         if main != nil { spec.mode = .replicated(1) }

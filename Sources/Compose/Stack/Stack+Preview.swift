@@ -84,6 +84,10 @@ extension Stack {
         }
         moveRoutes(to: host, except: closed, proxy.listeners)
         protectRoutes(options)
+        // The owner's time replaces that of the branch, so that no branch keeps its preview awake.
+        if let time = options.sleep {
+            for index in services.indices { services[index].spec.labels?[ServiceSleep.label] = time }
+        }
         if hasData { closeWaysOut() }
         Self.groupByVolumes(&services)
         savesData = nil

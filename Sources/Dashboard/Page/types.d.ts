@@ -88,6 +88,7 @@ declare namespace Api {
     UpdateStatus?: { State: string; StartedAt?: string; Message?: string; AwaitsPromotion?: boolean };
     ServiceStatus: { RunningTasks: number; DesiredTasks: number; CompletedTasks: number; VolumeWaits?: string[] };
     JobRuns?: JobRun[];
+    Sleep?: { Phase: string; Obstacle?: string };
   }
 
   interface ServiceVersion extends Stored {
@@ -163,7 +164,7 @@ declare namespace Api {
 
   interface Route {
     Route: string; URL: string; ServiceID: string; Service: string; Tasks: string[];
-    Redirect?: string; Maintenance: boolean; Problem?: string;
+    Redirect?: string; Maintenance: boolean; Asleep?: boolean; Problem?: string;
     Certificate?: { Issuer: string; ExpiresAt?: string; Problem?: string };
   }
 

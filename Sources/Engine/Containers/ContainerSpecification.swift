@@ -67,6 +67,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var domainName: String?
     /// The container's own settings of health checks; the rest comes from the image.
     public var healthCheck: HealthCheck?
+    /// True adds checks until the first one has passed. Their failures do not count.
+    public var checksHealthEarly: Bool?
 
     /// Runs the command without the image's entrypoint.
     public var ignoresImageEntrypoint: Bool?

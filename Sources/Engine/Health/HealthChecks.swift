@@ -12,6 +12,9 @@ struct HealthChecks {
         var report: @Sendable (ContainerHealth) async -> Void
     }
 
+    /// The least pause before an early check. Later pauses are a tenth of the time since the start.
+    private static let earlyPause: Duration = .milliseconds(50)
+
     private let time: any TimeSource
     private let loops = KeyedJobs<String>()
 
@@ -36,9 +39,13 @@ struct HealthChecks {
         var health = record.health ?? ContainerHealth()
         while !Task.isCancelled {
             let last = max(startedAt, health.checks.last?.end ?? startedAt)
-            try await time.sleep(for: health.pause(settings, startedAt: startedAt, last: last, now: time.wall))
+            let pause = health.pause(settings, startedAt: startedAt, last: last, now: time.wall)
+            let early = max(earlyPause, (time.wall - startedAt) / 10)
+            let isEarly = record.specification.checksHealthEarly == true && health.status == .starting && early < pause
+            try await time.sleep(for: isEarly ? early : pause)
             let start = time.wall
             let (code, output) = await probe(command, timeout, subject)
+            if isEarly, code != 0 { continue }
             health.take(
                 .init(start: start, end: time.wall, code: code, output: output), of: settings, startedAt: startedAt)
             await subject.report(health)

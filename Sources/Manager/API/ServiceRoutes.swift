@@ -148,7 +148,7 @@ struct ServiceRoutes: Sendable {
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
-        let desired = service.spec.isStopped ? 0 : replicas ?? jobs ?? UInt64(active)
+        let desired = service.spec.isStopped || service.isAsleep ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),
@@ -280,6 +280,7 @@ struct ServiceRoutes: Sendable {
         [
             (spec.placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
             (spec.isJob, CommandLevel.jobs, "jobs"),
+            (spec.labels?[ServiceSleep.label] != nil, CommandLevel.sleep, "stacks that sleep"),
             (spec.isStopped || spec.isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),
             (
                 spec.taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,

@@ -36,6 +36,11 @@ extension AccessView {
                     + "labels of its service")
         }
         if access > .read { try checkReach(of: task) }
+        if access > .read, task.desiredState == .ready, let service = snapshot.get(Service.self, task.serviceID),
+            service.isAsleep, let stack = service.spec.stack
+        {
+            throw Refusal(.invalid, "the stack \(stack) is asleep. Wake it with 'clusterctl stack start \(stack)'")
+        }
         guard let nodeID = task.nodeID, let id = task.containerID else {
             throw Refusal(
                 .notFound,

@@ -77,13 +77,17 @@ struct BackupSelection {
         group.compactMap { snapshot.get(ClusterVolume.self, $0.id) }.filter(hasData)
     }
 
-    /// Whether a backup of the group would fail now, and may succeed soon: an operation holds it, or a task with a command is starting.
+    /// Whether a backup of the group would fail now, and may succeed soon: an operation holds it, or a task with a command is waking
+    /// or starting.
     func isChanging(_ planned: [ClusterVolume]) -> Bool {
         let group = remaining(of: planned)
         let isHeld = snapshot.operations.contains { operation in
             operation.holdsTasks && group.contains { operation.concerns($0.volume.name, on: $0.nodeID) }
         }
-        return isHeld
+        let isWaking = group.flatMap(services.uses).contains {
+            $0.service.backupCommand != nil && ![.awake, .starting].contains($0.service.sleepPhase)
+        }
+        return isHeld || isWaking
             || BackupCommands(of: group, services).servicesWithoutTask.contains { service in
                 snapshot.taskSet(ofService: service.id).tasks.contains {
                     $0.desiredState <= .running && $0.status.state < .running

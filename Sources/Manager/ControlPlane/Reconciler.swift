@@ -108,7 +108,8 @@ struct Reconciler {
                 } else {
                     ReplicatedOrchestrator.plan(service, &draft)
                 }
-                UpdateSupervisor.plan(id, &draft)
+                if !service.spec.isOneTimeCommand { SleepPlanner.plan(service, &draft) }
+                if !service.isHeldBySleep { UpdateSupervisor.plan(id, &draft) }
                 MetricLabels.plan(service, &draft)
             }
             if draft.labelsLogs { LogLabels.plan(service, &draft) }

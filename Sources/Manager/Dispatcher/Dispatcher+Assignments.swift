@@ -27,6 +27,7 @@ extension Dispatcher {
                 proxyChanges.wake()
             }
             floatingChanges.wake()
+            noteForSleep()
             return nil
         }
     }

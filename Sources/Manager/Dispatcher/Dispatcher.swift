@@ -35,6 +35,8 @@ actor Dispatcher {
     nonisolated let traffic = TrafficBoard()
     /// Woken when the table of the proxies or their settings have changed.
     nonisolated let proxyChanges = Signal()
+    /// Wakes the loop that puts stacks to sleep.
+    nonisolated let sleepChanges = Signal()
     /// The proxy sessions of the connected agents that announce `.routes`, by node ID.
     var proxies: [String: ProxySession] = [:]
     var floating: FloatingHandover
@@ -191,7 +193,7 @@ actor Dispatcher {
         images.forget(nodeID)
         usage.forget(nodeID)
         traffic.forget(nodeID)
-        proxies[nodeID] = nil
+        if proxies.removeValue(forKey: nodeID)?.report != nil { noteForSleep() }
         floating.disconnect(nodeID)
         failover.note(nil, from: nodeID, at: clock.monotonic)
     }

@@ -164,7 +164,7 @@ struct ServiceRules: Sendable {
     /// The spec with its labels in their proper place, and with the isolation that the caller's token requires.
     private func adopted(_ given: ServiceSpec, after former: ServiceSpec?) -> ServiceSpec {
         var spec = routes.adopted(given)
-        spec.adoptConfiningLabels()
+        spec.adoptLabels()
         guard let required = view.policy?.require, !spec.hasSameContainers(as: former) else { return spec }
         let chosen = spec.isolation.labels
         spec.labels = (spec.labels ?? [:]).merging(required.labels.filter { chosen[$0.key] == nil }) { $1 }
@@ -173,7 +173,7 @@ struct ServiceRules: Sendable {
 
     /// The checks of every write, including rollbacks: routes, teams, previews and policies.
     private func checked(_ service: Service, after former: Service?) throws -> Service {
-        let result = try limiting(
+        var result = try limiting(
             routes.checked(service, after: former), after: former?.spec,
             changesContainers: !service.spec.hasSameContainers(as: former?.spec))
         if try service.spec.backupTimeout()
@@ -187,6 +187,7 @@ struct ServiceRules: Sendable {
         }
         try PreviewRules.check(service.spec, view.snapshot)
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
+        result.wakeForChange(in: view.snapshot, isNew: former == nil)
         return result
     }
 

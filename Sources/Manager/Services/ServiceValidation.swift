@@ -36,6 +36,7 @@ struct ServiceValidation: Sendable {
         }
         try spec.checkUpdateLabels()
         try spec.checkPluginLabels()
+        try spec.checkSleepLabel()
         try JobTimeLimit.check(spec)
         try AlertLimits.check(spec)
         _ = try MetricsPage(spec)

@@ -28,6 +28,8 @@ public enum DispatchLevel {
     public static let routeLogins = 1
     /// An agent answers `LogSearch` and `LogRemoval`, sorts a `LogSubscription`, and keeps its figures for 30 days.
     public static let keptLogs = 1
+    /// An agent's proxy understands `ProxyRoute.sleep`, and reports `ProxyReport.usedServices`.
+    public static let sleep = 1
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

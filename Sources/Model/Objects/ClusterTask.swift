@@ -57,6 +57,8 @@ public struct ClusterTask: ClusterObject {
     public var neededMembers: [String]?
     /// Set while its service has routes. An extra field.
     public var routing: TaskRouting?
+    /// True if it was created for the waking of its stack. Requests wait for it, so its node checks its start more often. An extra field.
+    public var isForWaking: Bool?
 
     public var name: String? { nil }
 
@@ -119,6 +121,7 @@ public struct ClusterTask: ClusterObject {
         case mainTask = "MainTask"
         case neededMembers = "NeededMembers"
         case routing = "Routing"
+        case isForWaking = "ForWaking"
     }
 }
 

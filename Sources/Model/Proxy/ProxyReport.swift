@@ -10,6 +10,8 @@ public struct ProxyReport: Codable, Sendable, Equatable {
     public var problem: String?
     /// The ports on which it listens; nil if they are those of its table.
     public var ports: [UInt16]?
+    /// The IDs of the services with `ProxyRoute.sleep` that visitors use now, sorted. Nil if the proxy does not know them.
+    public var usedServices: [String]?
 
     public init(revision: UInt64, busyTasks: [String] = [], isRunning: Bool = true, problem: String? = nil) {
         self.revision = revision

@@ -60,6 +60,14 @@ public struct ProxyRoute: Codable, Sendable, Equatable {
         }
     }
 
+    /// The state of a route whose stack sleeps when it is idle.
+    public enum Sleep: String, Codable, Sendable {
+        /// Proxies report its use.
+        case awake
+        /// Proxies also hold its requests.
+        case asleep
+    }
+
     public var route: WebRoute
     public var serviceID: String
     public var serviceName: String
@@ -71,6 +79,8 @@ public struct ProxyRoute: Codable, Sendable, Equatable {
     public var expectsTask = false
     /// True while an update depends on the share of errors. Proxies then report more often.
     public var isWatched = false
+    /// Nil if its stack never sleeps. Agents below `DispatchLevel.sleep` ignore it.
+    public var sleep: Sleep?
 
     public init(_ route: WebRoute, serviceID: String, serviceName: String) {
         self.route = route

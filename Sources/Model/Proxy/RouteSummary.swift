@@ -58,6 +58,8 @@ public struct RouteSummary: Codable, Sendable, Equatable {
     /// Where it sends clients instead.
     public var redirect: String?
     public var isInMaintenance = false
+    /// True if its next request wakes its stack.
+    public var isAsleep: Bool?
     public var certificate: Certificate?
     /// Why it is not served.
     public var problem: String?
@@ -79,6 +81,7 @@ public struct RouteSummary: Codable, Sendable, Equatable {
         case tasks = "Tasks"
         case redirect = "Redirect"
         case isInMaintenance = "Maintenance"
+        case isAsleep = "Asleep"
         case certificate = "Certificate"
         case problem = "Problem"
     }

@@ -45,6 +45,8 @@ public struct Service: SpecifiedObject {
     public var redirectsHTTP: Bool?
     /// The architectures that its images run on, by digest. Only a cluster with several architectures records them. An extra field.
     public var imageArchitectures: [String: [String]]?
+    /// Set on all services of a stack that has the label `ServiceSleep.label`. An extra field.
+    public var sleep: ServiceSleep?
     /// Only in answers to `GET /services?status=true`.
     public var serviceStatus: ServiceStatus?
 
@@ -83,6 +85,7 @@ public struct Service: SpecifiedObject {
         case deniedHosts = "DeniedHosts"
         case redirectsHTTP = "RedirectsHTTP"
         case imageArchitectures = "ImageArchitectures"
+        case sleep = "Sleep"
         case serviceStatus = "ServiceStatus"
     }
 }

@@ -19,9 +19,12 @@ extension ServiceSpec {
         Isolation(labels: labels).completed(by: Isolation(taskTemplate.containerSpec?.hostOptions))
     }
 
-    /// Moves the confining labels from the container to the service, whose own values win.
-    public mutating func adoptConfiningLabels() {
-        for (key, value) in taskTemplate.containerSpec?.labels ?? [:] where Self.isConfiningLabel(key) {
+    /// Whether a label of the container counts for its service.
+    public static func isAdoptedLabel(_ key: String) -> Bool { isConfiningLabel(key) || key == ServiceSleep.label }
+
+    /// Moves those labels from the container to the service, whose own values win.
+    public mutating func adoptLabels() {
+        for (key, value) in taskTemplate.containerSpec?.labels ?? [:] where Self.isAdoptedLabel(key) {
             labels = (labels ?? [:]).merging([key: value]) { own, _ in own }
             taskTemplate.containerSpec?.labels?[key] = nil
         }

@@ -48,7 +48,7 @@ public struct StackSettings: ClusterObject {
         }
     }
 
-    /// The data of a stack's previews, and who may visit them. Needs `CommandLevel.gitHosts`.
+    /// The data of a stack's previews, who may visit them, and when they sleep. Needs `CommandLevel.gitHosts`.
     public struct PreviewOptions: Codable, Sendable, Equatable {
         /// Whether new previews start with a copy of the stack's data.
         public var copiesData = false
@@ -58,6 +58,8 @@ public struct StackSettings: ClusterObject {
         public var allow: String?
         /// The option `auth` of all their routes: the name of a secret.
         public var auth: String?
+        /// The label `ServiceSleep.label` of all their services.
+        public var sleep: String?
 
         public init() {}
 
@@ -66,6 +68,7 @@ public struct StackSettings: ClusterObject {
             case shared = "Shared"
             case allow = "Allow"
             case auth = "Auth"
+            case sleep = "Sleep"
         }
     }
 

@@ -7,11 +7,14 @@ struct Backend {
     struct Profile: Equatable {
         var options = RouteOptions()
         var isPassthrough = false
+        var sleep: SleepRules?
 
         init() {}
 
-        init(of route: WebRoute) {
-            (options, isPassthrough) = (route.options, route.tls == .passthrough)
+        init(of entry: ProxyRoute) {
+            options = entry.route.options
+            isPassthrough = entry.route.tls == .passthrough
+            sleep = SleepRules(of: entry)
             // It only sets weights.
             options.canaryShare = nil
             // The map of visitors says who is admitted.
@@ -87,19 +90,21 @@ struct Backend {
     func text(_ listeners: ProxyListeners) -> String {
         let options = profile.options
         var lines = options.timeout.map { ["timeout server \($0)s", "timeout tunnel \(max($0, 3600))s"] } ?? []
+        if let sleep = profile.sleep { lines.append(sleep.entry) }
         if let ranges = options.allowedRanges {
             let refusal = profile.isPassthrough ? "tcp-request content reject" : "http-request deny deny_status 403"
             lines +=
                 SharedSections.acl("allowed src", ranges) + [ranges.isEmpty ? refusal : "\(refusal) unless allowed"]
         }
         lines +=
-            profile.isPassthrough ? ["mode tcp"] : admission(listeners) + rewriting + choice
+            profile.isPassthrough
+            ? ["mode tcp"] : admission(listeners) + rewriting + (profile.sleep?.lines ?? []) + choice
         lines += servers.map { "server \($0.name) \(definition(of: $0))" }
         let users = (options.login?.users ?? []).filter { !Self.needsScript($0) }.map {
             "user \(HAProxyWord.literal($0.name)) password \(HAProxyWord.literal($0.value))"
         }
         return (options.login == nil ? "" : SharedSections.section("userlist \(name)", users))
-            + SharedSections.section("backend \(name)", lines)
+            + SharedSections.section("backend \(name)", lines) + (profile.sleep?.frontend(of: name) ?? "")
     }
 
     /// The rules that answer a request without a task.
@@ -213,6 +218,7 @@ struct Backend {
         let (set, isOther) = (
             "http-response add-header Set-Cookie '\(cookie)=%s; Path=/; HttpOnly; SameSite=Lax",
             "!{ srv_name,strcmp(txn.task) eq 0 }"
+                + (profile.sleep == nil ? "" : " !{ srv_name \(SleepRules.successor) }")
         )
         return [
             "http-request set-var(txn.task) req.cook(\(cookie))",

@@ -35,7 +35,7 @@ struct ProxyLayout {
         shared = SharedSections(table, hasIPv6: hasIPv6, hostNetwork: hostNetwork)
         for (id, entry) in table.routes.sorted(by: { $0.key < $1.key }) where entry.route.problem == nil {
             backends[id] = Backend(
-                name: "b\(backends.count)", profile: .init(of: entry.route),
+                name: "b\(backends.count)", profile: .init(of: entry),
                 servers: Backend.servers(of: entry, at: table.site))
         }
         spares = (backends.count..<backends.count + Limits.spares).map { "b\($0)" }[...]
@@ -99,7 +99,7 @@ struct ProxyLayout {
             if backends[id] == nil, let name = spares.popFirst() {
                 backends[id] = Backend(name: name, profile: .init())
             }
-            guard backends[id]?.profile == .init(of: entry.route) else { return nil }
+            guard backends[id]?.profile == .init(of: entry) else { return nil }
             setServers(Backend.servers(of: entry, at: next.site), of: id, &commands)
         }
         followMaps(ProxyMap.entries(for: next, backends), &commands)

@@ -14,17 +14,24 @@ enum ProxyMap: String, CaseIterable {
     case hidden = "hidden.map"
     /// `RouteVisitor.key` to `LoginRules.entry`.
     case visitors = "visitors.map"
+    /// The IDs of the services whose requests wait for their stack to wake.
+    case sleeping = "sleeping.map"
+    /// The IDs of the services with `SleepRules` that have had a request. HAProxy adds them, and the daemon takes them out.
+    case used = "used.map"
 
     /// The entries of all maps for a table.
     static func entries(for table: ProxyTable, _ backends: [String: Backend]) -> [ProxyMap: [String: String]] {
         var (routes, names, canaries) = ([String: String](), [String: String](), [String: String]())
         var (redirects, hidden) = ([String: String](), [String: String]())
+        var sleeping: [String: String] = [:]
         for (id, entry) in table.routes {
             let (route, backend) = (entry.route, backends[id])
             let service = ":\(entry.serviceID):\(entry.serviceName)"
+            let sleeps = entry.sleep == .asleep && backend?.profile.sleep != nil
+            if sleeps { sleeping[entry.serviceID] = "1" }
             let waits =
                 entry.expectsTask && backend != nil && (route.tls != .passthrough || route.tcpPort != nil)
-                && route.options.isInMaintenance != true
+                && route.options.isInMaintenance != true && !sleeps
             let value =
                 (backend?.name ?? SharedSections.closedBackend) + service + (waits ? SharedSections.holdMark : "")
             guard !route.host.isHidden else {
@@ -47,7 +54,7 @@ enum ProxyMap: String, CaseIterable {
         }
         return [
             .routes: routes.merging(redirects) { own, _ in own }, .names: names, .challenges: table.challenges,
-            .canaries: canaries, .hidden: hidden,
+            .canaries: canaries, .hidden: hidden, .sleeping: sleeping,
             .visitors: (table.visitors ?? [:]).mapValues { LoginRules.entry(of: $0, backends) },
         ]
     }

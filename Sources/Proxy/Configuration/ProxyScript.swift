@@ -1,6 +1,6 @@
 /// The Lua script that HAProxy loads, for what its rules cannot do.
 enum ProxyScript {
-    static let text = helpers + forwardAuth
+    static let text = helpers + sleep + forwardAuth
 
     /// `await_task` holds a request for 30 s at most. It sleeps first, because the route's last task may not be disabled yet.
     /// `join_forwarded_for` makes one header of several.
@@ -46,6 +46,31 @@ enum ProxyScript {
             end
             return result == hash
         end)
+
+        """#
+
+    /// `await_wake` holds a request while its service sleeps, and tells the daemon so once a second. A daemon that restarts, or that looks
+    /// for a leader, therefore needs no memory of it.
+    private static let sleep = #"""
+
+        local sleeping = Map.new("\#(ProxyMap.sleeping.rawValue)", Map._str)
+        local told_at = {}
+
+        core.register_action("await_wake", { "http-req" }, function(txn, service, seconds)
+            local start = core.now()
+            while sleeping:lookup(service) and txn.f:stopping() ~= 1 do
+                local now = core.now()
+                if now.sec - start.sec + (now.usec - start.usec) / 1e6 >= tonumber(seconds) then return end
+                if told_at[service] ~= now.sec then
+                    told_at[service] = now.sec
+                    local socket = core.tcp()
+                    socket:settimeout(1)
+                    if socket:connect("127.0.0.1", \#(SleepRules.wakePort)) and socket:send(service) then socket:receive("*a") end
+                    socket:close()
+                end
+                core.msleep(20)
+            end
+        end, 2)
 
         """#
 

@@ -7,6 +7,8 @@ struct SharedSections: Equatable {
     static let secureBackend = "secure"
     /// Ends the value of a route whose requests wait for a task.
     static let holdMark = ":hold"
+    /// The condition for a request that the cluster has sent to check a route.
+    static let isProbe = "{ var(txn.probe) -m found }"
     /// The first of the descriptors that HAProxy inherits: HTTP and HTTPS for IPv4, then the same for IPv6.
     static let firstDescriptor: Int32 = 3
 
@@ -184,7 +186,8 @@ struct SharedSections: Equatable {
     private var probes: [String] {
         guard let key = listeners.probeKey else { return [] }
         return [
-            "http-request set-log-level silent if { req.fhdr(\(RouteProbe.keyField)) -m str \(HAProxyWord.literal(key)) }",
+            "http-request set-var(txn.probe) bool(true) if { req.fhdr(\(RouteProbe.keyField)) -m str \(HAProxyWord.literal(key)) }",
+            "http-request set-log-level silent if \(Self.isProbe)",
             "http-request del-header \(RouteProbe.keyField)",
         ]
     }

@@ -60,6 +60,21 @@ struct RuntimeAPI: Sendable {
         StatisticsRow.read(try await ask(former: worker, "show stat -1 6 -1"))
     }
 
+    /// Reads which services are in use, and removes their marks.
+    ///
+    /// - Parameter rows: the counters of the present worker.
+    func takeUse(besides rows: [StatisticsRow]) async throws -> RouteUse.Sample {
+        let map = ProxyMap.used.rawValue
+        let marked = try await ask(ProxyFiles.workerSocket, "show map \(map)").lines.map(\.words)
+            .filter { $0.count == 3 && $0[0].hasPrefix(bytes: "0x") }.map { String($0[1]) }
+        let requested = Set(marked)
+        for id in requested.sorted() { try await run("del map \(map) \(id)") }
+        var rows = rows
+        for worker in try await processes().formerWorkers { rows += try await statistics(ofFormer: worker) }
+        return RouteUse.Sample(
+            requested: requested, busyTasks: Set(rows.filter { $0.running > 0 }.compactMap(\.taskID)))
+    }
+
     /// Closes the streams of visitors whom the table no longer admits, in the present worker or in a former one.
     func closeStreams(revokedBy table: ProxyTable, ofFormer worker: Int32? = nil) async throws {
         let addresses = OpenStreams.revoked(

@@ -69,6 +69,9 @@ extension StackSettings {
         }) {
             throw Failure("'\(name.prefix(80))' is no name of a variable or a secret")
         }
+        if let time = options.sleep, ServiceSleep.time(time) == nil {
+            throw Failure("previews can sleep after \(ServiceSleep.timeRange), not '\(time.prefix(60))'")
+        }
         guard let words = options.allow?.split(byte: ",").map({ String($0).trimmed }) else { return }
         do { _ = try RouteValue.ranges(words.isEmpty ? [""] : words) } catch { throw Failure(error.description) }
     }

@@ -81,6 +81,8 @@ public enum CommandLevel {
     public static let apps = 14
     /// The removal of kept logs, and `ClusterTask.serviceLabels`.
     public static let keptLogs = 14
+    /// Stacks that sleep when they are idle.
+    public static let sleep = 14
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -1,7 +1,7 @@
 // Actions on a stack as a whole: its life and its data.
 
 import { path, post } from '../cluster/client.js';
-import { isJob, servicesOf } from '../cluster/objects.js';
+import { isAsleep, isJob, servicesOf } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { bytes, clusterctl } from '../ui/format.js';
 import { planCommand, runCommand } from './command.js';
@@ -17,7 +17,7 @@ export const isStopped = ({ Spec }) => Spec.Labels?.['martlet.stopped'] === 'tru
 /** @type {Record<string, {action: string, text: string, concerns: (service: Api.Service) => boolean}>} */
 const CHANGES = {
   Stop: { action: 'stop', text: 'stops, and keeps its data', concerns: (service) => !isStopped(service) },
-  Start: { action: 'create', text: 'starts', concerns: isStopped },
+  Start: { action: 'create', text: 'starts', concerns: (service) => isStopped(service) || isAsleep(service) },
   Restart: {
     action: 'replace', text: 'gets new tasks',
     concerns: (service) => !isStopped(service) && !isJob(service)

@@ -69,6 +69,10 @@ const state = (tone, text) => ({ tone, text });
 /** @param {Tone} tone Lower is worse. */
 export const rank = (tone) => WORST_FIRST.indexOf(tone);
 
+/** @param {Api.Service} [service] */
+export const isAsleep = (service) =>
+  service?.Sleep?.Phase === 'asleep' && service.Spec.Labels?.['martlet.stopped'] !== 'true';
+
 /** @param {Api.Task} task */
 export function taskState(task) {
   if (hasFailed(task)) return state('bad', task.State);
@@ -77,6 +81,7 @@ export function taskState(task) {
   if (!isWanted(task)) return state('busy', 'stopping');
   if (task.Unhealthy) return state('warning', 'unhealthy');
   if (task.State === 'running') return state('good', 'running');
+  if (task.State === 'ready' && isAsleep(cluster.service.get(task.ServiceID))) return state('idle', 'asleep');
   return task.Err ? state('warning', 'waiting') : state('busy', task.State);
 }
 
@@ -91,6 +96,7 @@ export function serviceState(service) {
   if (update?.State.endsWith('paused')) return state('bad', 'update paused');
   const isRestarted = (service.Spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
   if (!isRestarted && !running && completed >= Math.max(desired, 1)) return state('idle', 'completed');
+  if (isAsleep(service)) return state('idle', 'asleep');
   if (!desired) return state('idle', 'stopped');
   // A global service has no other place for the task of a node that is down.
   const lost = service.Spec.Mode?.Global && running ? tasksOf(service).filter(isOnLostNode).length : 0;
@@ -129,6 +135,7 @@ export function stackState(stack) {
   if (isUnderWay(releasesOf(stack)[0])) return state('busy', 'deploying');
   const [worst] = servicesOf(stack).map(serviceState).sort((a, b) => rank(a.tone) - rank(b.tone));
   if (!worst) return state('idle', 'no services');
+  if (rank(worst.tone) >= rank('good') && servicesOf(stack).some(isAsleep)) return state('idle', 'asleep');
   return worst.text === 'down' && servicesOf(stack).length > 1 ? state('bad', 'degraded') : worst;
 }
 

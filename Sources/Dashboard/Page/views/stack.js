@@ -6,7 +6,7 @@ import {
 import { actionButton } from '../actions/dialog.js';
 import { rollBackStack, rollbackTargets } from '../actions/stack.js';
 import { path } from '../cluster/client.js';
-import { releasesOf, releaseState, servicesOf, stackState } from '../cluster/objects.js';
+import { isAsleep, releasesOf, releaseState, servicesOf, stackState } from '../cluster/objects.js';
 import { query } from '../cluster/query.js';
 import { may } from '../cluster/rights.js';
 import { logPane } from '../logs/pane.js';
@@ -33,6 +33,7 @@ export function stackView(stack, part) {
   const mayChange = services.every(({ Spec }) => may('write', 'service', Spec.Labels));
   const mayRollBack = mayChange && rollbackTargets(stack).length > 0;
   const own = alertConcerns().filter(({ alert }) => alert?.Object.Stack === stack);
+  const obstacle = services.find(({ Sleep }) => Sleep?.Obstacle)?.Sleep?.Obstacle;
   return [
     header(stack, {
       parents: [link(href('stacks'), 'Stacks')],
@@ -44,8 +45,8 @@ export function stackView(stack, part) {
       ['data', 'Data', 'a'], mayChange && ['settings', 'Settings'],
     ]),
     !part && [
-      concernList(own), stackFacts(stack, mayChange), section('Services', serviceTable(services)),
-        recentReleases(stack),
+      concernList(own), obstacle && h('p', muted(`This stack does not sleep: ${obstacle}.`)),
+      stackFacts(stack, mayChange), section('Services', serviceTable(services)), recentReleases(stack),
       newerImages(stack, mayChange), connectionSection('stack', stack),
     ],
     part === 'logs' && logPane(services.map(({ ID }) => path`/services/${ID}`), { stack }),
@@ -66,7 +67,7 @@ function actions(stack, mayRollBack) {
   const stopped = servicesOf(stack).map(isStopped);
   /** @type {('Stop' | 'Start' | 'Restart')[]} */
   const verbs = stopped.includes(false) ? ['Restart', 'Stop'] : [];
-  if (stopped.includes(true)) verbs.push('Start');
+  if (stopped.includes(true) || servicesOf(stack).some(isAsleep)) verbs.push('Start');
   return [
     verbs.map((verb) => actionButton(verb, () => changeStack(stack, verb))),
     mayRollBack && actionButton('Roll back', () => rollBackStack(stack), { key: 'b' }),

@@ -15,6 +15,8 @@ struct RouteFindings {
     private var windows: [String: ErrorWindow] = [:]
     /// When a problem of each service last explained the failures of its routes, by its ID.
     private var explainedAt: [String: Duration] = [:]
+    /// When each service that has just woken was last seen asleep or waking, by its ID.
+    private var wokenAt: [String: Duration] = [:]
     private var firstSurvey: Duration?
 
     /// - Parameter others: the other findings of this survey. Tasks that are missing or crash, and mistakes in routes, have their own alerts.
@@ -27,6 +29,9 @@ struct RouteFindings {
         firstSurvey = now - observed
         explainedAt = explainedAt.filter { plan.services[$0.key] != nil }
         for id in others.compactMap({ Self.service(explainedBy: $0.alert, plan) }) { explainedAt[id] = now }
+        // The page that browsers get while a stack wakes has the status 503.
+        for service in snapshot.services(with: .sleep) where service.sleepPhase != .awake { wokenAt[service.id] = now }
+        wokenAt = wokenAt.filter { now - $0.value <= Self.reportLag }
         count(status.traffic.takeRouteCounts(), plan, cluster, at: now)
         var totals: [String: [(routeID: String, count: TrafficReport.Count)]] = [:]
         for id in windows.keys.sorted() {
@@ -77,7 +82,7 @@ struct RouteFindings {
         for id in Set(windows.keys).union(counts.keys) {
             var window = windows.removeValue(forKey: id) ?? ErrorWindow()
             guard let entry = plan.table.routes[id], entry.shouldAnswer,
-                let service = plan.services[entry.serviceID]?.service,
+                let service = plan.services[entry.serviceID]?.service, wokenAt[service.id] == nil,
                 explainedAt[service.id].map({ now - $0 > Self.reportLag }) ?? true
             else { continue }
             window.advance(

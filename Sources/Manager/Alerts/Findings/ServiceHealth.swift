@@ -108,7 +108,10 @@ struct ServiceHealth {
             return Trouble(state: .stuck, task: task)
         }
         guard !service.spec.runsToCompletion, !isPeriodic(slot, of: service) else { return nil }
-        let isStarting = time.isRecent(max(task.createdAt, task.notBefore ?? .zero), within: limits.duration(.start))
+        if service.isHeldBySleep, task.status.state == .ready { return nil }
+        let woken = task.isForWaking == true ? service.sleep?.since : nil
+        let isStarting = time.isRecent(
+            max(task.createdAt, task.notBefore ?? .zero, woken ?? .zero), within: limits.duration(.start))
         return Trouble(state: isStarting ? .recovering : .stuck, task: task)
     }
 

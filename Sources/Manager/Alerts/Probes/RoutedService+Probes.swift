@@ -2,9 +2,10 @@ internal import Model
 internal import Platform
 
 extension ProxyRoute {
-    /// Whether its HTTP requests go to tasks. A route without tasks is stopped or starting, or its service has an alert.
+    /// Whether its HTTP requests go to tasks. A route without tasks is stopped, asleep or starting, or its service has an alert.
     var shouldAnswer: Bool {
-        !targets.isEmpty && route.reachesTasks && route.tls != .passthrough && route.options.isInMaintenance != true
+        !targets.isEmpty && sleep != .asleep && route.reachesTasks && route.tls != .passthrough
+            && route.options.isInMaintenance != true
     }
 }
 

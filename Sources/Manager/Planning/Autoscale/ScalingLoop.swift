@@ -36,7 +36,9 @@ struct ScalingLoop: Sendable {
         var known: [String: Autoscaler] = [:]
         for service in snapshot.all(Service.self) where service.spec.isScaled {
             // Labels that cannot be read were refused by the API.
-            guard let policy = try? service.spec.scalePolicy(), let replicas = service.spec.replicas else { continue }
+            guard let policy = try? service.spec.scalePolicy(), let replicas = service.spec.replicas,
+                service.sleepPhase == .awake
+            else { continue }
             var scaler = scalers[service.id] ?? Autoscaler(begin: clock.monotonic)
             let running = snapshot.tasks(ofService: service.id).filter {
                 $0.status.state == .running && $0.desiredState == .running

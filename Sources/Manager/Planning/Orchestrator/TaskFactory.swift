@@ -23,6 +23,7 @@ enum TaskFactory {
         task.labels = model.map(\.labels) ?? service.spec.labels
         task.routing = model?.routing.map { TaskRouting(networkID: $0.networkID, ports: $0.ports) }
         task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
+        task.isForWaking = service.sleepPhase == .awake ? nil : true
         if let run = service.jobStatus?.iteration {
             task.jobIteration = run
             task.runsBeside = service.isRequested(run.index) ? true : nil

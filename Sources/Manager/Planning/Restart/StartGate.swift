@@ -11,7 +11,7 @@ enum StartGate {
         let tasks = draft.tasks(of: service.id) { isJob || $0.desiredState != .running || $0.status.state.isTerminal }
         let stopping = stopping(tasks, in: service, &draft)
         let waiting = tasks.filter { $0.desiredState == .ready && !$0.status.state.isTerminal }
-        guard !waiting.isEmpty, !service.spec.isHeld else { return }
+        guard !waiting.isEmpty, !service.spec.isHeld, !service.isHeldBySleep else { return }
         var room = JobRoom(tasks, stopping, in: service)
         let lost = slotsOnLostNodes(tasks, draft)
         let orphaned = Set(tasks.filter { $0.status.state == .orphaned }.compactMap(Slot.key))

@@ -47,6 +47,8 @@ struct UpdateRehearsal {
         self.budget = budget
         isTried = budget.admits(service, in: snapshot)
         var service = service
+        // The change wakes its stack.
+        service.sleep = nil
         let parallelism = service.spec.updateConfig?.parallelism ?? Defaults.updateParallelism
         if let replicas = service.spec.replicas, parallelism > 0 {
             service.spec.updateConfig = service.spec.updateConfig ?? UpdateConfig()

@@ -79,7 +79,9 @@ extension Dispatcher {
         var report = report
         report.problem = report.problem.map { String($0.prefix(ProxySession.problemCharacters)) }
         report.ports = report.ports.map { Array($0.prefix(ProxySession.ports)) }
+        report.usedServices = report.usedServices?.filter { plan?.proxies.services[$0] != nil }
         proxies[nodeID]?.report = report
+        noteForSleep()
         if !proxyDrain.held.isEmpty { lookAtLeavingTasks() }
     }
 

@@ -121,6 +121,7 @@ final class RoutedService: Sendable {
             entry.route.files = RouteFiles()
             entry.labels = labels.isEmpty ? nil : labels
             guard route.reachesTasks else { return entry }
+            entry.sleep = service.routeSleep
             entry.targets = ready.compactMap { task, address in
                 task.port(of: route).map { port in
                     var target = ProxyRoute.Target(
@@ -134,6 +135,13 @@ final class RoutedService: Sendable {
             (entry.expectsTask, entry.isWatched) = (entry.targets.isEmpty && isOnItsWay, service.watchesErrors)
             return entry
         }
+    }
+}
+
+extension Service {
+    fileprivate var routeSleep: ProxyRoute.Sleep? {
+        guard let sleep, !spec.isStopped else { return nil }
+        return sleep.phase != .awake ? .asleep : sleep.obstacle == nil ? .awake : nil
     }
 }
 

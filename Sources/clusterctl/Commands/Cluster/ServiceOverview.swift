@@ -14,11 +14,13 @@ struct ServiceOverview {
         jobs = sorted.filter(\.isMeantToEnd)
     }
 
-    /// A label and a text each. Those about jobs and updates are left out if there are none.
+    /// A label and a text each. Those about jobs, updates and sleep are left out if there are none.
     var rows: [[String]] {
+        let sleeping = services.count(where: \.isSleeping)
         let idle = [
             Self.names("not fully running", services.filter(\.lacksTasks)),
             Self.names("stopped", services.filter(\.spec.isStopped)),
+            sleeping == 0 ? nil : "\(sleeping) asleep",
         ].compactMap(\.self)
         let summary = idle.isEmpty ? "all running" : idle.joined(separator: "; ")
         var rows = [["services", services.isEmpty ? "none" : "\(services.count), \(summary)"]]
@@ -31,8 +33,12 @@ struct ServiceOverview {
                 "jobs", "\(jobs.count), \(troubles.isEmpty ? "none failed" : troubles.joined(separator: "; "))",
             ])
         }
-        let updates = services.compactMap(\.updateText)
-        return rows + updates.enumerated().map { [$0.offset == 0 ? "updates" : "", $0.element] }
+        return rows + Self.rows("updates", services.compactMap(\.updateText))
+            + Self.rows("sleep", services.sleepObstacles)
+    }
+
+    private static func rows(_ label: String, _ texts: [String]) -> [[String]] {
+        texts.enumerated().map { [$0.offset == 0 ? label : "", $0.element] }
     }
 
     private static func names(_ what: String, _ services: [Service]) -> String? {

@@ -70,7 +70,9 @@ enum Status: Command {
         }
         rows += ServiceOverview(services).rows
         if let all = routes?.routes, !all.isEmpty {
-            let served = all.count { $0.problem == nil && ($0.redirect != nil || !$0.tasks.isEmpty) }
+            let served = all.count {
+                $0.problem == nil && ($0.redirect != nil || $0.isAsleep == true || !$0.tasks.isEmpty)
+            }
             rows.append(["routes", "\(served) of \(all.count) served"])
         }
         if let backups, backups.settings != nil {

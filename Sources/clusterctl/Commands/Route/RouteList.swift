@@ -36,6 +36,7 @@ enum RouteList: Command {
         if route.problem != nil { return "not served" }
         if let target = route.redirect { return "redirects to \(target)" }
         if route.isInMaintenance { return "in maintenance" }
+        if route.isAsleep == true { return "asleep" }
         guard !route.tasks.isEmpty else { return "none ready" }
         let more = route.tasks.count - namedTasks
         return route.tasks.prefix(namedTasks).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")

@@ -17,6 +17,7 @@ enum StackList: Command {
         {}
         let listing = listing(services, releases)
         if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
+        session.console.warn(of: services.sleepObstacles)
     }
 
     /// - Parameter releases: the newest one of each stack.
@@ -34,7 +35,11 @@ enum StackList: Command {
                     "Stopped": .integer(Int64(stopped)),
                 ]
                 object["Release"] = newest[name].map { .integer(Int64($0.number)) }
-                let count = "\(services.count)" + (stopped == 0 ? "" : " (\(stopped) stopped)")
+                let sleeping = services.count(where: \.isSleeping)
+                if sleeping > 0 { object["Asleep"] = .integer(Int64(sleeping)) }
+                let count =
+                    "\(services.count)" + (stopped == 0 ? "" : " (\(stopped) stopped)")
+                    + (sleeping == 0 ? "" : " (\(sleeping) asleep)")
                 return .init(cells: [name, count, release ?? ""], object: .object(object), id: name)
             })
     }

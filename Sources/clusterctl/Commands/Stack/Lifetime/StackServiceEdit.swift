@@ -11,10 +11,11 @@ enum StackServiceEdit {
 
     /// - Parameters:
     ///   - verb: printed after the name of each changed service.
+    ///   - wakes: whether a sleeping service is written although it has not changed, which wakes its stack.
     ///   - edit: changes the spec, or leaves it as it is.
     /// - Returns: the IDs of the changed services.
     static func run(
-        _ arguments: Arguments, _ session: Session, verb: String, edit: (inout ServiceSpec) -> Void
+        _ arguments: Arguments, _ session: Session, verb: String, wakes: Bool = false, edit: (inout ServiceSpec) -> Void
     ) async throws -> [String] {
         let stack = arguments.positionals[0]
         if let release = try await session.engine.releases(of: stack).last, release.state == .applying {
@@ -30,7 +31,7 @@ enum StackServiceEdit {
                 let current = try await session.engine.fetch(Service.self, ["services", service.id])
                 var spec = current.spec
                 edit(&spec)
-                guard spec != current.spec else { return }
+                guard spec != current.spec || wakes && service.isSleeping else { return }
                 try await current.update(to: spec, session)
                 session.console.line("service \(service.name ?? service.id) \(verb)")
                 changed.append(service.id)

@@ -2,22 +2,22 @@ import APIClient
 import Model
 import Stacks
 
-/// Starts the services that `stack stop` has stopped.
+/// Starts the services that `stack stop` has stopped, and wakes a stack that sleeps.
 enum StackStart: Command {
     static let syntax = Syntax(
-        path: ["stack", "start"], summary: "Start the stopped services of a stack",
+        path: ["stack", "start"], summary: "Start the stopped or sleeping services of a stack",
         positionals: StackServiceEdit.positionals,
         options: [.flag("yes", short: "y", "Do not ask after a rollback with data that has failed")]
             + ConvergenceWait.options,
         notes: [
-            "All services start at once, with the number of replicas that they had. Finished jobs do not run again."
+            "Stopped services start at once, with the number of replicas that they had. Finished jobs do not run again."
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
         try await arguments.confirmAfterPartialRestore(
             of: arguments.positionals[0], "Start the services with the data as it is?", in: session)
-        let ids = try await StackServiceEdit.run(arguments, session, verb: "started") {
+        let ids = try await StackServiceEdit.run(arguments, session, verb: "started", wakes: true) {
             $0.isStopped = false
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)

@@ -33,6 +33,7 @@ enum StackConfigure: Command {
         .repeated("preview-share-rm", "NAME", "Variable or secret that they no longer get"),
         .value("preview-allow", "RANGES", "The only addresses that may visit previews, separated by commas; or off"),
         .value("preview-auth", "SECRET", "Secret with the users who may visit previews, from 'htpasswd -nB'; or off"),
+        .value("preview-sleep", "DURATION", "Time without requests after which previews sleep; or off"),
     ]
     /// The APIs of the public git hosts.
     private static let knownAPIs = [
@@ -148,6 +149,7 @@ enum StackConfigure: Command {
             .subtracting(arguments.values("preview-share-rm")).sorted()
         if let ranges = arguments.value("preview-allow") { options.allow = ranges == "off" ? nil : ranges }
         if let secret = arguments.value("preview-auth") { options.auth = secret == "off" ? nil : secret }
+        if let time = arguments.value("preview-sleep") { options.sleep = time == "off" ? nil : time }
         settings.previewOptions = options == .init() ? nil : options
     }
 
@@ -219,6 +221,7 @@ enum StackConfigure: Command {
             ("Preview data", previews.copiesData ? "copy" : nil),
             ("Previews share", previews.shared.isEmpty ? nil : previews.shared.joined(separator: ", ")),
             ("Previews allow", previews.allow), ("Preview users", previews.auth),
+            ("Previews sleep", previews.sleep.map { "after \($0)" }),
             ("Folder", settings.folder), ("Logins", settings.logins?.keys.sorted().joined(separator: ", ")),
             ("Follows", upstream.map { "\($0.url), every \(time($0.intervalSeconds))" }), ("Tags", upstream?.tags),
             ("Deploy key", upstream?.isSSH == true ? upstream?.deployKey : nil),

@@ -1,0 +1,40 @@
+internal import Model
+internal import Platform
+internal import Store
+
+/// The reports of all proxies, as far as they concern sleep.
+struct ProxyUse: Sendable {
+    let plan: ProxyPlan
+    private(set) var facts = SleepPolicy.Facts()
+
+    /// - Parameters:
+    ///   - revision: that of the state from which the plan was made.
+    ///   - reports: by node ID.
+    init(
+        _ plan: ProxyPlan, asOf revision: UInt64, _ reports: [String: ProxyReport], _ snapshot: Snapshot,
+        at now: Timestamp
+    ) {
+        self.plan = plan
+        facts.followedRevision = revision
+        // The proxy of a node that is down may still have visitors, until the node counts as lost.
+        for id in plan.nodeIDs where snapshot.read(Node.self, id, { $0.isLost(at: now) }) == false {
+            facts.usedServices.formUnion(reports[id]?.usedServices ?? [])
+            if reports[id]?.usedServices == nil { facts.hearsAllProxies = false }
+            if reports[id]?.revision ?? 0 < plan.table.revision { facts.followedRevision = 0 }
+        }
+    }
+}
+
+extension Dispatcher {
+    /// Nil before the first plan of this term.
+    var proxyUse: ProxyUse? {
+        plan.map {
+            ProxyUse($0.proxies, asOf: $0.revision, proxies.compactMapValues(\.report), store.snapshot, at: clock.wall)
+        }
+    }
+
+    /// Wakes `SleepLoop`, unless no stack may sleep.
+    func noteForSleep() {
+        if !store.snapshot.services(with: .sleep).isEmpty { sleepChanges.wake() }
+    }
+}

@@ -1,0 +1,75 @@
+import Model
+import Platform
+
+/// The rules of a route whose stack sleeps when it is idle (docs/design/sleep.md).
+///
+/// They follow the rules that refuse requests, so that only admitted visitors wake a stack or keep it awake.
+struct SleepRules: Equatable {
+    /// The port in HAProxy's namespace at which the daemon takes the ID of a service that a request waits for.
+    static let wakePort: UInt16 = 9471
+    /// The server that passes a waiting request from a former worker to the current one.
+    static let successor = "successor"
+
+    private enum Limits {
+        static let browserSeconds = 3
+        static let otherSeconds = 300
+    }
+
+    private static let page = """
+        <!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">\
+        <meta name="color-scheme" content="light dark"><meta http-equiv="refresh" content="1"><title>Starting</title>\
+        <body style="font-family:system-ui;text-align:center;margin-top:30vh"><h1>This application is starting</h1>\
+        <p>The page reloads by itself.</p></html>
+
+        """
+
+    let serviceID: String
+    /// The name of the route's frontend for held requests, and of its socket. It is the same in all workers.
+    private let name: String
+    private let transport: String
+
+    /// Nil for a route that never sleeps.
+    init?(of entry: ProxyRoute) {
+        guard entry.sleep != nil, entry.route.reachesTasks, entry.route.tls != .passthrough else { return nil }
+        serviceID = entry.serviceID
+        let isHTTP2 = entry.route.options.upstream == .h2c
+        name = "held-" + Digest.hex(Digest.sha256("\(isHTTP2) \(entry.route.id)").prefix(12))
+        transport = isHTTP2 ? " proto h2" : ""
+    }
+
+    /// The first rule of the backend. A request from a former worker was admitted and rewritten there.
+    var entry: String { "http-request allow if { fe_name \(name) }" }
+
+    /// The rules that follow admission and rewriting. The mark comes before the look at the state: the daemon reads the marks after it has
+    /// changed the state, so a request is either held or seen.
+    var lines: [String] {
+        let mark = "http-request set-map(\(ProxyMap.used.rawValue)) \(HAProxyWord.format(serviceID)) 1"
+        return ["\(mark) unless \(SharedSections.isProbe) || { \(isListed(in: .used)) }"] + holding + [
+            "use-server \(Self.successor) if asleep { stopping }",
+            "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
+        ]
+    }
+
+    /// The frontend that takes over the held requests of former workers, whose maps and servers no longer change.
+    func frontend(of backend: String) -> String {
+        SharedSections.section(
+            "frontend \(name)",
+            ["bind abns@\(name) accept-proxy\(transport)"] + holding + ["default_backend \(backend)"])
+    }
+
+    private var holding: [String] {
+        let wait = "http-request lua.await_wake \(HAProxyWord.literal(serviceID))"
+        return [
+            "acl asleep \(isListed(in: .sleeping))", "acl browser req.hdr(accept) -m beg text/html",
+            "\(wait) \(Limits.browserSeconds) if asleep METH_GET browser",
+            "http-request return status 503 content-type 'text/html; charset=utf-8' hdr cache-control no-store hdr retry-after 1 "
+                + "string \(HAProxyWord.literal(Self.page)) if asleep METH_GET browser !{ stopping }",
+            "\(wait) \(Limits.otherSeconds) if asleep !\(SharedSections.isProbe)",
+            "http-request deny deny_status 503 if asleep !{ stopping }",
+        ]
+    }
+
+    private func isListed(in map: ProxyMap) -> String {
+        "str(\(HAProxyWord.literal(serviceID))),map(\(map.rawValue)) -m found"
+    }
+}
