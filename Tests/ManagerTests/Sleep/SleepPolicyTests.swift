@@ -87,7 +87,10 @@ import Testing
     @Test func jobWakesOnlyItsDependenciesAndWaitsForThem() throws {
         var shop = try SleepingShop()
         shop.world.finite = ["job"]
-        try shop.add("job", labels: [ScheduleLabel.schedule: "*/4 * * * *"]) { $0.mode = ServiceMode(replicatedJob: .init()) }
+        try shop.add("job", labels: [ScheduleLabel.schedule: "*/4 * * * *"]) {
+            $0.mode?.replicated = nil
+            $0.mode?.replicatedJob = .init(maxConcurrent: 1, totalCompletions: 1)
+        }
         try shop.run(seconds: 120)
         #expect(shop.isAsleep)
         try shop.run(seconds: 130) {

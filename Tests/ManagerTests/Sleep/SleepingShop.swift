@@ -11,7 +11,9 @@ struct SleepingShop {
     var facts = SleepPolicy.Facts()
     /// Whether the proxies confirm each table.
     var proxiesFollow = true
-    var dependencies: SleepingStack.Dependencies = ["shop_web": ["shop_db": .healthy], "shop_job": ["shop_db": .started]]
+    var dependencies: SleepingStack.Dependencies = [
+        "shop_web": ["shop_db": .healthy], "shop_job": ["shop_db": .started],
+    ]
 
     init(seed: UInt64 = 60, nodes: Int = 2) throws {
         world = try World(seed: seed, nodes: nodes)
@@ -24,7 +26,8 @@ struct SleepingShop {
 
     /// Creates or changes a service of the stack. Its image has its name.
     mutating func add(
-        _ key: String, route: String? = nil, labels: [String: String] = [:], change: (inout ServiceSpec) -> Void = { _ in }
+        _ key: String, route: String? = nil, labels: [String: String] = [:],
+        change: (inout ServiceSpec) -> Void = { _ in }
     ) throws {
         try world.route("shop_\(key)", route, labels: labels.merging([StackLabel.name: "shop"]) { $1 }) {
             $0.mode = .replicated(1)
@@ -36,12 +39,14 @@ struct SleepingShop {
     var stack: SleepingStack {
         let snapshot = world.snapshot
         return SleepingStack(
-            "shop", services: snapshot.all(Service.self) { $0.spec.stack == "shop" }, dependencies, ServiceGroups(snapshot),
+            "shop", services: snapshot.all(Service.self) { $0.spec.stack == "shop" }, dependencies,
+            ServiceGroups(snapshot),
             snapshot)
     }
 
     var obstacle: String? {
-        var obstacles = SleepObstacles(world.snapshot.all(Service.self), AssignmentPlan(world.snapshot).proxies, world.snapshot)
+        var obstacles = SleepObstacles(
+            world.snapshot.all(Service.self), AssignmentPlan(world.snapshot).proxies, world.snapshot)
         return obstacles.of(stack)
     }
 
