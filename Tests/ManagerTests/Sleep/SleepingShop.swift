@@ -1,3 +1,4 @@
+import Compose
 import Model
 import Platform
 import Store
