@@ -11,7 +11,9 @@ extension Service {
     }
 
     /// Whether its tasks would run if its stack were not asleep.
-    package var isSleeping: Bool { isAsleep && !spec.isStopped && !spec.runsToCompletion }
+    package var isSleeping: Bool {
+        isAsleep && !spec.isStopped && !spec.runsToCompletion && serviceStatus?.desiredTasks ?? 0 == 0
+    }
 
     /// Whether its update or rollback has stopped, after a failure or for the promotion of canaries.
     package var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
@@ -41,6 +43,7 @@ extension Service {
     /// Why deploying the service runs nothing yet; nil if it does.
     package var reasonToWait: String? {
         if spec.isStopped { return "\(name ?? id) is stopped" }
+        if isSleeping { return "\(name ?? id) is asleep" }
         if let member = spec.group, member.role == .before {
             return "\(name ?? id) runs before the tasks of \(member.service) start"
         }

@@ -148,7 +148,8 @@ struct ServiceRoutes: Sendable {
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
-        let desired = service.spec.isStopped || service.isAsleep ? 0 : replicas ?? jobs ?? UInt64(active)
+        let desired =
+            service.spec.isStopped || service.isAsleep && !wanted.isEmpty ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),

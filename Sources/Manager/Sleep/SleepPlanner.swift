@@ -14,7 +14,10 @@ enum SleepPlanner {
         for slot in Slot.group(draft.snapshot.tasks(ofService: service.id)) {
             guard let old = slot.active.last(where: { $0.desiredState == .running }) else { continue }
             if let successor = slot.active.last(where: { $0.desiredState == .ready }) {
-                if successor.status.state == .ready { draft.desire(.shutdown, of: old) }
+                // A CSI volume may have to be detached before the successor gets it.
+                if successor.status.state == .ready || !old.spec.clusterMounts.isEmpty {
+                    draft.desire(.shutdown, of: old)
+                }
             } else if !slot.tasks.contains(where: { $0.replaces == old.id && $0.createdAt >= sleep.since }) {
                 // A successor that has failed is not repeated. The old task goes on, and `SleepPolicy` gives up.
                 succeed(old, in: slot, of: service, &draft)

@@ -96,8 +96,7 @@ export function serviceState(service) {
   if (update?.State.endsWith('paused')) return state('bad', 'update paused');
   const isRestarted = (service.Spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
   if (!isRestarted && !running && completed >= Math.max(desired, 1)) return state('idle', 'completed');
-  if (isAsleep(service)) return state('idle', 'asleep');
-  if (!desired) return state('idle', 'stopped');
+  if (!desired) return state('idle', isAsleep(service) ? 'asleep' : 'stopped');
   // A global service has no other place for the task of a node that is down.
   const lost = service.Spec.Mode?.Global && running ? tasksOf(service).filter(isOnLostNode).length : 0;
   if (running + lost + (isRestarted ? 0 : completed) < desired) {
