@@ -54,7 +54,7 @@ enum ProxyMap: String, CaseIterable {
         }
         return [
             .routes: routes.merging(redirects) { own, _ in own }, .names: names, .challenges: table.challenges,
-            .canaries: canaries, .hidden: hidden, .sleeping: sleeping,
+            .canaries: canaries, .hidden: hidden, .sleeping: sleeping, .used: [:],
             .visitors: (table.visitors ?? [:]).mapValues { LoginRules.entry(of: $0, backends) },
         ]
     }
