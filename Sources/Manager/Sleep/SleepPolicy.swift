@@ -131,7 +131,8 @@ struct SleepPolicy {
 
     /// Whether the service does no work that must end first, and has no problem that sleep would hide.
     private static func isSteady(_ service: Service, in stack: SleepingStack, at wall: Timestamp) -> Bool {
-        let active = stack.activeTasks(of: service)
+        // These include a task that has just failed, and has no successor yet.
+        let active = stack.snapshot.taskSet(ofService: service.id).filter { $0.desiredState <= .running }
         if service.spec.isOccasional { return active.isEmpty }
         if service.isAsleep { return true }
         let isUpdated = service.updateStatus.map {

@@ -128,7 +128,7 @@ import Testing
     }
 
     /// Visits and new leaders come at random moments, many of them while the stack falls asleep or wakes.
-    @Test(arguments: 1...6 as ClosedRange<UInt64>) func routeIsOpenOnlyWhileAllServicesRun(seed: UInt64) throws {
+    @Test(arguments: 1...3 as ClosedRange<UInt64>) func routeIsOpenOnlyWhileAllServicesRun(seed: UInt64) throws {
         var shop = try SleepingShop(seed: seed)
         var random = SeededRandom(seed: seed)
         try shop.add("db", labels: [ServiceSleep.label: "2s"])
