@@ -2,6 +2,7 @@ public import Platform
 
 /// The state of a service in a stack that sleeps when it is idle (docs/design/sleep.md). Needs `CommandLevel.sleep`.
 public struct ServiceSleep: Codable, Sendable, Equatable {
+    /// The steps from running to sleep and back, in their order.
     public enum Phase: String, Codable, Sendable {
         case awake
         /// Its tasks still run, and proxies hold new requests.
