@@ -20,7 +20,7 @@ QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separa
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-sites bench-idle bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -47,6 +47,7 @@ help:
 	@echo 'make bench-provision   three empty hosts to a cluster, through ssh'
 	@echo 'make bench-isolation   the cost of network policies and of user namespaces'
 	@echo 'make bench-idle    the processor time of idle managers'
+	@echo 'make bench-sleep   the first answer of a sleeping stack, beside its container alone'
 	@echo 'make bench-logs    the search in 1 GB of kept logs, beside zstd and grep; the cost of keeping them'
 	@echo 'make bench-hosts   services on 10, 20 and 40 hosts'
 	@echo 'make bench-sites   throughput within a site, and between sites beside plain WireGuard'
@@ -155,6 +156,10 @@ bench-sites: release
 bench-idle: release
 	@$(DEPS) demo test
 	deploy/bench/idle routes
+
+bench-sleep: release
+	@$(DEPS) demo test
+	deploy/bench/sleep
 
 bench-logs: release
 	@$(DEPS) demo bench

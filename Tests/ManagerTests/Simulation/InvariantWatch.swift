@@ -96,8 +96,8 @@ struct InvariantWatch {
     /// A live task on a healthy node is only stopped for a reason.
     private func hasCause(_ task: ClusterTask, _ new: ClusterTask, _ before: Snapshot, _ after: Snapshot) -> Bool {
         // It was prepared for sleep, and the task that it was to replace goes on.
-        if old.isForWaking == true, Succession.predecessor(of: old, in: after) != nil,
-            after.get(Service.self, old.serviceID)?.isAsleep == false
+        if task.isForWaking == true, Succession.predecessor(of: task, in: after) != nil,
+            after.get(Service.self, task.serviceID)?.isAsleep == false
         {
             return true
         }
