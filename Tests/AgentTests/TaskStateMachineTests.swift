@@ -62,6 +62,19 @@ struct TaskStateMachineTests {
         #expect(machine.status.resolve(port: TaskRouting.exposedPort) == 8000)
     }
 
+    @Test func wakingTaskWithoutRoutesRunsOnceItsFormerPortsAreOpen() {
+        var machine = machine(desired: .ready)
+        _ = machine.handle(.assign(machine.task))
+        _ = machine.handle(.formerPorts([5432]))
+        _ = machine.handle(.prepared)
+        #expect(machine.status.state == .ready && machine.status.formerPorts == [5432])
+        _ = machine.handle(wanting(.running, machine))
+        #expect(machine.handle(.started(pid: 7)).contains(.awaitPorts))
+        #expect(machine.status.state == .starting)
+        _ = machine.handle(.health(.healthy))
+        #expect(machine.status.state == .running && machine.status.containerStatus?.closedPorts == nil)
+    }
+
     @Test("a failure says its exit code; nothing is restarted")
     func failure() {
         var machine = machine()

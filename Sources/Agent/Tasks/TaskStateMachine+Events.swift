@@ -16,6 +16,8 @@ extension TaskStateMachine {
         case started(pid: Int32, isChecked: Bool = false, exposedPorts: [UInt16] = [])
         /// The ports of its routes on which a task that runs does not listen.
         case closedPorts([UInt16])
+        /// The ports that a task which is being prepared for waking has to open, because its predecessor listens on them.
+        case formerPorts([UInt16])
         /// The highest status of its answers to the checks of its routes.
         case answered(Int)
         /// It has passed these checks for the first time, or for the second.

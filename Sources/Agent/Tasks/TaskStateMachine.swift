@@ -72,7 +72,7 @@ struct TaskStateMachine: Sendable, Equatable {
     mutating func resume(container: ContainerRecord?, at now: Timestamp) -> [Action] {
         if status.state.isTerminal { return step(at: now) }
         if isRunning, let container {
-            isChecked = container.health != nil || task.awaitsPorts && status.isBeingChecked
+            isChecked = container.health != nil || awaitsPorts && status.isBeingChecked
             note(container.exposedPorts)
             // Those that were under way run again.
             isPriming = hasHooks && status.state < .running && !status.awaitsHealth
@@ -115,10 +115,10 @@ struct TaskStateMachine: Sendable, Equatable {
                 actions += become(.running, "started", pid: pid, at: now) + ended(exit, at: now)
             } else {
                 isRunning = true
-                self.isChecked = isChecked || task.awaitsPorts
+                self.isChecked = isChecked || awaitsPorts
                 isPriming = hasHooks
                 actions += nowStarted(pid, at: now) + followHealth(at: now)
-                if !isChecked, task.awaitsPorts { actions.append(.awaitPorts) }
+                if !isChecked, awaitsPorts { actions.append(.awaitPorts) }
             }
         case .primed(let failure):
             guard isPriming else { break }
@@ -132,6 +132,7 @@ struct TaskStateMachine: Sendable, Equatable {
             guard status.state == .running, ports != status.containerStatus?.closedPorts ?? [] else { break }
             status.containerStatus?.closedPorts = ports.isEmpty ? nil : ports
             actions.append(.report)
+        case .formerPorts(let ports): note(formerPorts: ports)
         case .answered(let code):
             guard code != status.containerStatus?.answer else { break }
             status.containerStatus?.answer = code
@@ -169,6 +170,15 @@ struct TaskStateMachine: Sendable, Equatable {
     private mutating func note(_ exposedPorts: [UInt16]) {
         status.containerStatus?.exposedPorts = exposedPorts.isEmpty ? nil : Array(exposedPorts.prefix(8))
     }
+
+    /// They are part of the status, so that they outlast a restart of the daemon.
+    private mutating func note(formerPorts ports: [UInt16]) {
+        guard status.state == .preparing, !ports.isEmpty else { return }
+        status.containerStatus = TaskStatus.ContainerStatus(containerID: containerID)
+        status.containerStatus?.closedPorts = ports
+    }
+
+    private var awaitsPorts: Bool { task.awaitsPorts || !status.formerPorts.isEmpty }
 
     private mutating func awaitHealth(pid: Int32? = nil, at now: Timestamp) -> [Action] {
         become(.starting, "waiting for the container to be healthy", awaitsHealth: true, pid: pid, at: now)
@@ -317,6 +327,7 @@ struct TaskStateMachine: Sendable, Equatable {
             if let pid { container?.pid = Int(pid) }
             if let exit { container?.exitCode = Int(exit.code) }
             if state.isTerminal { container?.pid = nil }
+            if status.state < .running, state >= .running { container?.closedPorts = nil }
         }
         var changed = TaskStatus(
             timestamp: now, state: state, message: message, error: error, containerStatus: container)

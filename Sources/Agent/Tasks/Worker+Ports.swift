@@ -3,12 +3,17 @@ import Model
 import Platform
 
 /// A task with routes and without a health check counts as healthy once the ports of its routes accept connections, and it
-/// has answered the requests of `TaskRouting.checks`.
+/// has answered the requests of `TaskRouting.checks`. A task that wakes also waits for the ports that were open before its sleep.
 extension Worker {
     private enum PortLimits {
         static let polls = Backoff(from: .milliseconds(10), to: .milliseconds(250))
         /// The longest of these pauses while requests wait for a stack to wake. After two seconds it is a hundredth of the time so far.
         static let wakingPoll: Duration = .milliseconds(20)
+        /// How long a waking task waits for its former ports, and how many of them it remembers.
+        static let waking: Duration = .seconds(30)
+        static let formerPorts = 16
+        /// The kernel chooses ports from here on, so a program gets other ones at each start.
+        static let firstEphemeral: UInt16 = 32_768
         /// After this time, the task's status names the port. Earlier it would flash up during every start.
         static let patience: Duration = .seconds(2)
     }
@@ -34,8 +39,8 @@ extension Worker {
         var hasPassed = false
         while let machine = machines[taskID], machine.status.isBeingChecked {
             let (problem, pause): (String, Duration)
-            if let closed = await closedPorts(of: machine).first {
-                problem = "nothing listens on port \(closed) of its route, or only on 127.0.0.1"
+            if let closed = await closedPort(of: machine, after: time.monotonic - start) {
+                problem = closed
                 let quick = max(PortLimits.wakingPoll, (time.monotonic - start) / 100)
                 pause = machine.task.isForWaking == true ? min(polls.next(), quick) : polls.next()
             } else if let failure = await ask(machine.task, within: AnswerLimits.times.pause(after: attempts)) {
@@ -63,6 +68,24 @@ extension Worker {
             }
             guard (try? await time.pause(for: pause)) != nil else { return }
         }
+    }
+
+    /// Notes the open ports of the task that one replaces for sleep. Without a health check, nothing else tells when it is ready again.
+    func noteFormerPorts(of task: ClusterTask) async {
+        guard task.isForWaking == true, let old = task.replaces, machines[old]?.task.specVersion == task.specVersion
+        else { return }
+        let ports = await engine.openPorts(of: Self.containerID(old)).filter { $0 < PortLimits.firstEphemeral }
+        handle(.formerPorts(Array(ports.sorted().prefix(PortLimits.formerPorts))), of: task.id)
+    }
+
+    /// The message about a port that a starting task has yet to open; nil if there is none.
+    private func closedPort(of machine: TaskStateMachine, after time: Duration) async -> String? {
+        if machine.task.awaitsPorts, let port = await closedPorts(of: machine).first {
+            return "nothing listens on port \(port) of its route, or only on 127.0.0.1"
+        }
+        guard time < PortLimits.waking, !machine.status.formerPorts.isEmpty else { return nil }
+        let open = await engine.openPorts(of: Self.containerID(machine.task.id))
+        return machine.status.formerPorts.first { !open.contains($0) }.map { "nothing listens on port \($0) yet" }
     }
 
     /// Sends the requests of a task's checks, and reports the highest status.
@@ -114,6 +137,9 @@ extension ClusterTask {
 }
 
 extension TaskStatus {
+    /// The ports that a waking task waits for. See `Worker.noteFormerPorts`.
+    var formerPorts: [UInt16] { state < .running ? containerStatus?.closedPorts ?? [] : [] }
+
     /// Whether the task has yet to open its ports, or to answer there.
     var isBeingChecked: Bool { state < .running || state == .running && containerStatus?.awaitsSecondAnswer == true }
 }

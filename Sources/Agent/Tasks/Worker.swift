@@ -291,6 +291,7 @@ public actor Worker {
         defer { preparations.leave() }
         // Hundreds may have waited for their turn, and been given up meanwhile.
         guard machines[task.id]?.isWanted == true else { return .failed("it is not wanted any more") }
+        await noteFormerPorts(of: task)
         return try await containers.make(task, as: spec)
     }
 

@@ -148,8 +148,9 @@ struct ServiceRoutes: Sendable {
         let jobs = service.spec.completions.map { UInt64(max(0, min($0.atOnce, $0.total - completed))) }
         // What runs before others does so now and then.
         let replicas = service.spec.group?.role == .before ? nil : service.spec.replicas
-        let desired =
-            service.spec.isStopped || service.isAsleep && !wanted.isEmpty ? 0 : replicas ?? jobs ?? UInt64(active)
+        // A sleeping service without a node for each task could not wake.
+        let sleeps = service.isAsleep && !wanted.isEmpty && wanted.allSatisfy { $0.status.state >= .assigned }
+        let desired = service.spec.isStopped || sleeps ? 0 : replicas ?? jobs ?? UInt64(active)
         return ServiceStatus(
             runningTasks: UInt64(running), desiredTasks: desired, completedTasks: UInt64(completed),
             takenPorts: takenPorts(of: service, tasks, nodes),

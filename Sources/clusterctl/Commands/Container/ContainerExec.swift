@@ -75,6 +75,9 @@ enum ContainerExec: Command {
         do { return try await create(name) } catch let error as EngineError where error.isNotFound {
             guard let service = try? await session.engine.fetch(Service.self, ["services", name]), service.name == name
             else { throw error }
+            if service.isSleeping, let stack = service.spec.stack {
+                throw Failure("the stack \(stack) is asleep", hint: "Run 'clusterctl stack start \(stack)' to wake it.")
+            }
             let filters = EngineClient.filters(["service": [service.id], "desired-state": ["running"]])
             let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters]).filter {
                 $0.status.state == .running
