@@ -53,8 +53,9 @@ struct SleepPolicy {
                 ? .awake
                 : needed.contains(service.id)
                     ? Self.waking(service, in: stack, at: wall) : Self.falling(service, in: stack, facts)
-            mains[service.id] =
-                service.sleep.flatMap { $0.phase == phase ? $0 : nil } ?? ServiceSleep(phase, since: wall)
+            // The alert about a task that does not start counts from the beginning of `starting`.
+            let since = service.sleep.flatMap { $0.phase == phase || phase == .awake ? $0.since : nil }
+            mains[service.id] = ServiceSleep(phase, since: since ?? wall)
             mains[service.id]?.obstacle = obstacle
         }
         if isUp, stack.idleTime == nil { return ([:], nil) }
@@ -115,7 +116,9 @@ struct SleepPolicy {
     )
         -> Bool
     {
-        guard let sleep = service.sleep, sleep.phase == .starting else { return !service.isHeldBySleep }
+        guard let sleep = service.sleep, [.starting, .closing].contains(sleep.phase) else {
+            return !service.isHeldBySleep
+        }
         guard SleepPlanner.unneededSuccessors(in: service, stack.snapshot).isEmpty else { return false }
         let active = stack.activeTasks(of: service)
         if service.spec.isOccasional || active.contains(where: stack.serves) || wall - sleep.since >= patience {
@@ -139,7 +142,9 @@ struct SleepPolicy {
             [UpdateState.completed, UpdateState.rollbackCompleted].contains($0.state)
         }
         return isUpdated != false && service.serving == nil
-            && active.allSatisfy { $0.isServing && ($0.quickEnds == nil || wall - $0.updatedAt > Defaults.quickEnd) }
+            && active.allSatisfy {
+                stack.serves($0) && ($0.quickEnds == nil || wall - $0.updatedAt > Defaults.quickEnd)
+            }
     }
 
     /// A service stops after those that depend on it, and after all proxies hold its requests and have found no open one.

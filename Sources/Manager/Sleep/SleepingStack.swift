@@ -89,7 +89,9 @@ struct SleepingStack {
     }
 
     /// Whether a task answers requests, with the members of its group.
-    func serves(_ task: ClusterTask) -> Bool { task.isServing && !groups.isMissing(beside: task, in: snapshot) }
+    func serves(_ task: ClusterTask) -> Bool {
+        task.isServing && task.nodeID.map(snapshot.isUp) == true && !groups.isMissing(beside: task, in: snapshot)
+    }
 }
 
 extension ServiceSpec {

@@ -22,7 +22,7 @@ public struct ServiceSleep: Codable, Sendable, Equatable {
     public static let timeRange = "a time from 1s to 720h, such as 15m"
 
     public var phase: Phase
-    /// The start of the phase.
+    /// The start of the phase. `awake` keeps that of the phase before it.
     public var since: Timestamp
     /// Why the stack stays awake; nil if it can sleep.
     public var obstacle: String?

@@ -77,6 +77,18 @@ import Testing
         #expect(shop.phase("web") == .awake)
     }
 
+    @Test func requestsWaitForADependencyWhoseNodeWasLostWhileItWasClosing() throws {
+        var shop = try SleepingShop()
+        try shop.add("db", labels: [ServiceSleep.label: "60s", PlacementLabels.lostNode: "wait"]) {
+            $0.taskTemplate.resources = .init(reservations: Resources(nanoCPUs: nil, memoryBytes: 5 << 30))
+        }
+        for _ in 0..<200 where shop.phase("web") != .asleep { try shop.step() }
+        let node = try #require(shop.containers("db").first?.nodeID)
+        try shop.world.change(Node.self, node) { $0.status.state = .down }
+        try shop.visit()
+        try shop.run(seconds: 30) { #expect($0.phase("web") != .awake) }
+    }
+
     @Test func stackGoesOnRunningIfItsSuccessorsCannotBePrepared() throws {
         var shop = try SleepingShop()
         shop.world.missing = ["web"]

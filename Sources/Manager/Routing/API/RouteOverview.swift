@@ -115,7 +115,8 @@ struct RouteOverview {
         summary.tasks = entry.targets.map { "\(entry.serviceName).\($0.slot):\($0.port)" }.sorted()
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
         summary.isInMaintenance = route.options.isInMaintenance == true
-        summary.isAsleep = entry.sleep == .asleep ? true : nil
+        summary.isAsleep =
+            entry.sleep == .asleep && plan.services[entry.serviceID]?.service.isAsleep == true ? true : nil
         summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
         summary.problem =
             route.problem ?? rival(of: entry) ?? plan.table.routes[route.id]?.route.problem ?? taskProblem(of: entry)
