@@ -5,7 +5,7 @@ internal import Synchronization
 final class StandbyAgents: Sendable {
     private struct State {
         var arrivals: UInt64 = 0
-        /// By the number of their arrival. The cluster port limits the connections of each node.
+        /// The connections, by the number of their arrival. The cluster port limits the connections of each node.
         var connections: [UInt64: any DispatchConnection] = [:]
     }
 
