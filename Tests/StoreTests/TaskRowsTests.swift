@@ -1,5 +1,6 @@
 import Model
 import Platform
+import TestSupport
 import Testing
 
 @testable import Store
@@ -70,5 +71,78 @@ import Testing
         let bytes = Array((String(before) + new + String(try #require(after))).utf8)
         let made = try row(bytes)
         #expect(made.encoded == bytes && made.object.id == "task1")
+    }
+
+    /// Makes the rows of two tasks, so that their pattern is a template as long as the caller keeps them.
+    private func template(image: String, _ change: (inout ClusterTask) -> Void = { _ in }) throws -> (
+        rows: [Row<ClusterTask>], next: ClusterTask
+    ) {
+        let tasks = [1, 2, 345].map { number in
+            var task = running(number)
+            task.spec.containerSpec?.image = image
+            change(&task)
+            return task
+        }
+        return (try tasks.prefix(2).map { try row(ObjectCoding.encode($0)) }, tasks[2])
+    }
+
+    private func templateReads(_ task: ClusterTask, like row: Row<ClusterTask>) throws -> ClusterTask? {
+        let common = try #require(row.pattern?.text as? TaskPattern).common
+        let bytes = try ObjectCoding.encode(task)
+        let spec = try #require(TaskRows.range(ofSpecIn: bytes))
+        let rest = Array(bytes[..<spec.lowerBound] + [UInt8(ascii: "0")] + bytes[spec.upperBound...])
+        return common.templates.read(SplitText(rest: rest, position: spec.lowerBound, common: common))?.task
+    }
+
+    @Test func aTemplateReadsTheThirdTaskOfAService() throws {
+        let (rows, next) = try template(image: "third:1")
+        #expect(try templateReads(next, like: rows[0]) == next)
+        var other = next
+        other.status.state = .failed
+        #expect(try templateReads(other, like: rows[0]) == nil)
+    }
+
+    /// The first `"NodeID":"node1"` of the text is a label, so the gap is cut there.
+    @Test func aPatternWithAGapInALabelIsNoTemplate() throws {
+        let (rows, _) = try template(image: "label:1") { ($0.nodeID, $0.labels) = ("node1", ["NodeID": "node1"]) }
+        var task = rows[0].object
+        task.labels = ["NodeID": "other"]
+        #expect(try templateReads(task, like: rows[0]) == nil)
+        let made = try row(ObjectCoding.encode(task)).object
+        #expect(made.nodeID == "node1" && made.labels == ["NodeID": "other"])
+    }
+
+    /// Managers have different templates at the same entry, so their states agree only if templates change no result.
+    @Test func damagedTextIsReadAsTheDecoderReadsIt() throws {
+        let (rows, next) = try template(image: "damaged:1")
+        let whole = try ObjectCoding.encode(next)
+        let replacements = Array(#"0019azZT.-+:"\,} ä"#.utf8)
+        var random = Seeded(60)
+        var accepted = 0
+        for _ in 0..<2_000 {
+            var bytes = whole
+            let place = Int.random(in: bytes.indices, using: &random)
+            let byte = replacements[Int.random(in: replacements.indices, using: &random)]
+            switch Int.random(in: 0..<3, using: &random) {
+            case 0: bytes[place] = byte
+            case 1: bytes.insert(byte, at: place)
+            default: bytes.remove(at: place)
+            }
+            var expected = try? ObjectCoding.decode(ClusterTask.self, from: bytes)
+            expected?.version = ObjectVersion(index: 5)
+            let made = try? row(bytes)
+            #expect(made?.object == expected, "\(String(decoding: bytes, as: UTF8.self))")
+            #expect(made == nil || made?.encoded == bytes)
+            if made != nil { accepted += 1 }
+        }
+        #expect(accepted > 200 && rows.count == 2)
+    }
+
+    @Test func changingACopyOfATaskLeavesTheRowAsItIs() throws {
+        let made = try row(ObjectCoding.encode(running(1)))
+        var copy = made.object
+        copy.status.state = .failed
+        copy.spec.containerSpec?.image = "other:1"
+        #expect(made.object.status.state == .running && made.object.spec == running(1).spec && copy != made.object)
     }
 }

@@ -1,64 +1,169 @@
 public import Platform
 
 /// One unit of a service's work, for one slot or one node (Engine API `Task`); named so as not to shadow Swift's `Task`.
+///
+/// Copies share their members until one of them is changed. A manager passes up to a hundred thousand tasks around.
 public struct ClusterTask: ClusterObject {
     public static let table = "task"
 
-    public var id: String
-    public var version = ObjectVersion()
-    public var createdAt: Timestamp
-    public var updatedAt: Timestamp
-    public var labels: [String: String]?
+    @usableFromInline var storage: Storage
+
+    @inlinable public var id: String {
+        get { storage.fields.id }
+        set { ownStorage().fields.id = newValue }
+    }
+    @inlinable public var version: ObjectVersion {
+        get { storage.fields.version }
+        set { ownStorage().fields.version = newValue }
+    }
+    @inlinable public var createdAt: Timestamp {
+        get { storage.fields.createdAt }
+        set { ownStorage().fields.createdAt = newValue }
+    }
+    @inlinable public var updatedAt: Timestamp {
+        get { storage.fields.updatedAt }
+        set { ownStorage().fields.updatedAt = newValue }
+    }
+    @inlinable public var labels: [String: String]? {
+        get { storage.fields.labels }
+        set { ownStorage().fields.labels = newValue }
+    }
     /// The `LogOwner.labels` of its service, if these have changed since the task was created.
-    public var serviceLabels: [String: String]?
+    @inlinable public var serviceLabels: [String: String]? {
+        get { storage.fields.serviceLabels }
+        set { ownStorage().fields.serviceLabels = newValue }
+    }
     /// Most tasks of a service have the same.
-    @Shared public var spec: TaskSpec
-    public var serviceID: String
+    @inlinable public var spec: TaskSpec {
+        get { storage.fields.spec.wrappedValue }
+        set { sharedSpec = Shared(wrappedValue: newValue) }
+    }
+    /// The specification in the form that tasks share.
+    @inlinable public var sharedSpec: Shared<TaskSpec> {
+        get { storage.fields.spec }
+        set { ownStorage().fields.spec = newValue }
+    }
+    @inlinable public var serviceID: String {
+        get { storage.fields.serviceID }
+        set { ownStorage().fields.serviceID = newValue }
+    }
     /// Copied at creation: an agent names the container after it, and its labels say it. Of a container that no service has, its own name.
-    public var serviceName: String
+    @inlinable public var serviceName: String {
+        get { storage.fields.serviceName }
+        set { ownStorage().fields.serviceName = newValue }
+    }
     /// From 1, in replicated services; nil in global ones.
-    public var slot: Int?
-    public var nodeID: String?
-    public var status: TaskStatus
-    public var desiredState: TaskState
-    public var networksAttachments: [NetworkAttachment]?
+    @inlinable public var slot: Int? {
+        get { storage.fields.slot }
+        set { ownStorage().fields.slot = newValue }
+    }
+    @inlinable public var nodeID: String? {
+        get { storage.fields.nodeID }
+        set { ownStorage().fields.nodeID = newValue }
+    }
+    @inlinable public var status: TaskStatus {
+        get { storage.fields.status }
+        set { ownStorage().fields.status = newValue }
+    }
+    @inlinable public var desiredState: TaskState {
+        get { storage.fields.desiredState }
+        set { ownStorage().fields.desiredState = newValue }
+    }
+    @inlinable public var networksAttachments: [NetworkAttachment]? {
+        get { storage.fields.networksAttachments }
+        set { ownStorage().fields.networksAttachments = newValue }
+    }
     /// The service's published ports in host mode and ingress mode as allocated when the task was made.
-    public var ports: [PortConfig]?
+    @inlinable public var ports: [PortConfig]? {
+        get { storage.fields.ports }
+        set { ownStorage().fields.ports = newValue }
+    }
     /// The service's `specVersion` it was made from.
-    public var specVersion: ObjectVersion?
+    @inlinable public var specVersion: ObjectVersion? {
+        get { storage.fields.specVersion }
+        set { ownStorage().fields.specVersion = newValue }
+    }
     /// The run of a job that it belongs to; nil in other services.
-    public var jobIteration: ObjectVersion?
+    @inlinable public var jobIteration: ObjectVersion? {
+        get { storage.fields.jobIteration }
+        set { ownStorage().fields.jobIteration = newValue }
+    }
     /// Whether that run goes on beside the service's present one, in slots of its own; nil for no.
-    public var runsBeside: Bool?
+    @inlinable public var runsBeside: Bool? {
+        get { storage.fields.runsBeside }
+        set { ownStorage().fields.runsBeside = newValue }
+    }
     /// The how manieth task of its slot in that run it is; nil for the first.
-    public var attempt: Int?
+    @inlinable public var attempt: Int? {
+        get { storage.fields.attempt }
+        set { ownStorage().fields.attempt = newValue }
+    }
     /// Not to be started before this instant (restart delay).
-    public var notBefore: Timestamp?
+    @inlinable public var notBefore: Timestamp? {
+        get { storage.fields.notBefore }
+        set { ownStorage().fields.notBefore = newValue }
+    }
     /// When tasks of this slot and spec were replaced because they had ended, oldest first, as far as the restart
     /// policy's attempts count them.
-    public var restartedAt: [Timestamp]?
+    @inlinable public var restartedAt: [Timestamp]? {
+        get { storage.fields.restartedAt }
+        set { ownStorage().fields.restartedAt = newValue }
+    }
     /// How many tasks of this slot before it ended soon after their start, one after the other. An extra field.
-    public var quickEnds: Int?
+    @inlinable public var quickEnds: Int? {
+        get { storage.fields.quickEnds }
+        set { ownStorage().fields.quickEnds = newValue }
+    }
     /// Resources of its node that the task was given: certain GPUs, for example.
-    public var genericResources: [GenericResource]?
+    @inlinable public var genericResources: [GenericResource]? {
+        get { storage.fields.genericResources }
+        set { ownStorage().fields.genericResources = newValue }
+    }
     /// Tasks of lower priority that stop so that this one gets its node. An extra field.
-    public var displaces: [String]?
+    @inlinable public var displaces: [String]? {
+        get { storage.fields.displaces }
+        set { ownStorage().fields.displaces = newValue }
+    }
     /// The ID of the task that runs until this one has its image, and that stops before this one starts. An extra field.
-    public var replaces: String?
+    @inlinable public var replaces: String? {
+        get { storage.fields.replaces }
+        set { ownStorage().fields.replaces = newValue }
+    }
     /// The volumes that keep it on its node: it has no other place to run. An extra field.
-    public var boundVolumes: [String]?
+    @inlinable public var boundVolumes: [String]? {
+        get { storage.fields.boundVolumes }
+        set { ownStorage().fields.boundVolumes = newValue }
+    }
     /// An extra field.
-    public var data: TaskData?
+    @inlinable public var data: TaskData? {
+        get { storage.fields.data }
+        set { ownStorage().fields.data = newValue }
+    }
     /// Copied from its service. An extra field.
-    public var volumeLimit: VolumeLimit?
+    @inlinable public var volumeLimit: VolumeLimit? {
+        get { storage.fields.volumeLimit }
+        set { ownStorage().fields.volumeLimit = newValue }
+    }
     /// Set on the tasks of a service that belongs to another one. An extra field.
-    public var mainTask: MainTask?
+    @inlinable public var mainTask: MainTask? {
+        get { storage.fields.mainTask }
+        set { ownStorage().fields.mainTask = newValue }
+    }
     /// The IDs of the services whose tasks must run beside this one for it to get requests. An extra field.
-    public var neededMembers: [String]?
+    @inlinable public var neededMembers: [String]? {
+        get { storage.fields.neededMembers }
+        set { ownStorage().fields.neededMembers = newValue }
+    }
     /// Set while its service has routes. An extra field.
-    public var routing: TaskRouting?
+    @inlinable public var routing: TaskRouting? {
+        get { storage.fields.routing }
+        set { ownStorage().fields.routing = newValue }
+    }
     /// True if it was created for the waking of its stack. Requests wait for it, so its node checks its start more often. An extra field.
-    public var isForWaking: Bool?
+    @inlinable public var isForWaking: Bool? {
+        get { storage.fields.isForWaking }
+        set { ownStorage().fields.isForWaking = newValue }
+    }
 
     public var name: String? { nil }
 
@@ -76,52 +181,13 @@ public struct ClusterTask: ClusterObject {
         id: String, createdAt: Timestamp, spec: TaskSpec, serviceID: String, serviceName: String, slot: Int?,
         nodeID: String? = nil, desiredState: TaskState = .running, specVersion: ObjectVersion? = nil
     ) {
-        self.id = id
-        self.createdAt = createdAt
-        self.updatedAt = createdAt
-        _spec = Shared(wrappedValue: spec)
-        self.serviceID = serviceID
-        self.serviceName = serviceName
-        self.slot = slot
-        self.nodeID = nodeID
-        self.status = TaskStatus(timestamp: createdAt, state: .new, message: "created")
-        self.desiredState = desiredState
-        self.specVersion = specVersion
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case id = "ID"
-        case version = "Version"
-        case createdAt = "CreatedAt"
-        case updatedAt = "UpdatedAt"
-        case labels = "Labels"
-        case serviceLabels = "ServiceLabels"
-        case spec = "Spec"
-        case serviceID = "ServiceID"
-        case serviceName = "ServiceName"
-        case slot = "Slot"
-        case nodeID = "NodeID"
-        case status = "Status"
-        case desiredState = "DesiredState"
-        case networksAttachments = "NetworksAttachments"
-        case ports = "Ports"
-        case specVersion = "SpecVersion"
-        case jobIteration = "JobIteration"
-        case runsBeside = "RunsBeside"
-        case attempt = "Attempt"
-        case notBefore = "NotBefore"
-        case restartedAt = "RestartedAt"
-        case quickEnds = "QuickEnds"
-        case genericResources = "GenericResources"
-        case displaces = "Displaces"
-        case replaces = "Replaces"
-        case boundVolumes = "BoundVolumes"
-        case data = "Data"
-        case volumeLimit = "VolumeLimit"
-        case mainTask = "MainTask"
-        case neededMembers = "NeededMembers"
-        case routing = "Routing"
-        case isForWaking = "ForWaking"
+        storage = Storage(
+            Fields(
+                id: id, createdAt: createdAt, updatedAt: createdAt, spec: Shared(wrappedValue: spec),
+                serviceID: serviceID,
+                serviceName: serviceName, slot: slot, nodeID: nodeID,
+                status: TaskStatus(timestamp: createdAt, state: .new, message: "created"), desiredState: desiredState,
+                specVersion: specVersion))
     }
 }
 
@@ -133,101 +199,6 @@ extension ClusterTask {
 
     /// Whether the kernel killed it for lack of memory.
     public var ranOutOfMemory: Bool { status.state == .failed && status.reason == .outOfMemory }
-}
-
-/// The status that an agent reports of a task (Engine API `TaskStatus`).
-public struct TaskStatus: Codable, Sendable, Equatable {
-    public var timestamp: Timestamp
-    public var state: TaskState
-    public var message: String? { didSet { statedAwaitsHealth = nil } }
-    /// For people. Setting it clears `reason`.
-    public var error: String? { didSet { statedReason = nil } }
-    public var containerStatus: ContainerStatus?
-    public var portStatus: PortStatus?
-    /// Whether it runs and is unhealthy: its node stops it, and nobody sends it requests any more. Nil for no. An extra field.
-    public var isUnhealthy: Bool?
-    /// One line of the output of its failing health check, while it starts and after it failed as unhealthy. An extra field.
-    public var failedCheck: String?
-    /// Extra fields, which earlier releases leave out.
-    private var statedReason: TaskReason?
-    private var statedAwaitsHealth: Bool?
-
-    /// What `error` means; nil if programs need not know.
-    public var reason: TaskReason? {
-        get { statedReason ?? error.flatMap(ReleasedSentences.taskReason) }
-        set { statedReason = newValue }
-    }
-
-    /// Whether the container has started, and only its health check or its ports are awaited. Setting `message` clears it.
-    public var awaitsHealth: Bool {
-        get { statedAwaitsHealth ?? ReleasedSentences.awaitsHealth(message) }
-        set { statedAwaitsHealth = newValue ? true : nil }
-    }
-
-    public init(
-        timestamp: Timestamp, state: TaskState, message: String? = nil, error: String? = nil,
-        containerStatus: ContainerStatus? = nil
-    ) {
-        self.timestamp = timestamp
-        self.state = state
-        self.message = message
-        self.error = error
-        self.containerStatus = containerStatus
-    }
-
-    enum CodingKeys: String, CodingKey {
-        case timestamp = "Timestamp"
-        case state = "State"
-        case message = "Message"
-        case error = "Err"
-        case containerStatus = "ContainerStatus"
-        case portStatus = "PortStatus"
-        case isUnhealthy = "Unhealthy"
-        case failedCheck = "FailedCheck"
-        case statedReason = "Reason"
-        case statedAwaitsHealth = "AwaitsHealth"
-    }
-
-    /// The task's container: its id, its process, how it ended.
-    public struct ContainerStatus: Codable, Sendable, Equatable {
-        public var containerID: String?
-        public var pid: Int?
-        public var exitCode: Int?
-        /// The TCP ports that its image exposes, sorted; nil if there are none. An extra field.
-        public var exposedPorts: [UInt16]?
-        /// The ports of routes that were added while it runs, on which it does not listen. Before a task for waking runs, the
-        /// ports that it has to open. An extra field.
-        public var closedPorts: [UInt16]?
-        /// The highest HTTP status of its last answers to `TaskRouting.checks`. An extra field.
-        public var answer: Int?
-        /// True between its first good answers and the second ones. It gets requests, but its update is not complete. An extra field.
-        public var awaitsSecondAnswer: Bool?
-
-        public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
-            self.containerID = containerID
-            self.pid = pid
-            self.exitCode = exitCode
-        }
-
-        enum CodingKeys: String, CodingKey {
-            case containerID = "ContainerID"
-            case pid = "PID"
-            case exitCode = "ExitCode"
-            case exposedPorts = "ExposedPorts"
-            case closedPorts = "ClosedPorts"
-            case answer = "Answer"
-            case awaitsSecondAnswer = "AwaitsSecondAnswer"
-        }
-    }
-
-    /// Ports published on the node itself (host mode).
-    public struct PortStatus: Codable, Sendable, Equatable {
-        public var ports: [PortConfig]?
-
-        public init(ports: [PortConfig]?) { self.ports = ports }
-
-        enum CodingKeys: String, CodingKey { case ports = "Ports" }
-    }
 }
 
 /// A task's place on one network.

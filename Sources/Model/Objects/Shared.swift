@@ -1,4 +1,4 @@
-private import Platform
+public import Platform
 
 /// A value that many objects have in common and that is kept once: copies refer to it, and who changes it gets one of its own.
 ///
@@ -7,11 +7,11 @@ private import Platform
     /// Where a decoder finds the value if that is known already: `Shared` of the same type. What is coded there is not looked at.
     public static var known: CodingUserInfoKey? { CodingUserInfoKey(rawValue: "martlet.shared") }
 
-    private var box: JSONMemo<Value>
+    @usableFromInline var box: JSONMemo<Value>
 
     public init(wrappedValue: Value) { box = JSONMemo(wrappedValue) }
 
-    public var wrappedValue: Value {
+    @inlinable public var wrappedValue: Value {
         get { box.value }
         set { box = JSONMemo(newValue) }
     }

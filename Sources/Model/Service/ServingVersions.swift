@@ -30,5 +30,10 @@ public struct ServingVersions: Codable, Sendable, Equatable {
 
 extension Service {
     /// Whether the task gets requests once it runs. Those on standby do not.
-    public func serves(_ task: ClusterTask) -> Bool { serving?.contains(task.specVersion ?? ObjectVersion()) ?? true }
+    public func serves(_ task: ClusterTask) -> Bool { serving?.serves(task) ?? true }
+}
+
+extension ServingVersions {
+    /// Whether the version of the task is among them.
+    public func serves(_ task: ClusterTask) -> Bool { contains(task.specVersion ?? ObjectVersion()) }
 }

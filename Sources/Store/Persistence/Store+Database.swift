@@ -7,7 +7,7 @@ enum FlushLimits {
     /// From a change to the database's commit.
     static let delay: Duration = .milliseconds(100)
     /// The delay is at least so many times as long as the last write took: objects that change again meanwhile are written once.
-    static let share = 9
+    static let share = 19
     /// And no longer than this for that reason. The log has what is not written yet.
     static let longestDelay: Duration = .seconds(10)
     /// From another state to its commit: a member that was given one has something else to do first, which is to catch up.

@@ -31,12 +31,12 @@ public final class Row<Object: ClusterObject>: AnyRow {
     }
 
     /// - Parameter pattern: writes the same bytes for the object, so that the row need not keep them.
-    init(_ object: Object, version: UInt64, encoded: [UInt8], pattern: (any RowPattern<Object>)?) {
-        var stamped = object
-        stamped.version = ObjectVersion(index: version)
-        self.object = stamped
+    init(_ object: consuming Object, version: UInt64, encoded: [UInt8], pattern: (any RowPattern<Object>)?) {
+        let written = object.version
         hash = RowHash.of(encoded, id: object.id, version: version, in: Object.table)
-        text = pattern.map { .patterned($0, object.version) } ?? .whole(encoded)
+        text = pattern.map { .patterned($0, written) } ?? .whole(encoded)
+        if written.index != version { object.version = ObjectVersion(index: version) }
+        self.object = object
     }
 
     public var id: String { object.id }

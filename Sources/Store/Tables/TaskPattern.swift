@@ -9,27 +9,27 @@ internal import Platform
 /// later version with unknown members. Other texts merely share less.
 final class TaskPattern: RowPattern, SharedText {
     /// The values that are cut out, in the order of sorted keys.
-    private enum Gap: UInt8, CaseIterable {
+    enum Gap: UInt8, CaseIterable {
         case createdAt, id, firstAddress, secondAddress, thirdAddress, nodeID, notBefore, slot
         case spec
         case containerID, pid, statusTime, updatedAt, version
     }
 
     /// Begins a gap, and is followed by its number. UTF-8 has no such byte.
-    private static let mark: UInt8 = 0xff
+    static let mark: UInt8 = 0xff
     /// The text before each gap, by its number.
     private static let leads = Gap.allCases.map { Array(lead(of: $0).utf8) }
 
     let text: [UInt8]
-    private let common: KnownSpec
+    let common: KnownSpec
 
     private init(_ text: [UInt8], _ common: KnownSpec) {
         self.text = text
         self.common = common
     }
 
-    /// The pattern of a task and its bytes; nil if these are not UTF-8.
-    static func of(_ split: SplitText, _ task: ClusterTask) -> TaskPattern? {
+    /// The pattern of a task and its bytes, and whether another task has it too; nil if the bytes are not UTF-8.
+    static func of(_ split: SplitText, _ task: ClusterTask) -> (pattern: TaskPattern, isShared: Bool)? {
         let rest = split.rest
         guard !rest.contains(mark) else { return nil }
         var text: [UInt8] = []
@@ -55,7 +55,8 @@ final class TaskPattern: RowPattern, SharedText {
         }
         text += rest[position...]
         let patterns = split.common.patterns
-        return patterns.find(text[...]) ?? patterns.keep(TaskPattern(text, split.common))
+        if let known = patterns.find(text[...]) { return (known, true) }
+        return (patterns.keep(TaskPattern(text, split.common)), false)
     }
 
     func text(of task: ClusterTask, version: ObjectVersion) -> [UInt8] { split(of: task, version: version).whole }

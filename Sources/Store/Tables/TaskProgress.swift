@@ -40,12 +40,17 @@ extension TaskRows {
     /// written as a whole.
     static func advance(_ former: any AnyRow, by progress: [UInt8], version: UInt64) throws -> any AnyRow {
         let former = TableSchema.typed(former, ClusterTask.self)
-        let task = try ObjectCoding.decode(TaskProgress.self, from: progress).applied(to: former.object)
+        let decoded = { try ObjectCoding.decode(TaskProgress.self, from: progress).applied(to: former.object) }
         guard let pattern = former.pattern,
             let split = (pattern.text as? TaskPattern)?.split(of: former.object, version: pattern.version),
             let text = split.replacing(TaskProgress.members, from: progress)
-        else { return try decode(ObjectCoding.encode(task), version: version) }
-        return Row(task, version: version, encoded: text.whole, pattern: TaskPattern.of(text, task))
+        else { return try decode(ObjectCoding.encode(decoded()), version: version) }
+        guard case (var task, let shared)? = text.common.templates.read(text) else {
+            return row(try decoded(), text, version: version)
+        }
+        // The catalog and the indexes hold the former strings.
+        (task.id, task.nodeID) = (former.object.id, former.object.nodeID)
+        return Row(task, version: version, encoded: text.whole, pattern: shared)
     }
 }
 

@@ -16,19 +16,26 @@ enum TaskRows {
         var rest = Array(bytes[..<range.lowerBound])
         rest.append(UInt8(ascii: "0"))
         rest += bytes[range.upperBound...]
-        var task: ClusterTask
-        let known: KnownSpec
-        if let found = specs.find(text) {
-            task = try ObjectCoding.decode(ClusterTask.self, from: rest, knowing: found.spec)
-            known = found
-            if task.serviceID == found.serviceID { task.serviceID = found.serviceID }
-        } else {
-            task = try ObjectCoding.decode(ClusterTask.self, from: bytes)
-            known = specs.keep(KnownSpec(text, task.$spec, task.serviceID))
-            task.$spec = known.spec
+        guard let known = specs.find(text) else {
+            var task = try ObjectCoding.decode(ClusterTask.self, from: bytes)
+            let known = specs.keep(KnownSpec(text, task.sharedSpec, task.serviceID))
+            task.sharedSpec = known.spec
+            return row(task, SplitText(rest: rest, position: range.lowerBound, common: known), version: version)
         }
         let split = SplitText(rest: rest, position: range.lowerBound, common: known)
-        return Row(task, version: version, encoded: bytes, pattern: TaskPattern.of(split, task))
+        if let (task, pattern) = known.templates.read(split) {
+            return Row(task, version: version, encoded: bytes, pattern: pattern)
+        }
+        var task = try ObjectCoding.decode(ClusterTask.self, from: rest, knowing: known.spec)
+        if task.serviceID == known.serviceID { task.serviceID = known.serviceID }
+        return row(task, split, version: version)
+    }
+
+    /// Makes the row of a task that no template could read. A pattern that it shares with another task becomes a template.
+    static func row(_ task: ClusterTask, _ split: SplitText, version: UInt64) -> any AnyRow {
+        let found = TaskPattern.of(split, task)
+        if let found, found.isShared { split.common.templates.add(found.pattern, like: task) }
+        return Row(task, version: version, encoded: split.whole, pattern: found?.pattern)
     }
 
     /// Where the value of the member `Spec` stands; nil where there is none, or where this is no JSON object.
@@ -86,6 +93,7 @@ final class KnownSpec: SharedText {
     let serviceID: String
     /// Of the tasks with this specification.
     let patterns = SharedTexts<TaskPattern>()
+    let templates = TaskTemplates()
 
     init(_ text: ArraySlice<UInt8>, _ spec: Shared<TaskSpec>, _ serviceID: String) {
         self.text = Array(text)

@@ -9,7 +9,8 @@ import Testing
     ) -> [TaskRegistration.Instance] {
         let task = makeTask("t1", of: service, on: "id1", state, env: env)
         let node = makeNode("id1", "host1")
-        return TaskRegistration(task: task, service: service, nodeName: "host1", node: node.description).instances
+        return TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: node.description)
+            .instances
     }
 
     private static let http = PortConfig(targetPort: 80, publishedPort: 8_080)
@@ -36,7 +37,7 @@ import Testing
             let service = makeService("s", "backup", ports: ports)
             var task = makeTask("t1", of: service, on: "id1")
             task.jobIteration = ObjectVersion()
-            let registration = TaskRegistration(task: task, service: service, nodeName: "host1", node: nil)
+            let registration = TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: nil)
             #expect(registration.instances.count == count)
         }
     }
@@ -45,7 +46,7 @@ import Testing
         let service = makeService("s", "batch")
         var task = makeTask("t1", of: service, on: "id1")
         task.spec.networks = [NetworkAttachmentConfig(target: NetworkAttachmentConfig.noNetwork)]
-        let registration = TaskRegistration(task: task, service: service, nodeName: "host1", node: nil)
+        let registration = TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: nil)
         #expect(registration.instances.isEmpty)
     }
 

@@ -170,13 +170,13 @@ struct ClusterCatalog: Sendable {
             }
         }
         for (serviceID, tasks) in byService {
-            let service = snapshot.get(Service.self, serviceID)
+            let service = snapshot.read(Service.self, serviceID, TaskRegistration.Origin.init)
             for task in tasks { list(instances(of: task, in: service, snapshot), of: task.id, &changes) }
         }
     }
 
     private func instances(
-        of task: ClusterTask, in service: Service?, _ snapshot: Snapshot
+        of task: ClusterTask, in service: TaskRegistration.Origin?, _ snapshot: Snapshot
     ) -> [TaskRegistration.Instance] {
         guard let nodeID = task.nodeID, TaskRegistration.isListed(task, of: service), let name = names.name(of: nodeID)
         else { return [] }

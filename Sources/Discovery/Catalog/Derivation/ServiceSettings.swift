@@ -2,7 +2,6 @@ import Platform
 
 /// Settings of services by the author of a container: `SERVICE_...` among labels and variables, as Registrator reads
 /// them. Examples are `SERVICE_NAME`, `SERVICE_443_NAME`, `SERVICE_TAGS`, `SERVICE_443_IGNORE`.
-/// `SERVICE_NAME`, `SERVICE_443_NAME`, `SERVICE_TAGS`, `SERVICE_443_IGNORE`.
 public struct ServiceSettings: Sendable {
     static let prefix = "SERVICE_"
     /// Names that are no metadata, and beginnings of others.

@@ -10,8 +10,21 @@ struct TaskRegistration {
         let check: CatalogCheck
     }
 
+    /// The parts of a service that its instances depend on. The whole service would be copied for each task.
+    struct Origin {
+        let name: String?
+        let labels: [String: String]
+        let ports: [PortConfig]?
+        let serving: ServingVersions?
+
+        init(_ service: Service) {
+            (name, labels) = (service.spec.name, service.spec.labels ?? [:])
+            (ports, serving) = (service.endpoint.ports, service.serving)
+        }
+    }
+
     let task: ClusterTask
-    let service: Service?
+    let service: Origin?
     /// Its node's name in the catalog.
     let nodeName: String
     /// For placeholders in variables; see `needsNode`.
@@ -24,9 +37,9 @@ struct TaskRegistration {
 
     /// Whether it is in the catalog: from when it has a node until it is to stop, which is before it is told so. Not while it is on
     /// standby.
-    static func isListed(_ task: ClusterTask, of service: Service?) -> Bool {
+    static func isListed(_ task: ClusterTask, of service: Origin?) -> Bool {
         task.serviceID != ClusterTask.noService && task.spec.attachment == nil && task.desiredState == .running
-            && service?.serves(task) != false
+            && service?.serving?.serves(task) != false
             && (TaskState.assigned...TaskState.running).contains(task.status.state)
     }
 
@@ -50,7 +63,7 @@ struct TaskRegistration {
         let target = port?.targetPort
         let transport = port?.transport ?? .tcp
         var id = task.containerName
-        let serviceName = service?.spec.name ?? task.serviceName
+        let serviceName = service?.name ?? task.serviceName
         if isOneOfSeveral, let port {
             id += ":\(port.publishedPort ?? 0)" + (transport == .tcp ? "" : ":\(transport.rawValue)")
         }
@@ -77,7 +90,7 @@ struct TaskRegistration {
     /// Published ports, by the container's port.
     private var ports: [PortConfig] {
         let host = (task.ports ?? []).filter { $0.publishMode == .host }
-        let ingress = (service?.endpoint.ports ?? task.ports ?? []).filter { ($0.publishMode ?? .ingress) == .ingress }
+        let ingress = (service?.ports ?? task.ports ?? []).filter { ($0.publishMode ?? .ingress) == .ingress }
         return (host + ingress).filter { ($0.publishedPort ?? 0) > 0 }.sorted { left, right in
             (left.targetPort, left.publishedPort ?? 0, left.transport?.rawValue ?? "")
                 < (right.targetPort, right.publishedPort ?? 0, right.transport?.rawValue ?? "")
@@ -98,7 +111,7 @@ struct TaskRegistration {
         let container = task.spec.containerSpec
         let variables = (container?.env ?? []).filter { $0.hasPrefix(bytes: ServiceSettings.prefix) }
         return ServiceSettings(
-            environment: variables.map(expanded), labels: [container?.labels ?? [:], service?.spec.labels ?? [:]])
+            environment: variables.map(expanded), labels: [container?.labels ?? [:], service?.labels ?? [:]])
     }
 
     private func expanded(_ variable: String) -> String {
@@ -108,7 +121,7 @@ struct TaskRegistration {
 
     /// The service's labels, and all settings that have no meaning here.
     private func meta(port: UInt32?, _ settings: ServiceSettings) -> [String: String] {
-        let labels = (service?.spec.labels ?? [:]).filter { !$0.key.hasPrefix(bytes: ServiceSettings.prefix) }
+        let labels = (service?.labels ?? [:]).filter { !$0.key.hasPrefix(bytes: ServiceSettings.prefix) }
         return labels.merging(settings.meta(port: port)) { $1 }
     }
 }

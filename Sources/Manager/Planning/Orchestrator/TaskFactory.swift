@@ -35,7 +35,7 @@ enum TaskFactory {
         }
         let members = draft.groups.beside(service.id)
         task.neededMembers = members.isEmpty ? nil : members
-        task.$spec = draft.sharing(task.$spec)
+        task.sharedSpec = draft.sharing(task.sharedSpec)
         return task
     }
 
