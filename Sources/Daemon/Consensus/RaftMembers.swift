@@ -22,7 +22,12 @@ struct RaftMembers: MemberGroup {
     func managerStatuses() async -> [String: ManagerStatus] {
         let status = raft.status
         var statuses: [String: ManagerStatus] = [:]
-        for (node, member) in named(status.configuration.voters) {
+        // A promotion is complete once a quorum has it. Before that, the loss of the leader may take it back.
+        for (node, member) in named(
+            status.configuration.voters.filter {
+                status.committedConfiguration.isVoter($0.id) || $0.id == status.leader
+            })
+        {
             let isLeader = member.id == status.leader
             statuses[node.id] = ManagerStatus(
                 leader: isLeader ? true : nil,

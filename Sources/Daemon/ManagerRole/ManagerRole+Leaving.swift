@@ -10,28 +10,41 @@ import Store
 extension ManagerRole {
     /// Why a manager does not leave without force, as Docker words it.
     func leavingNeedsForce() -> HTTPError {
-        let status = raft.status
-        let managers = status.configuration.voters.count
+        // A manager that was promoted a moment ago may not be in its own configuration yet.
+        let others = raft.status.configuration.voters.count { $0.id != raft.id }
         var text =
             "You are attempting to leave the swarm on a node that is participating as a manager. "
-        if managers <= 1 {
+        if isAlone {
             text +=
                 "Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message."
         } else {
             text +=
-                "Removing this node leaves \(managers - 1) managers out of \(managers). Demote it first, or use `--force` to "
+                "Removing this node leaves \(max(others, 1)) managers out of \(max(others, 1) + 1). Demote it first, or use `--force` to "
                 + "suppress this message: it is then demoted where the others keep their quorum."
         }
         return HTTPError(.serviceUnavailable, text, reason: ErrorReason.managerLeaves)
     }
 
-    /// Whether nobody is left to take note of its going.
-    nonisolated var isAlone: Bool { raft.status.configuration.voters.count <= 1 }
+    /// Whether this is the only manager. One that still reads the log of the others is not, though it may know of none yet.
+    nonisolated var isAlone: Bool { raft.status.configuration.voters.map(\.id) == [raft.id] }
 
-    /// Asks the leader, which may be this one, to make this node a worker.
+    /// Asks the leader, which may be this one, to make this node a worker. It tries again while there is no leader, or while the node
+    /// changes between reading and writing: a voter that leaves without its demotion counts against the quorum.
     ///
-    /// - Throws: `HTTPError` where it is refused, or nobody leads.
+    /// - Throws: `HTTPError` if the leader refuses, and `CancellationError`.
     func requestDemotion() async throws {
+        while true {
+            do {
+                return try await askForDemotion()
+            } catch  where HTTPError(describing: error).status.code >= 500 {
+                try await time.pause(for: Self.demotionRetry)
+            }
+        }
+    }
+
+    private static let demotionRetry: Duration = .milliseconds(100)
+
+    private func askForDemotion() async throws {
         let path = "/nodes/\(identity.nodeID)"
         let node = try HTTPJSON.decode(Node.self, from: try await callLeader(HTTPRequest(.get, path)))
         var spec = node.spec

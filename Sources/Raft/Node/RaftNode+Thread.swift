@@ -158,6 +158,7 @@ extension RaftNode.Status {
         term = driver.core.term
         leader = driver.core.leader
         configuration = driver.core.configuration
+        committedConfiguration = driver.core.configurations.configuration(at: driver.core.commitIndex)
         isVoter = configuration.isVoter(driver.core.id)
         lastIndex = driver.core.lastIndex
         commitIndex = driver.core.commitIndex

@@ -46,6 +46,8 @@ public final class RaftNode: Sendable {
         /// The leader that this member follows, or itself.
         public var leader: NodeID?
         public var configuration = Configuration()
+        /// The configuration at `commitIndex`. It differs from `configuration` while a change is under way.
+        public var committedConfiguration = Configuration()
         public var lastIndex: LogIndex = 0
         public var commitIndex: LogIndex = 0
         public var appliedIndex: LogIndex = 0
