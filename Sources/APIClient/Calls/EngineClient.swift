@@ -67,8 +67,11 @@ package struct EngineClient: Sendable {
         _ method: HTTPMethod, _ path: [String], _ query: [(String, String?)], _ headers: HTTPHeaders,
         _ body: HTTPBody, _ api: String
     ) -> HTTPRequest {
-        // The name of an image keeps its slashes. The path of a folder must stay one part.
-        let parts = path.map { $0.hasPrefix(bytes: "/") ? PercentCoding.encode($0) : PercentCoding.encodePath($0) }
+        // The name of an image keeps its slashes. That of a volume, and the path of a folder, must stay one part.
+        let isOfVolume = path.starts(with: ["cluster", "volumes"])
+        let parts = path.map {
+            isOfVolume || $0.hasPrefix(bytes: "/") ? PercentCoding.encode($0) : PercentCoding.encodePath($0)
+        }
         let target = (api.isEmpty ? "/" : "/\(api)/") + parts.joined(separator: "/")
         var headers = headers
         for (name, value) in commonHeaders { headers[name] = value }
