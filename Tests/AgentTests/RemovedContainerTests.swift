@@ -24,7 +24,9 @@ private struct VanishingContainers: TaskEngine {
         try await engine.start(id, contents: contents)
     }
     func connectionsAreAccepted(by id: String) async { await engine.connectionsAreAccepted(by: id) }
-    func openPorts(of id: String) async -> Set<UInt16> { await engine.openPorts(of: id) }
+    func openPorts(of id: String, withLoopback: Bool) async -> Set<UInt16> {
+        await engine.openPorts(of: id, withLoopback: withLoopback)
+    }
     func stop(_ id: String, grace: Duration?) async throws -> ContainerExit? {
         try await engine.stop(id, grace: grace)
     }

@@ -14,8 +14,8 @@ public protocol TaskEngine: Sendable {
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32
     /// Waits, for a few seconds at most, until its programs have accepted the connections that the kernel keeps for them.
     func connectionsAreAccepted(by id: String) async
-    /// The TCP ports on which it accepts connections from others.
-    func openPorts(of id: String) async -> Set<UInt16>
+    /// The TCP ports on which it accepts connections from others, and if wanted also those on loopback addresses.
+    func openPorts(of id: String, withLoopback: Bool) async -> Set<UInt16>
     /// Asks it to end, and kills it after the grace; nil means its own.
     func stop(_ id: String, grace: Duration?) async throws -> ContainerExit?
     /// Runs a command in a container, and kills it when it takes longer than `timeout`.

@@ -74,7 +74,9 @@ extension Worker {
     func noteFormerPorts(of task: ClusterTask) async {
         guard task.isForWaking == true, let old = task.replaces, machines[old]?.task.specVersion == task.specVersion
         else { return }
-        let ports = await engine.openPorts(of: Self.containerID(old)).filter { $0 < PortLimits.firstEphemeral }
+        // A sidecar reaches its application on a loopback address.
+        let open = await engine.openPorts(of: Self.containerID(old), withLoopback: true)
+        let ports = open.filter { $0 < PortLimits.firstEphemeral }
         handle(.formerPorts(Array(ports.sorted().prefix(PortLimits.formerPorts))), of: task.id)
     }
 
@@ -84,7 +86,7 @@ extension Worker {
             return "nothing listens on port \(port) of its route, or only on 127.0.0.1"
         }
         guard time < PortLimits.waking, !machine.status.formerPorts.isEmpty else { return nil }
-        let open = await engine.openPorts(of: Self.containerID(machine.task.id))
+        let open = await engine.openPorts(of: Self.containerID(machine.task.id), withLoopback: true)
         return machine.status.formerPorts.first { !open.contains($0) }.map { "nothing listens on port \($0) yet" }
     }
 
@@ -127,7 +129,8 @@ extension Worker {
 
     private func closedPorts(of machine: TaskStateMachine) async -> [UInt16] {
         let wanted = (machine.task.routing?.ports.values).map { $0.compactMap(machine.status.resolve) } ?? []
-        return Set(wanted).subtracting(await engine.openPorts(of: Self.containerID(machine.task.id))).sorted()
+        let open = await engine.openPorts(of: Self.containerID(machine.task.id), withLoopback: false)
+        return Set(wanted).subtracting(open).sorted()
     }
 }
 

@@ -4,11 +4,11 @@ import Platform
 extension ContainerEngine {
     private static let patienceWithPrograms: Duration = .seconds(3)
 
-    /// The TCP ports on which a container that runs accepts connections from others.
-    public func openPorts(of id: String) async -> Set<UInt16> {
+    /// The TCP ports on which a container that runs accepts connections from others, and if wanted also those on loopback addresses.
+    public func openPorts(of id: String, withLoopback: Bool) async -> Set<UInt16> {
         guard let pid = table[id]?.process?.pid else { return [] }
         let sockets = try? await runOnThread(named: "ports") { try ListeningSocket.all(in: "/proc/\(pid)/net") }
-        return Set((sockets ?? []).filter { !$0.isLoopback }.map(\.port))
+        return Set((sockets ?? []).filter { withLoopback || !$0.isLoopback }.map(\.port))
     }
 
     /// Waits until the programs of a container that runs have accepted their connections, or have had a few seconds for it: the kernel

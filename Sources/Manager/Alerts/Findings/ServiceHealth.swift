@@ -110,8 +110,9 @@ struct ServiceHealth {
         guard !service.spec.runsToCompletion, !isPeriodic(slot, of: service) else { return nil }
         if service.isHeldBySleep, task.status.state == .ready { return nil }
         let woken = task.isForWaking == true ? service.sleep?.since : nil
-        let isStarting = time.isRecent(
-            max(task.createdAt, task.notBefore ?? .zero, woken ?? .zero), within: limits.duration(.start))
+        // Requests wait no longer than this for a service to wake.
+        let limit = woken == nil ? limits.duration(.start) : min(limits.duration(.start), SleepPolicy.Limits.start)
+        let isStarting = time.isRecent(max(task.createdAt, task.notBefore ?? .zero, woken ?? .zero), within: limit)
         return Trouble(state: isStarting ? .recovering : .stuck, task: task)
     }
 

@@ -62,9 +62,12 @@ enum DrainWait {
                     + (task.boundVolumes?.allSatisfy(NodeVolume.isFolder) == true ? "folder " : "volume ")
                     + (task.boundVolumes ?? []).joined(separator: ", ")
             })
+        // The tasks of a sleeping stack are prepared, and do not run.
+        let allRun = tasks.allSatisfy { $0.desiredState == .running }
         let heading =
             lines.count == 1
-            ? "1 task keeps running with its data" : "\(lines.count) tasks keep running with their data"
+            ? "1 task \(allRun ? "keeps running" : "stays") with its data"
+            : "\(lines.count) tasks \(allRun ? "keep running" : "stay") with their data"
         return ([heading] + lines.sorted()).joined(separator: "\n")
     }
 

@@ -175,7 +175,7 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
     }
 
     func connectionsAreAccepted(by id: String) async {}
-    func openPorts(of id: String) async -> Set<UInt16> { [] }
+    func openPorts(of id: String, withLoopback: Bool) async -> Set<UInt16> { [] }
     func health(of id: String, besides known: ContainerHealth.Status?) async -> ContainerHealth.Status? { nil }
     func logReader(_ id: String) -> ContainerLog { ContainerLog(path: "/dev/null", time: SystemTime()) }
     func consumption(of ids: [String]) async -> [String: Consumption] { [:] }
