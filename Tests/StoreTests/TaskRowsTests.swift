@@ -102,6 +102,12 @@ import Testing
         #expect(try templateReads(other, like: rows[0]) == nil)
     }
 
+    /// The leader orders new tasks by their nodes, so those of many services come in turns.
+    @Test func servicesWithTheSameSpecificationKeepTheirTemplates() throws {
+        let services = try (1...20).map { number in try template(image: "same:1") { $0.serviceID = "s\(number)" } }
+        for (rows, next) in services { #expect(try templateReads(next, like: rows[0]) == next) }
+    }
+
     /// The first `"NodeID":"node1"` of the text is a label, so the gap is cut there.
     @Test func aPatternWithAGapInALabelIsNoTemplate() throws {
         let (rows, _) = try template(image: "label:1") { ($0.nodeID, $0.labels) = ("node1", ["NodeID": "node1"]) }

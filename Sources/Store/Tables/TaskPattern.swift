@@ -1,6 +1,7 @@
 internal import Glibc
 internal import Model
 internal import Platform
+internal import Synchronization
 
 /// The text of a task with gaps for the values in which the tasks of a service differ. A row keeps the task and a shared pattern instead
 /// of its bytes.
@@ -22,6 +23,7 @@ final class TaskPattern: RowPattern, SharedText {
 
     let text: [UInt8]
     let common: KnownSpec
+    let sample = Mutex(Sample.unchecked)
 
     private init(_ text: [UInt8], _ common: KnownSpec) {
         self.text = text

@@ -34,7 +34,7 @@ enum TaskRows {
     /// Makes the row of a task that no template could read. A pattern that it shares with another task becomes a template.
     static func row(_ task: ClusterTask, _ split: SplitText, version: UInt64) -> any AnyRow {
         let found = TaskPattern.of(split, task)
-        if let found, found.isShared { split.common.templates.add(found.pattern, like: task) }
+        if let found, found.isShared { split.common.templates.add(found.pattern, of: task, split) }
         return Row(task, version: version, encoded: split.whole, pattern: found?.pattern)
     }
 

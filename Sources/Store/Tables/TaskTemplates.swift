@@ -2,44 +2,81 @@ internal import Model
 internal import Platform
 internal import Synchronization
 
-/// The latest patterns of one specification, each with a task that has it. A text that fits one of them needs no JSON decoder: its
-/// task is a copy of that task with the values from the gaps. The result is the same as that of the decoder.
+/// The latest patterns of each service with one specification. A text that fits one of them needs no JSON decoder: its task is a copy of
+/// the pattern's sample with the values from the gaps. The result is the same as that of the decoder.
 final class TaskTemplates: Sendable {
     private struct Template {
         /// Weak, because a pattern holds its specification, which holds the templates.
         weak var pattern: TaskPattern?
-        /// Nil if the gaps of the pattern are not the members that they are named after.
-        let task: ClusterTask?
+    }
+
+    private struct State {
+        /// By the hash of the service's ID, the newest first.
+        var services: [UInt64: [Template]] = [:]
+        /// The number of services at which those without tasks are removed.
+        var room = 0
     }
 
     /// The tasks of a service that starts are in few states at a time.
     private static let limit = 4
+    private static let member = Array(#""ServiceID":"#.utf8)
 
-    private let templates = Mutex<[Template]>([])
+    private let state = Mutex(State())
 
-    /// Notes a pattern, unless it is known. The decoder checks it once, with other values in all gaps.
-    func add(_ pattern: TaskPattern, like task: ClusterTask) {
-        guard !templates.withLock({ $0.contains { $0.pattern === pattern } }) else { return }
-        let probe = pattern.probe(like: task)
-        let text = pattern.split(of: probe, version: probe.version).rest
-        let decoded = try? ObjectCoding.decode(ClusterTask.self, from: text, knowing: pattern.common.spec)
-        let template = Template(pattern: pattern, task: decoded == probe ? task : nil)
-        templates.withLock { $0 = [template] + $0.filter { $0.pattern != nil }.prefix(Self.limit - 1) }
+    /// Notes the pattern of a task, whose bytes are `text`.
+    func add(_ pattern: TaskPattern, of task: ClusterTask, _ text: SplitText) {
+        guard pattern.takeSample(task), let key = Self.key(of: text) else { return }
+        state.withLock { state in
+            if state.services.count >= state.room {
+                state.services = state.services.filter { $0.value.contains { $0.pattern != nil } }
+                state.room = max(16, state.services.count * 2)
+            }
+            let others = (state.services[key] ?? []).filter { $0.pattern != nil && $0.pattern !== pattern }
+            state.services[key] = [Template(pattern: pattern)] + others.prefix(Self.limit - 1)
+        }
     }
 
     /// The task in a text, and the pattern of that text; nil if it fits no template.
     func read(_ text: SplitText) -> (task: ClusterTask, pattern: TaskPattern)? {
-        for template in templates.withLock({ $0 }) {
-            guard let sample = template.task, let pattern = template.pattern else { continue }
-            if let task = pattern.read(text, like: sample) { return (task, pattern) }
+        guard let key = Self.key(of: text) else { return nil }
+        for template in state.withLock({ $0.services[key] }) ?? [] {
+            if let pattern = template.pattern, let task = pattern.read(text) { return (task, pattern) }
         }
         return nil
+    }
+
+    private static func key(of text: SplitText) -> UInt64? {
+        TaskRows.range(of: member, in: text.rest).map { RowHash.of(text.rest[$0]) }
     }
 }
 
 extension TaskPattern {
+    /// The task from which a pattern makes others.
+    enum Sample {
+        case unchecked
+        /// A gap is not at the member that it is named after.
+        case unusable
+        case task(ClusterTask)
+    }
+
+    /// Keeps the first task as the sample, if the decoder reads the pattern with other values in all gaps as expected.
+    ///
+    /// - Returns: whether the pattern has a sample.
+    fileprivate func takeSample(_ task: ClusterTask) -> Bool {
+        sample.withLock { sample in
+            if case .unchecked = sample {
+                let probe = probe(like: task)
+                let text = split(of: probe, version: probe.version).rest
+                let decoded = try? ObjectCoding.decode(ClusterTask.self, from: text, knowing: common.spec)
+                sample = decoded == probe ? .task(task) : .unusable
+            }
+            if case .task = sample { return true }
+            return false
+        }
+    }
+
     /// A task that differs from `task` in every gap, and whose values differ from each other.
-    fileprivate func probe(like task: ClusterTask) -> ClusterTask {
+    private func probe(like task: ClusterTask) -> ClusterTask {
         var probe = task
         for (mark, number) in zip(text, text.dropFirst()) where mark == Self.mark {
             guard let gap = Gap(rawValue: number), gap != .spec else { continue }
@@ -54,9 +91,8 @@ extension TaskPattern {
     }
 
     /// The sample with the values that `split` has in the gaps; nil unless this pattern writes the same bytes for the result.
-    fileprivate func read(_ split: SplitText, like sample: ClusterTask) -> ClusterTask? {
-        guard let values = values(in: split) else { return nil }
-        var task = sample
+    fileprivate func read(_ split: SplitText) -> ClusterTask? {
+        guard let values = values(in: split), case .task(var task) = sample.withLock({ $0 }) else { return nil }
         for (gap, range) in values {
             guard gap.write(String(decoding: split.rest[range], as: UTF8.self), to: &task) else { return nil }
         }
