@@ -11,7 +11,7 @@ final class TaskTemplates: Sendable {
     }
 
     private struct State {
-        /// By the hash of the service's ID, the newest first.
+        /// The templates of each service, by the hash of its ID. The newest template is first.
         var services: [UInt64: [Template]] = [:]
         /// The number of services at which those without tasks are removed.
         var room = 0
