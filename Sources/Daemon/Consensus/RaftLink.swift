@@ -98,6 +98,15 @@ final class RaftLink: Sendable {
         if state.withLock({ $0.messages == 0 && $0.channel == nil }) { enqueue([]) }
     }
 
+    /// Replaces an open channel by one with the node's present certificate. Messages take the former channel until the new one is
+    /// open, and also if it cannot be opened.
+    func reconnect() async {
+        guard isOpen, let next = try? await connect(to: state.withLock { $0.refuge } ?? address) else { return }
+        let unused = state.withLock { $0.isClosed ? next : exchange(&$0.channel, with: next) }
+        unused?.close()
+        watch(next)
+    }
+
     /// Ends the link. What waits is lost.
     func close() {
         queue.finish()
@@ -115,12 +124,13 @@ final class RaftLink: Sendable {
             // What fails on a channel that was open before fails for its age: it goes out on a new one at once.
             let attempts = state.withLock { $0.channel == nil } ? 1 : 2
             for attempt in 1...attempts {
+                var used: Channel?
                 do {
-                    let channel = try await channel()
-                    if !bytes.isEmpty { try await channel.send(bytes: bytes) }
+                    used = try await channel()
+                    if !bytes.isEmpty { try await used?.send(bytes: bytes) }
                     break
                 } catch {
-                    drop(state.withLock { $0.channel })
+                    drop(used)
                     guard attempt == attempts else { continue }
                     log.debug("member not reached", ["member": member, "address": address, "error": "\(error)"])
                     try? await links.loop.sleep(for: Limits.retry)
@@ -151,14 +161,19 @@ final class RaftLink: Sendable {
             guard let kept else { throw CancellationError() }
             return kept
         }
-        // Nothing is ever said this way, so that the read only ends: with the channel, at either side. A message would be lost on
-        // a channel that ended before the kernel said so, and between followers the next one may be the election's.
+        watch(channel)
+        return channel
+    }
+
+    /// Drops the channel when either side closes it. Otherwise the next message would be lost on it, and between followers that
+    /// may be a request for a vote.
+    private func watch(_ channel: Channel) {
+        // The other member sends nothing on this channel, so the read and the task end with it.
         Task(executorPreference: links.loop) {
             _ = try? await channel.receiveBytes()
             self.drop(channel)
             await self.checkWhetherPeerListens()
         }
-        return channel
     }
 
     /// Tries the address of the configuration, then those where the member was found: it may have moved, and the cluster may

@@ -49,6 +49,16 @@ final class RaftLinks: Transport, Sendable {
         }
     }
 
+    /// Replaces all open channels by channels with the node's present certificate. The other members close a channel when its
+    /// certificate or root ends. If all links of a leader needed a handshake at that moment, busy followers would elect another.
+    func reconnect() async {
+        await withDiscardingTaskGroup { group in
+            for link in state.withLock({ Array($0.values) }) {
+                group.addTask(executorPreference: links.loop) { await link.reconnect() }
+            }
+        }
+    }
+
     private func link(to peer: NodeID, address: String?) -> RaftLink? {
         state.withLock { state in
             guard

@@ -24,7 +24,7 @@ actor ManagerRole {
     let store: Store
     let timeline: Timeline
     let raft: RaftNode
-    private let raftLinks: RaftLinks
+    let raftLinks: RaftLinks
     let links: ClusterLinks
     let manager: Manager
     let proposer: LevelledProposer

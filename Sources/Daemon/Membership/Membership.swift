@@ -238,10 +238,15 @@ actor Membership {
         let isOther = (renewed.role, renewed.incarnation) != (identity.role, identity.incarnation)
         if isOther, renewed.role == .manager { try environment.managerFolder(of: renewed).noteBeginning() }
         try write(renewed)
-        let trusted = credentials.value.roots
+        let former = credentials.value
         credentials.replace(by: next)
-        if !trusted.allSatisfy(next.roots.contains) { await manager?.close(besides: next.roots) }
-        if isOther { roleSignal.wake() }
+        if !former.roots.allSatisfy(next.roots.contains) { await manager?.close(besides: next.roots) }
+        if isOther {
+            roleSignal.wake()
+        } else if next.certificate != former.certificate {
+            // The leader retires the former root only after this node has reported its new certificate.
+            await manager?.raftLinks.reconnect()
+        }
     }
 
     /// The managers that this node knows of.

@@ -73,6 +73,38 @@ import Testing
         #expect(channels.withLock { $0 } == 1)
     }
 
+    /// At the end of a rotation of the root, the members close all channels with former certificates at once.
+    @Test func reconnectedLinkNeedsNoHandshakeWhenTheFormerCertificateEnds() async throws {
+        let loop = try EventLoop(name: "links", time: HandClock())
+        defer { loop.stop() }
+        let channels = Mutex<[Channel]>([])
+        let received = Mutex<[[UInt8]]>([])
+        let listener = try ChannelListener(
+            on: .ipv4(.loopback, 0), authentication: try Self.links("m1", loop).authentication, loop: loop
+        ) { channel in
+            channels.withLock { $0.append(channel) }
+            while let bytes = try? await channel.receiveBytes() { received.withLock { $0.append(bytes) } }
+        }
+        let credentials = CurrentCredentials(try TestCertificates.credentials(of: Self.authority, "m2", .manager))
+        let links = RaftLinks(links: ClusterLinks(credentials, loop: loop), known: [])
+        defer { links.close() }
+        let (there, address) = (NodeID(of: "m1"), "\(listener.address)")
+        let messages = [1, 2].map { Message(from: NodeID(of: "m2"), to: there, term: $0, body: .timeoutNow) }
+        links.send(messages[0], to: there, address: address)
+        try #require(try await eventually { received.withLock { $0.count } == 1 })
+
+        credentials.replace(by: try TestCertificates.credentials(of: Self.authority, "m2", .manager))
+        await links.reconnect()
+        try #require(try await eventually { channels.withLock { $0.count } == 2 })
+        listener.close()
+        for channel in channels.withLock({ $0 }) where channel.certificate != credentials.value.certificate {
+            channel.close()
+        }
+        try await loop.settle()
+        links.send(messages[1], to: there, address: address)
+        #expect(try await eventually { received.withLock { $0 } == messages.map { $0.encoded() } })
+    }
+
     /// A member whose process has ended is told of: the others need not wait until they miss it.
     @Test func aRefusalIsTold() async throws {
         let loop = try EventLoop(name: "links", time: HandClock())
