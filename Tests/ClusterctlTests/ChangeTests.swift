@@ -31,6 +31,18 @@ import Testing
         #expect(text.first == "11 tasks left" && text.last == "  and 1 more" && text[1] == "  web.2  running on host1")
     }
 
+    @Test(arguments: [(TaskState.running, "keeps running"), (.ready, "stays")])
+    func drainSaysWhetherABoundTaskRuns(desired: TaskState, words: String) {
+        var task = ClusterTask(
+            id: "t1", createdAt: .zero, spec: TaskSpec(containerSpec: nil), serviceID: "s", serviceName: "db", slot: 1,
+            nodeID: "n1")
+        task.desiredState = desired
+        task.boundVolumes = ["data"]
+        #expect(
+            DrainWait.boundText([task], ["n1": "host1"])
+                == "1 task \(words) with its data\n  db.1  on host1, volume data")
+    }
+
     @Test func deployNamesThePortsAndNetworksThatItRemoves() async throws {
         let daemon = try StandInDaemon()
         _ = await daemon.run("network", "create", "app", "--subnet", "10.0.1.0/24")

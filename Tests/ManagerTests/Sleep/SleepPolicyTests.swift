@@ -77,6 +77,29 @@ import Testing
         #expect(shop.phase("web") == .awake)
     }
 
+    @Test func serviceThatHangsOnWakingRaisesAnAlertWhenRequestsStopWaiting() throws {
+        var shop = try SleepingShop()
+        var survey = ClusterSurvey()
+        func alerts() -> [String] {
+            survey.findings(
+                in: shop.world.snapshot, .init(members: [], usage: UsageBoard().figures), at: shop.world.now
+            )
+            .filter { $0.alert.object.name == "shop_web" && $0.delay == .zero }.map(\.alert.reason)
+        }
+        try shop.run(seconds: 90)
+        #expect(shop.isAsleep && alerts().isEmpty)
+        shop.world.unhealthy = ["web"]
+        try shop.visit()
+        try shop.run(seconds: 20)
+        let task = try #require(shop.containers("web").first)
+        try shop.world.change(ClusterTask.self, task.id) { $0.status.failedCheck = "exit code 7" }
+        try shop.run(seconds: 260)
+        #expect(shop.phase("web") == .starting && alerts().isEmpty)
+        try shop.run(seconds: 40)
+        #expect(shop.phase("web") == .awake)
+        #expect(alerts() == ["shop_web runs 0 of 1 tasks. shop_web.1: health check: exit code 7"])
+    }
+
     @Test func requestsWaitForADependencyWhoseNodeWasLostWhileItWasClosing() throws {
         var shop = try SleepingShop()
         try shop.add("db", labels: [ServiceSleep.label: "60s", PlacementLabels.lostNode: "wait"]) {

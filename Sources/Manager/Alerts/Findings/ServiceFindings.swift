@@ -57,7 +57,7 @@ struct ServiceFindings {
             return finding(.serviceDegraded, severity, key: Self.tasksKey, waits.joined(separator: "; "), after: delay)
         }
         let (task, count) = (trouble.task, "\(health.running) of \(health.wanted) tasks")
-        let cause = task.status.error ?? task.status.failedCheck.map { "health check: \($0)" }
+        let cause = task.status.error ?? task.healthTrouble
         let detail = task.placeName(in: snapshot) + (cause.map { ": \($0)" } ?? " is \(task.status.state.rawValue)")
         let hasRun = task.status.state >= .starting && task.status.state != .rejected
         let advice = hasRun ? readLogs : ("See why", "clusterctl explain \(task.placeName(in: snapshot))")
