@@ -79,7 +79,7 @@ extension ManagerRole {
                 "this host runs a version of clusterd that is too old to be a manager of this cluster. Upgrade it first, or join "
                     + "with the worker token")
         }
-        let sites = SiteAdmission(snapshot)
+        let sites = SiteAdmission(snapshot, cache: &siteCache)
         let node = PeerIdentity(
             nodeID: sites.newNodeID(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = time.wall
@@ -101,9 +101,12 @@ extension ManagerRole {
             certificate: String(decoding: certificate.pem, as: UTF8.self),
             rootCertificate: String(decoding: authority.root.pem, as: UTF8.self), roots: roots,
             dataPathPort: identity.dataPathPort, managers: members.endpoints(),
-            sites: SiteAdmission(store.snapshot).sites)
+            sites: siteMap())
         return (node, answer)
     }
+
+    /// The current map of the sites; nil while no node needs a tunnel.
+    func siteMap() -> SiteMap? { SiteAdmission(store.snapshot, cache: &siteCache).sites }
 
     /// The next certificate of a node that has proved itself with the one before, and the roots that it is to trust (PEM). What the
     /// node is now is the state's to say. No certificate where the cluster's root has lost its key: until all trust the next root, each

@@ -46,6 +46,7 @@ actor ManagerRole {
     private let former: FormerManagers
     /// Removed nodes whose messages were ignored, to log each once.
     private var unheeded: Set<String> = []
+    var siteCache = SiteAdmission.Cache()
     let log = Logger("manager")
     nonisolated var time: any TimeSource { environment.time }
 

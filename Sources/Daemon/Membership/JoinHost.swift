@@ -49,7 +49,7 @@ struct JoinHost: Sendable {
             request.neighbour = request.isFromNeighbour(at: channel.origin) ? manager.identity.nodeID : nil
         }
         if let leader = try await otherLeader() {
-            let hasSites = SiteAdmission(manager.store.snapshot).sites != nil
+            let hasSites = await manager.siteMap() != nil
             // A leader of an earlier version takes no join from a manager.
             if request.neighbour == nil || hasSites, channel.peer.role != .manager,
                 manager.members.level().level >= CommandLevel.addresses

@@ -5,12 +5,19 @@ public import Store
 
 /// Decides whether a joining node is reached through tunnels. Pure.
 public struct SiteAdmission: Sendable {
+    /// The sites of the latest admission. The next one reads only the nodes that have changed, and not all ten thousand.
+    public struct Cache: Sendable {
+        fileprivate var plan: SitePlan?
+
+        public init() {}
+    }
+
     private let snapshot: Snapshot
     private let map: SiteMap
 
-    public init(_ snapshot: Snapshot) {
-        self.snapshot = snapshot
-        map = SitePlan(snapshot).map
+    public init(_ snapshot: Snapshot, cache: inout Cache) {
+        let plan = SitePlan(snapshot, after: cache.plan)
+        (self.snapshot, map, cache.plan) = (snapshot, plan.map, plan)
     }
 
     /// The map for a node that has just been admitted; nil while no node needs a tunnel.

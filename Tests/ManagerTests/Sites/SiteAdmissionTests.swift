@@ -29,10 +29,15 @@ import Testing
             dataPathAddress: address)
     }
 
+    private func admission(to cluster: TestCluster) -> SiteAdmission {
+        var cache = SiteAdmission.Cache()
+        return SiteAdmission(cluster.snapshot, cache: &cache)
+    }
+
     @discardableResult
     private func admit(_ given: Joiner, beside neighbour: String?, to cluster: TestCluster) async throws -> Node {
         var joiner = given
-        _ = try SiteAdmission(cluster.snapshot).place(&joiner, beside: neighbour)
+        _ = try admission(to: cluster).place(&joiner, beside: neighbour)
         let placed = joiner
         try await cluster.addNode(placed.nodeID, address: placed.dataPathAddress)
         try await cluster.change(Node.self, placed.nodeID) {
@@ -52,14 +57,29 @@ import Testing
         #expect(SitePlan(cluster.snapshot).map.members.map(\.nodeID) == ["far", "first", "near", "next"])
         #expect(throws: HTTPError.self) {
             var old = joiner("old", at: "10.0.0.4", hasKey: false)
-            _ = try SiteAdmission(cluster.snapshot).place(&old, beside: "first")
+            _ = try admission(to: cluster).place(&old, beside: "first")
         }
+    }
+
+    @Test func cachedAdmissionFollowsLaterAndEarlierStates() async throws {
+        let cluster = try await cluster()
+        var cache = SiteAdmission.Cache()
+        func members(_ snapshot: Snapshot) -> [String]? {
+            SiteAdmission(snapshot, cache: &cache).sites?.members.map(\.nodeID)
+        }
+        let alone = cluster.snapshot
+        #expect(members(alone) == nil)
+        try await admit(joiner("far", at: "198.51.100.2"), beside: nil, to: cluster)
+        #expect(members(cluster.snapshot) == ["far", "first"])
+        try await admit(joiner("near", at: "10.0.0.2"), beside: "first", to: cluster)
+        #expect(members(cluster.snapshot) == ["far", "first", "near"])
+        #expect(members(alone) == nil)
     }
 
     @Test func aClusterWithAnEarlierVersionKeepsPlainPathsAndAcceptsAllSenders() async throws {
         let cluster = try await cluster(isUpgraded: false)
         var (far, ipv6) = (joiner("far", at: "192.0.2.2"), joiner("ipv6", at: "0.0.0.0"))
-        let admission = SiteAdmission(cluster.snapshot)
+        let admission = admission(to: cluster)
         #expect(try admission.place(&far, beside: nil)?.contains("not encrypted") == true)
         #expect(far.dataPathAddress == "192.0.2.2")
         #expect(throws: HTTPError.self) { try admission.place(&ipv6, beside: nil) }
