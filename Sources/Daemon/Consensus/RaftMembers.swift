@@ -45,7 +45,11 @@ struct RaftMembers: MemberGroup {
 
     func confirmLeadership() async throws {
         let term = raft.leadingTerm
-        _ = try await raft.readIndex()
+        do { _ = try await raft.readIndex() } catch let error as RaftError {
+            throw HTTPError(
+                .serviceUnavailable,
+                "this manager is no longer the leader, or too few managers are online (\(error.message)). Try again")
+        }
         guard term != nil, raft.leadingTerm == term else {
             throw HTTPError(.serviceUnavailable, "this manager is no longer the leader")
         }

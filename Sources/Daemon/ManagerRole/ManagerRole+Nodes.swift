@@ -53,12 +53,10 @@ extension ManagerRole {
         }
     }
 
-    /// Lets a node in, with the role of its token, under an id that is drawn for it.
+    /// Admits a node with the role of its token and a new ID. The caller has confirmed that this manager leads.
     ///
     /// - Throws: `HTTPError` 403 for a token that lets nobody in, 400 for what else is wrong with the request.
     func admit(_ request: JoinRequest) async throws -> (PeerIdentity, JoinAnswer) {
-        // A manager that is cut off from the others may not know the newest tokens, and the node would ask no other one.
-        _ = try await raft.readIndex()
         let snapshot = store.snapshot
         let role = try CertificatePolicy.role(of: request.token, in: snapshot, now: time.wall)
         guard case .ipv4(let address, let port)? = SocketAddress.parse(request.advertiseAddress), port != 0,

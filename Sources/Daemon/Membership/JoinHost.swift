@@ -97,16 +97,21 @@ struct JoinHost: Sendable {
         }
     }
 
-    /// The leader where it is another manager. While one is elected, it is waited for, as by calls of the API: the node takes a refusal for
-    /// final.
+    /// The leader if it is another manager; nil if a quorum has confirmed this one. The node does not repeat a refused join, so this
+    /// waits during an election or a stall of the disk.
     private func otherLeader() async throws -> ManagerEndpoint? {
         typealias Limits = ClusterForwarding.Limits
-        var leader: ManagerEndpoint?
-        let isKnown = try await loop.time.poll(every: Limits.leaderPoll, within: Limits.leaderWait) {
-            do { leader = try await manager.otherLeader() } catch { return false }
-            return true
+        let deadline = loop.time.monotonic + Limits.leaderWait
+        while true {
+            do {
+                if let leader = try await manager.otherLeader() { return leader }
+                // A manager that is cut off from the others may not know the newest tokens, and the node would ask no other one.
+                try await manager.members.confirmLeadership()
+                return nil
+            } catch  where loop.time.monotonic < deadline {
+                try await loop.time.pause(for: Limits.leaderPoll)
+            }
         }
-        return isKnown ? leader : try await manager.otherLeader()
     }
 
     /// Waits until the node votes. False where that takes too long or another manager leads: the node gets its vote all the same.
