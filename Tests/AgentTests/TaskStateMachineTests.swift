@@ -75,6 +75,15 @@ struct TaskStateMachineTests {
         #expect(machine.status.state == .running && machine.status.containerStatus?.closedPorts == nil)
     }
 
+    @Test func taskThatEndsDuringItsSleepStillReportsItsFormerPorts() {
+        var machine = machine(desired: .ready)
+        _ = machine.handle(.assign(machine.task))
+        _ = machine.handle(.formerPorts([5432]))
+        _ = machine.handle(.prepared)
+        _ = machine.handle(wanting(.shutdown, machine))
+        #expect(machine.status.state == .shutdown && machine.status.containerStatus?.closedPorts == [5432])
+    }
+
     @Test("a failure says its exit code; nothing is restarted")
     func failure() {
         var machine = machine()

@@ -77,7 +77,7 @@ extension Story {
         Story("route-updates", seconds: 95, needs: "haproxy", "python3"),
         Story("routes", seconds: 30, needs: "haproxy", "python3", "openssl"),
         Story("scaling", seconds: 35),
-        Story("sleep", seconds: 110, needs: "haproxy", "python3"),
+        Story("sleep", seconds: 130, needs: "haproxy", "python3"),
         Story("slow-disk", seconds: 15, needs: "fsfreeze", "ss"),
         Story("secrets", seconds: 10, needs: "docker", "python3"),
         Story("service-volumes", seconds: 45, needs: "docker"),

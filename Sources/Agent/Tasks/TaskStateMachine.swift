@@ -327,7 +327,7 @@ struct TaskStateMachine: Sendable, Equatable {
             if let pid { container?.pid = Int(pid) }
             if let exit { container?.exitCode = Int(exit.code) }
             if state.isTerminal { container?.pid = nil }
-            if status.state < .running, state >= .running { container?.closedPorts = nil }
+            if status.state < .running, state == .running { container?.closedPorts = nil }
         }
         var changed = TaskStatus(
             timestamp: now, state: state, message: message, error: error, containerStatus: container)

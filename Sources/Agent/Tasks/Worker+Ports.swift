@@ -72,6 +72,7 @@ extension Worker {
 
     /// Notes the open ports of the task that one replaces for sleep. Without a health check, nothing else tells when it is ready again.
     func noteFormerPorts(of task: ClusterTask) async {
+        if let ports = task.formerPorts { return handle(.formerPorts(ports), of: task.id) }
         guard task.isForWaking == true, let old = task.replaces, machines[old]?.task.specVersion == task.specVersion
         else { return }
         // A sidecar reaches its application on a loopback address.

@@ -36,6 +36,7 @@ extension ClusterTask {
         public var neededMembers: [String]?
         public var routing: TaskRouting?
         public var isForWaking: Bool?
+        public var formerPorts: [UInt16]?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID"
@@ -70,6 +71,7 @@ extension ClusterTask {
             case neededMembers = "NeededMembers"
             case routing = "Routing"
             case isForWaking = "ForWaking"
+            case formerPorts = "FormerPorts"
         }
     }
 

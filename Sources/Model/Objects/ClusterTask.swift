@@ -164,6 +164,11 @@ public struct ClusterTask: ClusterObject {
         get { storage.fields.isForWaking }
         set { ownStorage().fields.isForWaking = newValue }
     }
+    /// The ports that were open before the sleep, if it replaces another task for waking. An extra field.
+    @inlinable public var formerPorts: [UInt16]? {
+        get { storage.fields.formerPorts }
+        set { ownStorage().fields.formerPorts = newValue }
+    }
 
     public var name: String? { nil }
 

@@ -60,7 +60,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var exitCode: Int?
         /// The TCP ports that its image exposes, sorted; nil if there are none. An extra field.
         public var exposedPorts: [UInt16]?
-        /// The ports of routes that were added while it runs, on which it does not listen. Before a task for waking runs, the
+        /// The ports of routes that were added while it runs, on which it does not listen. Until a task for waking has run, the
         /// ports that it has to open. An extra field.
         public var closedPorts: [UInt16]?
         /// The highest HTTP status of its last answers to `TaskRouting.checks`. An extra field.

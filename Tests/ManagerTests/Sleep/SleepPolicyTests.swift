@@ -36,6 +36,27 @@ import Testing
         #expect(shop.isAwake)
     }
 
+    @Test func taskThatMovesDuringItsSleepPassesOnItsPorts() throws {
+        var shop = try SleepingShop(nodes: 3)
+        try shop.run(seconds: 100)
+        try #require(shop.isAsleep)
+        func held() throws -> ClusterTask {
+            try #require(shop.world.snapshot.tasks(ofService: "shop_db").first { $0.desiredState == .ready })
+        }
+        var container = TaskStatus.ContainerStatus(containerID: "db")
+        container.closedPorts = [5432]
+        let firstID = try held().id
+        try shop.world.change(ClusterTask.self, firstID) { $0.status.containerStatus = container }
+        // The simulated agents report no ports, so the second move relies on those that the task was created with.
+        for _ in 0..<2 {
+            let former = try held()
+            try shop.world.change(Node.self, former.nodeID ?? "") { $0.spec.availability = .drain }
+            try shop.run(seconds: 20)
+            let task = try held()
+            #expect(task.nodeID != former.nodeID && task.formerPorts == [5432])
+        }
+    }
+
     @Test func tasksRunUntilAllProxiesHoldTheirRequests() throws {
         var shop = try SleepingShop()
         let tasks = shop.containers("web") + shop.containers("db")

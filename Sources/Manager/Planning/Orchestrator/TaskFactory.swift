@@ -24,6 +24,12 @@ enum TaskFactory {
         task.routing = model?.routing.map { TaskRouting(networkID: $0.networkID, ports: $0.ports) }
         task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
         task.isForWaking = service.sleepPhase == .awake ? nil : true
+        // The node of a running task reads its ports. One that is moved or lost during its sleep passes them on.
+        if task.isForWaking == true, let previous, previous.isForWaking == true, previous.status.state != .running,
+            previous.specVersion == task.specVersion
+        {
+            task.formerPorts = previous.status.containerStatus?.closedPorts ?? previous.formerPorts
+        }
         if let run = service.jobStatus?.iteration {
             task.jobIteration = run
             task.runsBeside = service.isRequested(run.index) ? true : nil
