@@ -72,6 +72,18 @@ import Testing
         #expect(plain(on: disk) == [])
     }
 
+    @Test func rewrittenLogTakesTheReservedFile() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let sealing = try Self.sealing(Self.key(1))
+        let log = try open(disk, sealing).log
+        try log.append(entries(1...3), previousTerm: 0, commitIndex: 2)
+        let reserved = try disk.open("spare", creating: false) as AnyObject
+        #expect(try log.rewrite(SegmentLog.Recovered(entries: entries(1...3), commitIndex: 2)))
+        let segment = try disk.open(try #require(log.segmentNames.last), creating: false) as AnyObject
+        #expect(ObjectIdentifier(segment) == ObjectIdentifier(reserved))
+        #expect(try open(disk, sealing, seed: 2).recovered.entries == entries(1...3))
+    }
+
     /// What version 2 looks like on disk: header, and the first bytes of a batch, its nonce and ciphertext.
     @Test func goldenBytes() throws {
         let disk = SimulatedDisk(seed: 1)

@@ -240,11 +240,15 @@ package final class SegmentLog {
         }
     }
 
+    /// The file for a new segment. The reserved one is on the disk already, while the first sync of another writes all of it.
+    private func takeSpare(_ size: Int) throws(RaftError) -> any DiskFile {
+        if size == segmentBytes, let reserved = spare.take() { return reserved }
+        return try makeSpare(size)
+    }
+
     private func rotate(isReset: Bool, forBytes extent: Int) throws(RaftError) {
         let size = max(segmentBytes, SegmentFormat.headerBytes + extent)
-        let file: any DiskFile
-        if let spare, size == segmentBytes { file = spare } else { file = try makeSpare(size) }
-        spare = nil
+        let file = try takeSpare(size)
         let key = sealing?.keys.newest
         let header = SegmentFormat.SegmentHeader(
             id: random.next(), sequence: nextSequence, isReset: isReset, baseIndex: lastIndex, baseTerm: lastTerm,
@@ -292,7 +296,7 @@ package final class SegmentLog {
         let bytes = batches.reduce(0) { $0 + SegmentFormat.extent(ofPayload: $1.payload.count + RecordCipher.overhead) }
         let size = max(segmentBytes, SegmentFormat.headerBytes + bytes)
         let file: any DiskFile
-        do { file = try makeSpare(size) } catch  where error.code == .diskFull { return false } catch { throw error }
+        do { file = try takeSpare(size) } catch  where error.code == .diskFull { return false } catch { throw error }
         let header = SegmentFormat.SegmentHeader(
             id: random.next(), sequence: nextSequence, isReset: true, baseIndex: recovered.baseIndex,
             baseTerm: recovered.baseTerm, capacity: UInt64(size), previousChain: 0, keyNumber: key.number)
