@@ -26,6 +26,11 @@ class Row:
     more_is_better: bool
 
     @property
+    def has_lead(self) -> bool:
+        """False if a run was too short for one of the figures."""
+        return self.ours > 0 and self.theirs > 0
+
+    @property
     def lead(self) -> float:
         """How many times better Martlet is. Below 1, the peer is better."""
         above, below = (self.ours, self.theirs) if self.more_is_better else (self.theirs, self.ours)
@@ -44,11 +49,9 @@ def read(path: str) -> list[Row]:
                 row = Row(what, float(ours), peer, float(theirs), {"more": True, "less": False}[better])
             except (KeyError, ValueError):
                 sys.exit(f"{path}:{index}: expected WHAT, OURS, PEER, THEIRS and `more` or `less`, separated by tabs")
-            if not (row.ours > 0 and row.theirs > 0):
-                sys.exit(f"{path}:{index}: a ratio needs two figures above 0")
             rows.append(row)
-    if not rows:
-        sys.exit(f"{path} has no rows")
+    if not any(row.has_lead for row in rows):
+        sys.exit(f"{path} has no row with two figures above 0")
     return rows
 
 
@@ -59,8 +62,8 @@ def number(value: float) -> str:
 def table(rows: list[Row]) -> str:
     lines = [("", "Martlet", "peer", "", "lead", "")]
     for row in rows:
-        verdict = "behind" if row.lead < 1 else ""
-        lines.append((row.what, number(row.ours), number(row.theirs), row.peer, f"{row.lead:.2f}", verdict))
+        lead, verdict = (f"{row.lead:.2f}", "behind" if row.lead < 1 else "") if row.has_lead else ("-", "no figure")
+        lines.append((row.what, number(row.ours), number(row.theirs), row.peer, lead, verdict))
     widths = [max(map(len, column)) for column in zip(*lines)]
     return "\nMartlet beside its peers. The lead says how many times better Martlet is.\n" + "\n".join(
         "  ".join(f"{cell:{side}{width}}" for cell, side, width in zip(line, "<>><><", widths)).rstrip()
@@ -75,7 +78,7 @@ def against_best_peers(rows: list[Row]) -> list[Row]:
 
 
 def chart(rows: list[Row]) -> str:
-    rows = sorted(against_best_peers(rows), key=lambda row: -row.lead)
+    rows = sorted(against_best_peers([row for row in rows if row.has_lead]), key=lambda row: -row.lead)
     low = math.floor(math.log2(min(1, rows[-1].lead)))
     high = math.ceil(math.log2(max(2, rows[0].lead)))
     height = TOP + ROW_HEIGHT * len(rows) + 4
