@@ -90,8 +90,11 @@ struct SleepPolicy {
         if isCalled || idleTime == nil || stack.snapshot.releases(of: stack.name).last?.isUnderWay == true {
             needed = all
         }
-        // The time without requests counts only from when this leader hears all proxies.
-        for service in stack.mains where !service.isAsleep && (!facts.hearsAllProxies || versions[service.id] == nil) {
+        // The time without requests counts only from when the services run, and this leader hears all proxies.
+        let isWatched =
+            facts.hearsAllProxies
+            && stack.services.allSatisfy { $0.spec.isOccasional || Self.isSteady($0, in: stack, at: wall) }
+        for service in stack.mains where !service.isAsleep && (!isWatched || versions[service.id] == nil) {
             needed.insert(service.id)
         }
         for id in needed.union(lastNeeded) { neededAt[id] = now }

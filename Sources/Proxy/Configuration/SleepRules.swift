@@ -43,8 +43,9 @@ struct SleepRules: Equatable {
     /// The rules that follow admission and rewriting. The mark comes before the look at the state: the daemon reads the marks after it has
     /// changed the state, so a request is either held or seen.
     var lines: [String] {
-        let mark = "http-request set-map(\(ProxyMap.used.rawValue)) \(HAProxyWord.format(serviceID)) 1"
-        return ["\(mark) unless \(SharedSections.isProbe) || { \(isListed(in: .used)) }"] + holding + [
+        [mark] + holding + [
+            // The current worker holds the request, and then applies the route's own limit.
+            "http-request set-timeout server 7d if asleep { stopping }",
             "use-server \(Self.successor) if asleep { stopping }",
             "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
         ]
@@ -57,6 +58,12 @@ struct SleepRules: Equatable {
             ["bind abns@\(name) accept-proxy\(transport)"] + holding + ["default_backend \(backend)"])
     }
 
+    private var mark: String {
+        "http-request set-map(\(ProxyMap.used.rawValue)) \(HAProxyWord.format(serviceID)) 1 "
+            + "unless \(SharedSections.isProbe) || { \(isListed(in: .used)) }"
+    }
+
+    /// The rules that hold a request. They mark it again when it goes on, because a sample may have taken its first mark while it had no task.
     private var holding: [String] {
         let wait = "http-request lua.await_wake \(HAProxyWord.literal(serviceID))"
         return [
@@ -65,7 +72,7 @@ struct SleepRules: Equatable {
             "http-request return status 503 content-type 'text/html; charset=utf-8' hdr cache-control no-store hdr retry-after 1 "
                 + "string \(HAProxyWord.literal(Self.page)) if asleep METH_GET browser !{ stopping }",
             "\(wait) \(Limits.otherSeconds) if asleep !\(SharedSections.isProbe)",
-            "http-request deny deny_status 503 if asleep !{ stopping }",
+            "http-request deny deny_status 503 if asleep !{ stopping }", mark,
         ]
     }
 

@@ -80,6 +80,20 @@ import Testing
         }
     }
 
+    @Test func idleTimeBeginsWhenASlowStartHasEnded() throws {
+        var shop = try SleepingShop()
+        try shop.run(seconds: 90)
+        shop.world.unhealthy = ["web"]
+        try shop.visit()
+        try shop.run(seconds: 100)
+        try #require(shop.phase("web") == .starting)
+        shop.world.unhealthy = []
+        try shop.run(seconds: 10)
+        try shop.run(seconds: 45) { #expect($0.isAwake) }
+        try shop.run(seconds: 50)
+        #expect(shop.isAsleep)
+    }
+
     @Test func stackWithAFailingServiceStaysAwake() throws {
         var shop = try SleepingShop()
         shop.world.broken = ["worker"]
