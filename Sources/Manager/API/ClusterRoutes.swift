@@ -89,7 +89,8 @@ struct ClusterRoutes: Sendable {
             cluster.spec.caConfig = try CertificatePolicy.checked(certificates)
             cluster.spec.encryptionConfig = encryption
             try transaction.put(cluster)
-            try Autolock.apply(cluster.spec, isRotating: rotatesKey, to: &secrets)
+            try Autolock.apply(
+                cluster.spec, isRotating: rotatesKey, offered: request.headers[UnlockKey.field], to: &secrets)
             if query.flag("rotateWorkerToken") {
                 secrets.joinTokens.worker = try Self.rotated(secrets.joinTokens.worker)
             }

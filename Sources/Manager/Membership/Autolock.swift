@@ -3,10 +3,13 @@ internal import Model
 
 /// Whether managers lock themselves, and by which key: a part of the cluster's secrets that follows from its specification.
 enum Autolock {
-    /// Makes a key where one is wanted, or another one; drops it where none is.
+    /// Creates, replaces or removes the unlock key.
     ///
-    /// - Throws: `HTTPError` 400 where another one is wanted in the place of none.
-    static func apply(_ spec: ClusterSpec, isRotating: Bool, to secrets: inout ClusterSecrets) throws {
+    /// - Parameter offered: the key that the caller has chosen, in case a new one is needed.
+    /// - Throws: `HTTPError` 400 for a rotation without autolock, and for an offer that is no unlock key.
+    static func apply(
+        _ spec: ClusterSpec, isRotating: Bool, offered: String? = nil, to secrets: inout ClusterSecrets
+    ) throws {
         guard spec.encryptionConfig?.autoLockManagers == true else {
             guard !isRotating else {
                 throw HTTPError(.badRequest, "the unlock key cannot be rotated because autolock is off")
@@ -14,6 +17,11 @@ enum Autolock {
             secrets.unlockKey = nil
             return
         }
-        if isRotating || secrets.unlockKey == nil { secrets.unlockKey = UnlockKey.random().text }
+        guard isRotating || secrets.unlockKey == nil else { return }
+        guard let key = offered.map({ UnlockKey($0) }) ?? UnlockKey.random() else {
+            throw HTTPError(
+                .badRequest, "the header \(UnlockKey.field) must be SWMKEY-1- and 32 bytes in Base64")
+        }
+        secrets.unlockKey = key.text
     }
 }

@@ -4,6 +4,8 @@ internal import Platform
 /// The password that opens the keys of managers with autolock (Engine API `UnlockKey`): `SWMKEY-1-` and 32 bytes in
 /// Base64 without padding. Operators keep it. It is in the managers' state, and on no disk in the clear.
 public struct UnlockKey: Sendable, Equatable {
+    /// The header of `POST /swarm/update` with the key that the caller has chosen, in case a new one is needed.
+    public static let field = "X-Martlet-Unlock-Key"
     private static let prefix = "SWMKEY-1-"
     /// Longer texts are no key.
     private static let maximumBytes = 100

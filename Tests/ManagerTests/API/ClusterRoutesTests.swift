@@ -143,6 +143,28 @@ import Testing
         }
     }
 
+    @Test func callerChoosesTheUnlockKeyOnlyIfANewOneIsNeeded() async throws {
+        try await TestAPI.run { api in
+            try await found(api)
+            api.cluster.members.set(level: CommandLevel.autolock)
+            func update(offering key: String, rotating: Bool) async throws -> Int {
+                try await api.call(
+                    .post, "/swarm/update", query: [version(api), ("rotateManagerUnlockKey", "\(rotating)")],
+                    #"{"Name":"default","EncryptionConfig":{"AutoLockManagers":true}}"#,
+                    headers: [UnlockKey.field: key]
+                ).status
+            }
+            var stored: String? { api.cluster.store.snapshot.all(ClusterSecrets.self).first?.unlockKey }
+            let (first, second) = (UnlockKey.random().text, UnlockKey.random().text)
+            #expect(try await update(offering: first, rotating: false) == 200)
+            #expect(try await update(offering: second, rotating: false) == 200)
+            #expect(try await update(offering: "SWMKEY-1-short", rotating: true) == 400)
+            #expect(stored == first)
+            #expect(try await update(offering: second, rotating: true) == 200)
+            #expect(stored == second)
+        }
+    }
+
     @Test func theRootIsChangedWhenTheCountGoesUp() async throws {
         try await TestAPI.run { api in
             try await found(api)

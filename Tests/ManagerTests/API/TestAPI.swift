@@ -49,9 +49,9 @@ struct TestAPI: Sendable {
     ///   - image: what the manager that was asked says of the service's image.
     func call(
         _ method: HTTPMethod, _ path: String, query: [(String, String?)] = [], _ body: String = "",
-        as token: String? = nil, image: String? = nil
+        as token: String? = nil, image: String? = nil, headers: HTTPHeaders = HTTPHeaders()
     ) async throws -> Answer {
-        var request = HTTPRequest(method, path, query: query, body: HTTPBody(body))
+        var request = HTTPRequest(method, path, query: query, headers: headers, body: HTTPBody(body))
         request.headers[AccessToken.callerField] = token
         request.headers[PinnedImage.field] = image
         let response = try await client.send(request)

@@ -19,22 +19,20 @@ enum ManagerAutolock: Command {
         switch arguments.positionals.first {
         case nil: session.console.line(state.isLocking ? "on" : "off")
         case "on":
-            if !state.isLocking { try await set(true, state, session) }
-            let key = try await ManagerUnlockKey.load(session)
+            let key =
+                try await state.isLocking ? ManagerUnlockKey.load(session) : ManagerUnlockKey.create(by: state, session)
             session.console.line(arguments.flag("quiet") ? key : ManagerUnlockKey.explain(key))
         case "off":
-            if state.isLocking { try await set(false, state, session) }
+            if state.isLocking {
+                try await session.engine.call(
+                    .post, ["swarm", "update"], query: [("version", "\(state.version.index)")],
+                    json: state.spec(isLocking: false))
+            }
             if !arguments.flag("quiet") {
                 session.console.line("Autolock is off. Managers start without being unlocked.")
             }
         case let other?: throw arguments.usage("STATE must be on or off, not '\(other)'")
         }
-    }
-
-    private static func set(_ isLocking: Bool, _ state: ClusterState, _ session: Session) async throws {
-        try await session.engine.call(
-            .post, ["swarm", "update"], query: [("version", "\(state.version.index)")],
-            json: state.spec.setting("EncryptionConfig", .object(["AutoLockManagers": .bool(isLocking)])))
     }
 
     static func state(_ session: Session) async throws -> ClusterState {
@@ -48,6 +46,10 @@ enum ManagerAutolock: Command {
 
         var isLocking: Bool {
             if case .bool(true)? = spec["EncryptionConfig"]?["AutoLockManagers"] { true } else { false }
+        }
+
+        func spec(isLocking: Bool) -> JSONValue {
+            spec.setting("EncryptionConfig", .object(["AutoLockManagers": .bool(isLocking)]))
         }
 
         enum CodingKeys: String, CodingKey {

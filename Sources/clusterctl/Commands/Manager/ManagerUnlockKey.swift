@@ -12,14 +12,14 @@ enum ManagerUnlockKey: Command {
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
+        let key: String
         if arguments.flag("rotate") {
             let state = try await ManagerAutolock.state(session)
             guard state.isLocking else { throw off }
-            try await session.engine.call(
-                .post, ["swarm", "update"],
-                query: [("version", "\(state.version.index)"), ("rotateManagerUnlockKey", "true")], json: state.spec)
+            key = try await create(by: state, session)
+        } else {
+            key = try await load(session)
         }
-        let key = try await load(session)
         guard !key.isEmpty else { throw off }
         session.console.line(arguments.flag("quiet") ? key : explain(key))
     }
@@ -29,6 +29,29 @@ enum ManagerUnlockKey: Command {
 
     static func load(_ session: Session) async throws -> String {
         try await session.engine.fetch(SwarmUnlockKey.self, ["swarm", "unlockkey"]).unlockKey
+    }
+
+    /// Turns autolock on with a new key, or replaces the key, and returns it. The key is chosen here, because managers may already have
+    /// sealed their files with it when their answer is lost.
+    static func create(by state: ManagerAutolock.ClusterState, _ session: Session) async throws -> String {
+        let offered = UnlockKey.random().text
+        var isStored = false
+        do {
+            try await session.engine.call(
+                .post, ["swarm", "update"],
+                query: [("version", "\(state.version.index)"), ("rotateManagerUnlockKey", "true")],
+                json: state.spec(isLocking: true), headers: [UnlockKey.field: offered])
+            isStored = true
+            // A leader of an earlier version chooses the key itself.
+            return try await load(session)
+        } catch {
+            if isStored || (error as? EngineError)?.status ?? 500 >= 500 {
+                session.console.warn(
+                    "Managers may already be locked with this new key:\n\n    \(offered)\n\n"
+                        + "Keep it, and any former key, until 'clusterctl manager unlock-key' answers.")
+            }
+            throw error
+        }
     }
 
     static func explain(_ key: String) -> String {
