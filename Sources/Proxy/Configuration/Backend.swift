@@ -90,7 +90,7 @@ struct Backend {
     func text(_ listeners: ProxyListeners) -> String {
         let options = profile.options
         var lines = options.timeout.map { ["timeout server \($0)s", "timeout tunnel \(max($0, 3600))s"] } ?? []
-        if let sleep = profile.sleep { lines.append(sleep.entry) }
+        lines += profile.sleep?.entry ?? []
         if let ranges = options.allowedRanges {
             let refusal = profile.isPassthrough ? "tcp-request content reject" : "http-request deny deny_status 403"
             lines +=

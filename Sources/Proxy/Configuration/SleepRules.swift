@@ -37,15 +37,14 @@ struct SleepRules: Equatable {
         transport = isHTTP2 ? " proto h2" : ""
     }
 
-    /// The first rule of the backend. A request from a former worker was admitted and rewritten there.
-    var entry: String { "http-request allow if { fe_name \(name) }" }
+    /// The first rules of the backend. A request from a former worker was admitted and rewritten there.
+    var entry: [String] { [successorTimeout, "http-request allow if { fe_name \(name) }"] }
 
     /// The rules that follow admission and rewriting. The mark comes before the look at the state: the daemon reads the marks after it has
     /// changed the state, so a request is either held or seen.
     var lines: [String] {
         [mark] + holding + [
-            // The current worker holds the request, and then applies the route's own limit.
-            "http-request set-timeout server 7d if asleep { stopping }",
+            successorTimeout,
             "use-server \(Self.successor) if asleep { stopping }",
             "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
         ]
@@ -56,6 +55,11 @@ struct SleepRules: Equatable {
         SharedSections.section(
             "frontend \(name)",
             ["bind abns@\(name) accept-proxy\(transport)"] + holding + ["default_backend \(backend)"])
+    }
+
+    /// The rule that lifts the route's timeout from a request that is passed on. The current worker applies it after the wait.
+    private var successorTimeout: String {
+        "http-request set-timeout server 7d if { stopping } { \(isListed(in: .sleeping)) }"
     }
 
     private var mark: String {
