@@ -75,4 +75,15 @@ import Testing
         try world.reconcile()
         #expect(world.snapshot.get(ClusterTask.self, new.id)?.routing?.acceptsErrors == (former == 500 ? true : nil))
     }
+
+    @Test func taskThatIsBeingStoppedIsNotAskedBesideOneThatServes() throws {
+        var world = try world()
+        try world.updateService("web") { $0.mode = .replicated(2) }
+        try world.settle()
+        let old = world.running("web").map(\.id)
+        try #require(old.count == 2)
+        try world.change(ClusterTask.self, old[0]) { $0.desiredState = .shutdown }
+        _ = try update(&world)
+        #expect(old.filter { world.snapshot.get(ClusterTask.self, $0)?.routing?.askedAt != nil } == [old[1]])
+    }
 }

@@ -79,7 +79,10 @@ struct AnswerChecks {
                 && TaskFactory.isDirty($0, in: service, snapshot)
         }
         let running = former.filter { $0.status.state == .running }
-        return (running.isEmpty ? former : running).sorted { $0.id < $1.id }.prefix(Self.askedTasks).map { given in
+        // A task that is being stopped may be of a still earlier version, and may never answer.
+        let serving = running.filter { $0.desiredState <= .running }
+        let chosen = [serving, running].first { !$0.isEmpty } ?? former
+        return chosen.sorted { $0.id < $1.id }.prefix(Self.askedTasks).map { given in
             var task = given
             task.routing?.checks = requests(to: given.routing?.ports ?? [:])
             task.routing?.askedAt = start
