@@ -64,7 +64,7 @@ enum EngineAPIRoutes {
                 throw HTTPError(.notImplemented, "this node runs with --share-images off. Ask another manager")
             }
         }
-        ConfinementCheck(node: node).intercept(in: &routes)
+        FeatureCheck(node: node).intercept(in: &routes)
         return routes.all
     }
 

@@ -145,7 +145,7 @@ extension ServiceCheck {
         }
 
         mutating func write(_ given: ServiceSpec) throws {
-            try ServiceRoutes.checkLevel(of: given, level)
+            try given.checkFeatures(level: level)
             var spec = try findingFiles(of: given)
             let rules = ServiceRules(view: try view, takesRoutes: true)
             var service: Service

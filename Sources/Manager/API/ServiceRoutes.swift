@@ -258,15 +258,8 @@ struct ServiceRoutes: Sendable {
     }
 
     private func checkLevel(of spec: ServiceSpec) async throws {
-        guard Self.needs(of: spec).contains(where: \.0) else { return }
-        try Self.checkLevel(of: spec, await api.operations.commandLevel())
-    }
-
-    /// Refuses settings that not all managers know. An older leader would ignore them, for example the runs of a job.
-    static func checkLevel(of spec: ServiceSpec, _ level: Int) throws {
-        guard let lacking = needs(of: spec).first(where: { $0.0 && level < $0.1 }) else { return }
-        throw HTTPError(
-            .serviceUnavailable, "not all managers support \(lacking.2) yet. Upgrade clusterd on all managers first")
+        guard !spec.managerFeatures.isEmpty else { return }
+        try spec.checkFeatures(level: await api.operations.commandLevel())
     }
 
     /// Refuses a team's named volumes until all managers know `VolumeLimit`. An older leader would start tasks without it.
@@ -275,48 +268,6 @@ struct ServiceRoutes: Sendable {
         throw HTTPError(
             .serviceUnavailable,
             "not all managers support volumes for tokens with labels yet. Upgrade clusterd on all managers first")
-    }
-
-    /// For each feature: whether the spec uses it, the level that managers need, and its name.
-    private static func needs(of spec: ServiceSpec) -> [(Bool, Int, String)] {
-        [
-            (spec.placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
-            (spec.isJob, CommandLevel.jobs, "jobs"),
-            (spec.labels?[ServiceSleep.label] != nil, CommandLevel.sleep, "stacks that sleep"),
-            (spec.isStopped || spec.isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),
-            (
-                spec.taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,
-                "the volume driver martlet"
-            ),
-            (
-                !spec.taskTemplate.clusterMounts.isEmpty || spec.labels?[CSILabel.plugin] != nil, CommandLevel.volumes,
-                "CSI"
-            ),
-            (!spec.taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
-            (spec.taskTemplate.hasSeeds, CommandLevel.folders, "volumes for relative paths"),
-            (spec.labels?[JobTimeLimit.label] != nil, CommandLevel.gitHosts, "time limits of jobs"),
-            (spec.taskTemplate.hasSecretVariables, CommandLevel.gitHosts, "secrets as variables"),
-            (spec.isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
-            (spec.labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
-            (spec.hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),
-            (spec.group != nil, CommandLevel.workloads, "groups of services"),
-            (spec.labels?[PortAddresses.localLabel] != nil, CommandLevel.workloads, "ports on 127.0.0.1"),
-            (spec.labels?[PortAddresses.label] != nil, CommandLevel.addresses, "ports on single addresses"),
-            (spec.isOnHostNetwork, CommandLevel.workloads, "the network 'host' for services"),
-            (spec.hasNoNetwork, CommandLevel.noNetwork, "the network 'none' for services"),
-            (spec.taskTemplate.requestsDevices, CommandLevel.devices, "GPUs and other CDI devices for services"),
-            (spec.taskTemplate.containerSpec?.hasHooks == true, CommandLevel.workloads, "PostStart and PreStop"),
-            (spec.taskTemplate.mountsVolumeParts, CommandLevel.workloads, "parts of volumes"),
-            (
-                [spec.labels, spec.taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
-                CommandLevel.routes, "routes"
-            ),
-            (
-                [spec.labels, spec.taskTemplate.containerSpec?.labels].contains(where: RouteLabels.needLevelOne),
-                CommandLevel.routeLogins, "logins in front of routes, and routes for TCP"
-            ),
-            (spec.isConfined, CommandLevel.isolation, "network policies and labels of isolation"),
-        ]
     }
 
     /// The present meaning of a service's image: from the manager that was asked, or else from any node.

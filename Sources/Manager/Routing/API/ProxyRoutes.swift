@@ -50,13 +50,7 @@ struct ProxyRoutes: Sendable {
     }
 
     private func update(_ changes: ProxySettings) async throws {
-        let isFloating = (changes.floatingAddress ?? changes.floatingCommand) != nil
-        guard await api.operations.commandLevel() >= (isFloating ? CommandLevel.addresses : CommandLevel.routes) else {
-            throw HTTPError(
-                .serviceUnavailable,
-                "not all managers support \(isFloating ? "a floating address" : "routes") yet. Upgrade clusterd on all managers first"
-            )
-        }
+        try changes.checkFeatures(level: await api.operations.commandLevel())
         try await api.update { transaction in
             var configuration = transaction.proxyConfiguration
             let former = configuration.settings
