@@ -50,27 +50,58 @@ enum ProxyScript {
         """#
 
     /// `await_wake` holds a request while its service sleeps, and tells the daemon so once a second. A daemon that restarts, or that looks
-    /// for a leader, therefore needs no memory of it.
+    /// for a leader, therefore needs no memory of it. The request then waits for a turn, which `end_turn` frees when its answer begins.
     private static let sleep = #"""
 
         local sleeping = Map.new("\#(ProxyMap.sleeping.rawValue)", Map._str)
         local told_at = {}
 
+        local function clock()
+            local now = core.now()
+            return now.sec + now.usec / 1e6
+        end
+
+        local function tell_daemon(service)
+            if told_at[service] == core.now().sec then return end
+            told_at[service] = core.now().sec
+            local socket = core.tcp()
+            socket:settimeout(1)
+            if socket:connect("127.0.0.1", \#(SleepRules.wakePort)) and socket:send(service) then socket:receive("*a") end
+            socket:close()
+        end
+
+        -- Each thread has its own copy of these variables, and a share of the turns.
+        local turns, turns_of_thread = {}, nil
+
+        local function take_turn(txn, service)
+            turns_of_thread = turns_of_thread or math.max(1, \#(SleepRules.turns) // core.get_info().Nbthread)
+            turns[service] = turns[service] or {}
+            local taken, now = turns[service], clock()
+            for place = 1, turns_of_thread do
+                if not taken[place] or taken[place].ends <= now then
+                    taken[place] = { ends = now + \#(SleepRules.turnSeconds) }
+                    txn:set_priv(taken[place])
+                    txn:set_var("txn.has_turn", true)
+                    return true
+                end
+            end
+            return false
+        end
+
         core.register_action("await_wake", { "http-req" }, function(txn, service, seconds)
-            local start = core.now()
-            while sleeping:lookup(service) and txn.f:stopping() ~= 1 do
-                local now = core.now()
-                if now.sec - start.sec + (now.usec - start.usec) / 1e6 >= tonumber(seconds) then return end
-                if told_at[service] ~= now.sec then
-                    told_at[service] = now.sec
-                    local socket = core.tcp()
-                    socket:settimeout(1)
-                    if socket:connect("127.0.0.1", \#(SleepRules.wakePort)) and socket:send(service) then socket:receive("*a") end
-                    socket:close()
+            local deadline = clock() + tonumber(seconds)
+            while txn.f:stopping() ~= 1 do
+                if sleeping:lookup(service) then
+                    if clock() >= deadline then return end
+                    tell_daemon(service)
+                elseif take_turn(txn, service) then
+                    return
                 end
                 core.msleep(20)
             end
         end, 2)
+
+        core.register_action("end_turn", { "http-res" }, function(txn) txn:get_priv().ends = 0 end)
 
         """#
 

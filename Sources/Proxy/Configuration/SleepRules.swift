@@ -9,6 +9,10 @@ struct SleepRules: Equatable {
     static let wakePort: UInt16 = 9471
     /// The server that passes a waiting request from a former worker to the current one.
     static let successor = "successor"
+    /// The number of held requests that a proxy passes to a woken service at a time. All at once would overflow its queue of connections.
+    static let turns = 32
+    /// The time after which an unanswered request, such as a long poll, gives its turn to the next one.
+    static let turnSeconds = 2
 
     private enum Limits {
         static let browserSeconds = 3
@@ -44,7 +48,7 @@ struct SleepRules: Equatable {
     /// changed the state, so a request is either held or seen.
     var lines: [String] {
         [mark] + holding + [
-            successorTimeout,
+            successorTimeout, "http-response lua.end_turn if { var(txn.has_turn) -m found }",
             "use-server \(Self.successor) if asleep { stopping }",
             "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
         ]
