@@ -90,9 +90,9 @@ enum ProxyScript {
 
         core.register_action("await_wake", { "http-req" }, function(txn, service, seconds)
             local deadline = clock() + tonumber(seconds)
-            while txn.f:stopping() ~= 1 do
+            while true do
                 if sleeping:lookup(service) then
-                    if clock() >= deadline then return end
+                    if txn.f:stopping() == 1 or clock() >= deadline then return end
                     tell_daemon(service)
                 elseif take_turn(txn, service) then
                     return

@@ -19,6 +19,8 @@ struct SleepRules: Equatable {
         static let otherSeconds = 300
     }
 
+    private static let hasTurn = "{ var(txn.has_turn) -m found }"
+
     private static let page = """
         <!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">\
         <meta name="color-scheme" content="light dark"><meta http-equiv="refresh" content="1"><title>Starting</title>\
@@ -47,18 +49,20 @@ struct SleepRules: Equatable {
     /// The rules that follow admission and rewriting. The mark comes before the look at the state: the daemon reads the marks after it has
     /// changed the state, so a request is either held or seen.
     var lines: [String] {
-        [mark] + holding + [
-            successorTimeout, "http-response lua.end_turn if { var(txn.has_turn) -m found }",
+        [mark] + holding(if: "asleep") + [
+            successorTimeout, "http-response lua.end_turn if \(Self.hasTurn)",
             "use-server \(Self.successor) if asleep { stopping }",
             "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
         ]
     }
 
-    /// The frontend that takes over the held requests of former workers, whose maps and servers no longer change.
+    /// The frontend that takes over the held requests of former workers, whose maps and servers no longer change. These requests also
+    /// wait for a turn if the service has woken since the reload.
     func frontend(of backend: String) -> String {
         SharedSections.section(
             "frontend \(name)",
-            ["bind abns@\(name) accept-proxy\(transport)"] + holding + ["default_backend \(backend)"])
+            ["bind abns@\(name) accept-proxy\(transport)"] + holding(if: "!\(Self.hasTurn)")
+                + ["default_backend \(backend)"])
     }
 
     /// The rule that lifts the route's timeout from a request that is passed on. The current worker applies it after the wait.
@@ -72,14 +76,14 @@ struct SleepRules: Equatable {
     }
 
     /// The rules that hold a request. They mark it again when it goes on, because a sample may have taken its first mark while it had no task.
-    private var holding: [String] {
+    private func holding(if mustWait: String) -> [String] {
         let wait = "http-request lua.await_wake \(HAProxyWord.literal(serviceID))"
         return [
             "acl asleep \(isListed(in: .sleeping))", "acl browser req.hdr(accept) -m beg text/html",
             "\(wait) \(Limits.browserSeconds) if asleep METH_GET browser",
             "http-request return status 503 content-type 'text/html; charset=utf-8' hdr cache-control no-store hdr retry-after 1 "
                 + "string \(HAProxyWord.literal(Self.page)) if asleep METH_GET browser !{ stopping }",
-            "\(wait) \(Limits.otherSeconds) if asleep !\(SharedSections.isProbe)",
+            "\(wait) \(Limits.otherSeconds) if \(mustWait) !\(SharedSections.isProbe)",
             "http-request deny deny_status 503 if asleep !{ stopping }", mark,
         ]
     }
