@@ -38,6 +38,14 @@ struct ServiceOverviewTests {
         #expect(ServiceOverview(all).rows == [["services", "2, stopped: db"]])
     }
 
+    @Test func servicesThatStartAfterASleepAreNamedAsWaking() {
+        var all = [service("api"), service("db"), service("queue", running: 1), service("web")]
+        for (index, phase) in [ServiceSleep.Phase.awake, .starting, .starting, .waiting].enumerated() {
+            all[index].sleep = ServiceSleep(phase, since: .zero)
+        }
+        #expect(ServiceOverview(all).rows == [["services", "4, not fully running: api; waking: db, web"]])
+    }
+
     @Test func failedAndStalledWorkIsNamed() {
         let all = [job("backup", .skipped, .failed), job("import", .running), service("migrate", restart: .none)]
         #expect(

@@ -18,7 +18,8 @@ struct ServiceOverview {
     var rows: [[String]] {
         let sleeping = services.count(where: \.isSleeping)
         let idle = [
-            Self.names("not fully running", services.filter(\.lacksTasks)),
+            Self.names("not fully running", services.filter { $0.lacksTasks && !$0.isWaking }),
+            Self.names("waking", services.filter { $0.lacksTasks && $0.isWaking }),
             Self.names("stopped", services.filter(\.spec.isStopped)),
             sleeping == 0 ? nil : "\(sleeping) asleep",
         ].compactMap(\.self)

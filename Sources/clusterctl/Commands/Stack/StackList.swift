@@ -37,7 +37,7 @@ enum StackList: Command {
                 object["Release"] = newest[name].map { .integer(Int64($0.number)) }
                 let sleeping = services.count(where: \.isSleeping)
                 if sleeping > 0 { object["Asleep"] = .integer(Int64(sleeping)) }
-                let isWaking = sleeping == 0 && services.contains { [.waiting, .starting].contains($0.sleepPhase) }
+                let isWaking = sleeping == 0 && services.contains(where: \.isWaking)
                 let count =
                     "\(services.count)" + (stopped == 0 ? "" : " (\(stopped) stopped)")
                     + (sleeping == 0 ? "" : " (\(sleeping) asleep)") + (isWaking ? " (waking)" : "")
