@@ -32,7 +32,7 @@ enum StackSettingsRoutes {
             try await api.requireReleases()
             let given = try await request.decode(GitSettings.self, upTo: 64 << 10)
             try validate(given)
-            if given.submoduleHosts != nil { try checkLevel(api) }
+            try given.checkFeatures(level: await api.operations.commandLevel())
             try await api.update { transaction in
                 var settings = transaction.snapshot.gitSettings(at: transaction.now)
                 try api.check(settings, isAt: given.version.index)
