@@ -65,7 +65,7 @@ extension Manager {
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.
     public func knowsAllImages() async throws -> Bool {
         guard let dispatcher else { throw Self.notLeading }
-        return await dispatcher.hasHeardOfAllImages
+        return dispatcher.hasHeardOfAllImages
     }
 
     static let notLeading = HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")

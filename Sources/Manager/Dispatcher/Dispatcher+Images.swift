@@ -16,22 +16,18 @@ extension Dispatcher {
     }
 
     /// Whether all nodes that are up have said which images they have. Agents of earlier versions say nothing of them.
-    var hasHeardOfAllImages: Bool { !lacksImageReport(except: []) }
+    nonisolated var hasHeardOfAllImages: Bool { images.awaitedNodes(in: store.snapshot).isEmpty }
 
     /// Waits briefly until the nodes have reported their images, so that an older image does not win because its node was quicker.
     /// Managers that do not answer the leader are not awaited: after most elections, one of them has just failed.
-    func awaitImageReports() async {
+    ///
+    /// It runs outside of the actor, where a request would queue behind the messages to all agents.
+    nonisolated func awaitImageReports() async {
         let end = clock.monotonic + ImageLimits.reportWait
         while !hasHeardOfAllImages, clock.monotonic < end, !Task.isCancelled {
-            let silent = await members.members().filter { !$0.isReachable || !$0.hasAnswered }
-            guard lacksImageReport(except: silent.compactMap(\.nodeID)) else { return }
+            let silent = await members.members().filter { !$0.isReachable || !$0.hasAnswered }.compactMap(\.nodeID)
+            if images.awaitedNodes(in: store.snapshot).allSatisfy({ silent.contains($0) }) { return }
             try? await clock.pause(for: ImageLimits.poll)
-        }
-    }
-
-    private func lacksImageReport(except nodeIDs: [String]) -> Bool {
-        store.snapshot.contains(Node.self) {
-            !images.hasHeard(of: $0.id) && !nodeIDs.contains($0.id) && mayTake(.images, $0)
         }
     }
 

@@ -164,6 +164,7 @@ actor Dispatcher {
             forgetReports(of: session.nodeID)
         }
         let features = registration.features ?? []
+        if !features.contains(.images) { images.expectNoReport(from: session.nodeID) }
         if features.contains(.routes) {
             proxies[session.nodeID] = ProxySession(
                 cameWithProxy: registration.runsProxy == true,

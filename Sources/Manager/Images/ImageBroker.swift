@@ -1,6 +1,7 @@
 internal import HTTP
 internal import Model
 internal import Platform
+internal import Store
 internal import Synchronization
 
 /// Has nodes get images from each other: holds the requests of those that wait for a source.
@@ -32,6 +33,7 @@ final class ImageBroker: Sendable {
         var deliveries: [Delivery: (id: UInt64, timer: Task<Void, Never>?)] = [:]
         var lastID: UInt64 = 0
         var heard: Set<String> = []
+        var awaited = AwaitedImageReports()
         var isClosed = false
     }
 
@@ -43,10 +45,20 @@ final class ImageBroker: Sendable {
     init(clock: any TimeSource = SystemTime()) { self.clock = clock }
 
     func apply(_ report: ImageReport, from nodeID: String) {
-        state.withLock { _ = $0.heard.insert(nodeID) }
+        // The images come first, because a lookup on another thread goes on as soon as the node is settled.
         change { $0.apply(report, from: nodeID) }
+        state.withLock { state in
+            state.heard.insert(nodeID)
+            state.awaited.settle(nodeID)
+        }
         changes.wake()
     }
+
+    /// Notes that a connected node's version reports no images.
+    func expectNoReport(from nodeID: String) { state.withLock { $0.awaited.settle(nodeID) } }
+
+    /// The IDs of the nodes that are not down and have yet to report their images.
+    func awaitedNodes(in snapshot: Snapshot) -> [String] { state.withLock { $0.awaited.nodeIDs(in: snapshot) } }
 
     /// Prefers sources in the site of the node that asks.
     func follow(_ map: SiteMap) {
@@ -60,6 +72,7 @@ final class ImageBroker: Sendable {
     func forget(_ nodeID: String) {
         let (deliveries, waiters) = state.withLock { state in
             state.heard.remove(nodeID)
+            state.awaited.forget(nodeID)
             let waiters = state.waiters.filter { $0.value.delivery.nodeID == nodeID }
             for id in waiters.keys { state.waiters[id] = nil }
             return (state.deliveries.filter { $0.key.nodeID == nodeID }, waiters)

@@ -67,6 +67,16 @@ import Testing
         }
     }
 
+    @Test func aNodeWhoseVersionReportsNoImagesIsNotAwaited() async throws {
+        try await withDispatcher { cluster, dispatcher in
+            let link = connect(dispatcher, "n1")
+            link.register("n1", features: [.networkChanges])
+            let session = try #require(await link.session())
+            await link.beat(session)
+            #expect(dispatcher.images.awaitedNodes(in: cluster.snapshot) == ["n2"])
+        }
+    }
+
     @Test func aPushWaitsForItsSecondCopy() async throws {
         try await withDispatcher { cluster, dispatcher in
             let first = try await join(dispatcher, "n1", with: [Self.held])
