@@ -6,9 +6,11 @@ enum ProxyScript {
     /// `join_forwarded_for` makes one header of several.
     /// `matches_apr1` is MD5-crypt with Apache's prefix.
     private static let helpers = #"""
+        local task_seconds = 30
+
         core.register_action("await_task", { "http-req", "tcp-req" }, function(txn)
             local backend = txn:get_var("txn.route"):match("^[^:]*")
-            for _ = 1, 600 do
+            for _ = 1, task_seconds * 20 do
                 core.msleep(50)
                 if txn.c:nbsrv(backend) > 0 or txn.f:stopping() == 1 then return end
             end
@@ -50,7 +52,8 @@ enum ProxyScript {
         """#
 
     /// `await_wake` holds a request while its service sleeps, and tells the daemon so once a second. A daemon that restarts, or that looks
-    /// for a leader, therefore needs no memory of it. The request then waits for a turn, which `end_turn` frees when its answer begins.
+    /// for a leader, therefore needs no memory of it. The request then waits for a task and a turn, which `end_turn` frees when its answer
+    /// begins. It sets `txn.wait` to a `SleepRules.Outcome`.
     private static let sleep = #"""
 
         local sleeping = Map.new("\#(ProxyMap.sleeping.rawValue)", Map._str)
@@ -81,25 +84,34 @@ enum ProxyScript {
                 if not taken[place] or taken[place].ends <= now then
                     taken[place] = { ends = now + \#(SleepRules.turnSeconds) }
                     txn:set_priv(taken[place])
-                    txn:set_var("txn.has_turn", true)
                     return true
                 end
             end
             return false
         end
 
-        core.register_action("await_wake", { "http-req" }, function(txn, service, seconds)
-            local deadline = clock() + tonumber(seconds)
-            while true do
+        local function await_turn(txn, service, backend, seconds)
+            local start, without_task_since = clock(), nil
+            while txn.f:stopping() ~= 1 do
                 if sleeping:lookup(service) then
-                    if txn.f:stopping() == 1 or clock() >= deadline then return end
-                    tell_daemon(service)
-                elseif take_turn(txn, service) then
-                    return
+                    if clock() - start >= seconds then return "expired" end
+                    without_task_since = nil
+                elseif txn.c:nbsrv(backend) > 0 then
+                    if take_turn(txn, service) then return "turn" end
+                    without_task_since = nil
+                else
+                    without_task_since = without_task_since or clock()
+                    if clock() - without_task_since >= task_seconds then return "expired" end
                 end
+                tell_daemon(service)
                 core.msleep(20)
             end
-        end, 2)
+            return "reloaded"
+        end
+
+        core.register_action("await_wake", { "http-req" }, function(txn, service, backend, seconds)
+            txn:set_var("txn.wait", await_turn(txn, service, backend, tonumber(seconds)))
+        end, 3)
 
         core.register_action("end_turn", { "http-res" }, function(txn) txn:get_priv().ends = 0 end)
 

@@ -19,7 +19,17 @@ struct SleepRules: Equatable {
         static let otherSeconds = 300
     }
 
-    private static let hasTurn = "{ var(txn.has_turn) -m found }"
+    /// The end of a request's wait.
+    private enum Outcome: String {
+        /// It goes to a task.
+        case turn
+        /// The service has not woken in time, or has had no task for too long.
+        case expired
+        /// Its worker was replaced, so it goes on waiting in the current one.
+        case reloaded
+
+        var condition: String { "{ var(txn.wait) -m str \(rawValue) }" }
+    }
 
     private static let page = """
         <!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">\
@@ -48,26 +58,26 @@ struct SleepRules: Equatable {
 
     /// The rules that follow admission and rewriting. The mark comes before the look at the state: the daemon reads the marks after it has
     /// changed the state, so a request is either held or seen.
-    var lines: [String] {
-        [mark] + holding(if: "asleep") + [
-            successorTimeout, "http-response lua.end_turn if \(Self.hasTurn)",
-            "use-server \(Self.successor) if asleep { stopping }",
+    func lines(of backend: String) -> [String] {
+        [mark] + holding(for: backend, if: "asleep") + [
+            successorTimeout, "http-response lua.end_turn if \(Outcome.turn.condition)",
+            "use-server \(Self.successor) if \(Outcome.reloaded.condition)",
             "server \(Self.successor) abns@\(name) send-proxy-v2 weight 0\(transport)",
         ]
     }
 
     /// The frontend that takes over the held requests of former workers, whose maps and servers no longer change. These requests also
-    /// wait for a turn if the service has woken since the reload.
+    /// wait for a turn if the service is awake.
     func frontend(of backend: String) -> String {
         SharedSections.section(
             "frontend \(name)",
-            ["bind abns@\(name) accept-proxy\(transport)"] + holding(if: "!\(Self.hasTurn)")
+            ["bind abns@\(name) accept-proxy\(transport)"] + holding(for: backend, if: "TRUE")
                 + ["default_backend \(backend)"])
     }
 
     /// The rule that lifts the route's timeout from a request that is passed on. The current worker applies it after the wait.
     private var successorTimeout: String {
-        "http-request set-timeout server 7d if { stopping } { \(isListed(in: .sleeping)) }"
+        "http-request set-timeout server 7d if \(Outcome.reloaded.condition)"
     }
 
     private var mark: String {
@@ -76,15 +86,16 @@ struct SleepRules: Equatable {
     }
 
     /// The rules that hold a request. They mark it again when it goes on, because a sample may have taken its first mark while it had no task.
-    private func holding(if mustWait: String) -> [String] {
-        let wait = "http-request lua.await_wake \(HAProxyWord.literal(serviceID))"
+    private func holding(for backend: String, if mustWait: String) -> [String] {
+        let wait = "http-request lua.await_wake \(HAProxyWord.literal(serviceID)) \(backend)"
         return [
             "acl asleep \(isListed(in: .sleeping))", "acl browser req.hdr(accept) -m beg text/html",
-            "\(wait) \(Limits.browserSeconds) if asleep METH_GET browser",
+            "\(wait) \(Limits.browserSeconds) if \(mustWait) METH_GET browser",
             "http-request return status 503 content-type 'text/html; charset=utf-8' hdr cache-control no-store hdr retry-after 1 "
-                + "string \(HAProxyWord.literal(Self.page)) if asleep METH_GET browser !{ stopping }",
-            "\(wait) \(Limits.otherSeconds) if \(mustWait) !\(SharedSections.isProbe)",
-            "http-request deny deny_status 503 if asleep !{ stopping }", mark,
+                + "string \(HAProxyWord.literal(Self.page)) if \(Outcome.expired.condition)",
+            "\(wait) \(Limits.otherSeconds) if \(mustWait) !{ var(txn.wait) -m found } !\(SharedSections.isProbe)",
+            "http-request deny deny_status 503 if \(Outcome.expired.condition) || asleep \(SharedSections.isProbe)",
+            mark,
         ]
     }
 
