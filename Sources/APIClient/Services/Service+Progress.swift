@@ -15,9 +15,6 @@ extension Service {
         isAsleep && !spec.isStopped && !spec.runsToCompletion && serviceStatus?.desiredTasks ?? 0 == 0
     }
 
-    /// Whether its stack is starting it after a sleep.
-    package var isWaking: Bool { [.waiting, .starting].contains(sleepPhase) }
-
     /// Whether its update or rollback has stopped, after a failure or for the promotion of canaries.
     package var isPaused: Bool { ["paused", "rollback_paused"].contains(updateStatus?.state ?? "") }
 

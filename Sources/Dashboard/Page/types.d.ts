@@ -164,7 +164,7 @@ declare namespace Api {
 
   interface Route {
     Route: string; URL: string; ServiceID: string; Service: string; Tasks: string[];
-    Redirect?: string; Maintenance: boolean; Asleep?: boolean; Problem?: string;
+    Redirect?: string; Maintenance: boolean; Asleep?: boolean; Waking?: boolean; Problem?: string;
     Certificate?: { Issuer: string; ExpiresAt?: string; Problem?: string };
   }
 

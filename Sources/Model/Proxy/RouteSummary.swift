@@ -60,6 +60,8 @@ public struct RouteSummary: Codable, Sendable, Equatable {
     public var isInMaintenance = false
     /// True if its next request wakes its stack.
     public var isAsleep: Bool?
+    /// True if its requests wait for the first task after a sleep.
+    public var isWaking: Bool?
     public var certificate: Certificate?
     /// Why it is not served.
     public var problem: String?
@@ -82,6 +84,7 @@ public struct RouteSummary: Codable, Sendable, Equatable {
         case redirect = "Redirect"
         case isInMaintenance = "Maintenance"
         case isAsleep = "Asleep"
+        case isWaking = "Waking"
         case certificate = "Certificate"
         case problem = "Problem"
     }

@@ -52,4 +52,7 @@ extension Service {
 
     /// Whether its tasks are stopped, or are being stopped, for lack of requests.
     public var isAsleep: Bool { sleepPhase == .asleep }
+
+    /// Whether its stack is starting it after a sleep.
+    public var isWaking: Bool { sleepPhase == .waiting || sleepPhase == .starting }
 }

@@ -74,12 +74,13 @@ const serviceLink = ({ Service, ServiceID }) =>
   (ServiceID === DASHBOARD ? muted('This dashboard') : link(href('services', Service), Service));
 
 /** @param {Api.Route} route @returns {State} */
-function routeState({ Problem, Maintenance, Redirect, Asleep, Tasks, ServiceID }) {
+function routeState({ Problem, Maintenance, Redirect, Asleep, Waking, Tasks, ServiceID }) {
   if (Problem) return { tone: 'bad', text: Problem };
   if (ServiceID === DASHBOARD) return { tone: 'good', text: 'served by the managers' };
   if (Maintenance) return { tone: 'warning', text: 'maintenance' };
   if (Redirect) return { tone: 'idle', text: `redirects to ${Redirect}` };
   if (Asleep) return { tone: 'idle', text: 'asleep' };
+  if (Waking) return { tone: 'busy', text: 'waking' };
   return { tone: Tasks.length ? 'good' : 'bad', text: count(Tasks.length, 'task') };
 }
 

@@ -115,8 +115,10 @@ struct RouteOverview {
         summary.tasks = entry.targets.map { "\(entry.serviceName).\($0.slot):\($0.port)" }.sorted()
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
         summary.isInMaintenance = route.options.isInMaintenance == true
-        summary.isAsleep =
-            entry.sleep == .asleep && plan.services[entry.serviceID]?.service.isAsleep == true ? true : nil
+        if entry.sleep == .asleep, let service = plan.services[entry.serviceID]?.service {
+            summary.isAsleep = service.isAsleep ? true : nil
+            summary.isWaking = service.isWaking && entry.targets.isEmpty ? true : nil
+        }
         summary.certificate = route.needsCertificate ? certificate(of: route.host) : nil
         summary.problem =
             route.problem ?? rival(of: entry) ?? plan.table.routes[route.id]?.route.problem ?? taskProblem(of: entry)

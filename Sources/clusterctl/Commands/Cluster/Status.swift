@@ -73,7 +73,8 @@ enum Status: Command {
             let served = all.count {
                 $0.problem == nil && ($0.redirect != nil || $0.isAsleep == true || !$0.tasks.isEmpty)
             }
-            rows.append(["routes", "\(served) of \(all.count) served"])
+            let waking = all.count { $0.problem == nil && $0.redirect == nil && $0.isWaking == true }
+            rows.append(["routes", "\(served) of \(all.count) served" + (waking == 0 ? "" : ", \(waking) waking")])
         }
         if let backups, backups.settings != nil {
             let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty && $0.only == nil }.map {

@@ -37,7 +37,7 @@ enum RouteList: Command {
         if let target = route.redirect { return "redirects to \(target)" }
         if route.isInMaintenance { return "in maintenance" }
         if route.isAsleep == true { return "asleep" }
-        guard !route.tasks.isEmpty else { return "none ready" }
+        guard !route.tasks.isEmpty else { return route.isWaking == true ? "waking" : "none ready" }
         let more = route.tasks.count - namedTasks
         return route.tasks.prefix(namedTasks).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
     }
