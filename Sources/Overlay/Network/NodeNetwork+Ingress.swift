@@ -4,6 +4,8 @@ import Platform
 
 /// The ingress router: how a published port without a task on this node leads to tasks on others.
 extension NodeNetwork {
+    private static let formerLegDrainMicroseconds: UInt32 = 1_000_000
+
     /// Makes the router while this node takes part in the ingress network.
     func reconcileRouter(_ state: NetworkState, isRepair: Bool) throws -> NetworkReport {
         var report = NetworkReport()
@@ -39,12 +41,21 @@ extension NodeNetwork {
     }
 
     /// Earlier versions gave the host itself a leg on the ingress network, and their rules lead there until `reconcileHost`
-    /// replaces them. New connections wait that long. Those that exist start anew.
+    /// replaces them. New connections wait that long. Open ones get a second to end: the router learns of one only from its
+    /// client, so a client that just waits for an answer would hang.
     private func removeFormerLeg(on ingress: OverlayNetwork) throws {
         let (name, subnet) = (configuration.ingressLeg, ingress.subnet.network)
         try configuration.host.run {
             let route = try RouteSession()
             guard let leg = try route.link(named: name) else { return }
+            let filter = try PacketFilter()
+            let hold = FilterTable.Rule(.output(name) + .isNewConnection + [.verdict(.drop)])
+            try filter.replace(
+                FilterTable(
+                    name: name,
+                    chains: [.init("hold", .filter, .postrouting, priority: FilterTable.Priority.filter, [hold])]))
+            defer { try? filter.remove(name) }
+            usleep(Self.formerLegDrainMicroseconds)
             try route.perform(RouteSession.discard(subnet))
             try route.perform([RouteSession.deleteLink(leg)], ignoring: [ENODEV])
             let tracked = try ConntrackSession()

@@ -97,6 +97,7 @@ struct IngressRouterTests {
             let state = TwoHosts.states(of: bed.network, revision: 2, Self.one)[1]
             #expect(try await successor.apply(state).problems.isEmpty)
             #expect(try host.namespace.run { try RouteSession().link(named: leg) } == nil)
+            #expect(try host.namespace.run { try PacketFilter().has(leg) } == false)
             #expect(try TestNetwork.output(of: ["ip", "route", "show", "type", "blackhole"], in: host.namespace) == "")
             let answer = try TestClient.askTCP(host.address, TwoHosts.published, in: bed.first.namespace)
             #expect(answer == "web1 10.255.1.2")
