@@ -30,6 +30,10 @@ actor Fleet {
         router.post("/lost") { [self] request in
             try .json(await lose(request.query["count"].flatMap { Int($0) } ?? 0))
         }
+        router.post("/apply-networks") { [self] _ in
+            await applyNetworkChanges()
+            return HTTPResponse(.noContent)
+        }
         router.post("/restart") { [self] request in
             try .json(await restart(request.query["count"].flatMap { Int($0) } ?? 0))
         }
@@ -84,6 +88,11 @@ actor Fleet {
         for agent in agents.suffix(count) { tasks += await agent.fallSilent() }
         agents.removeLast(min(count, agents.count))
         return ["tasks": tasks]
+    }
+
+    /// Applies the changes of one node at a time. All at once would block the loops until the nodes miss their heartbeats.
+    private func applyNetworkChanges() async {
+        for agent in agents { await agent.applyNetworkChanges() }
     }
 
     struct Restart: Encodable {

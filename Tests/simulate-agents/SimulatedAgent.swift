@@ -28,7 +28,7 @@ actor SimulatedAgent {
     private var managers: [ManagerEndpoint]
     private var tasks = SimulatedTasks()
     private var networks = NetworkState()
-    /// Applied at the next registration, because a real node does that with its own processors.
+    /// Applied between measurements or at the next registration, because a real node does that with its own processors.
     private var networkChanges: [NetworkStateChanges] = []
     private var heartbeat = DispatchLimits.heartbeatPeriod
     private var isSilent = false
@@ -96,8 +96,7 @@ actor SimulatedAgent {
         var registration = member.registration
         registration.level = DispatchLevel.current
         registration.statuses = tasks.statuses
-        networks = networkChanges.reduce(networks) { $0.applying($1) ?? NetworkState() }
-        networkChanges = []
+        applyNetworkChanges()
         registration.endpoints = networks.endpointDigests
         try await channel.send(json: AgentMessage.register(registration))
         var beats: Task<Void, Never>?
@@ -131,6 +130,11 @@ actor SimulatedAgent {
             default: break
             }
         }
+    }
+
+    func applyNetworkChanges() {
+        networks = networkChanges.reduce(networks) { $0.applying($1) ?? NetworkState() }
+        networkChanges = []
     }
 
     private func take(_ endpoints: [ManagerEndpoint]) { if !endpoints.isEmpty { managers = endpoints } }
