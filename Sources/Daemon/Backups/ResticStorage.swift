@@ -32,10 +32,7 @@ struct ResticStorage: BackupStorage {
         repository.name = .volumes
         let owner = volumes.restic(repository)
         try await owner.openOrCreate()
-        repository.key = nodeKey ?? .init(password: Identifier.randomHex(bytes: 32))
-        if try await volumes.restic(repository).keyID() == nil { try await owner.addKey(repository.key.password) }
-        repository.key.id = try await volumes.restic(repository).keyID()
-        return repository.key
+        return try await owner.nodeKey(keeping: nodeKey)
     }
 
     func checkGateway(to repository: BackupRepository) async throws { try await volumes.gateway.check(repository) }

@@ -67,11 +67,10 @@ public enum Digest {
         }
     }
 
-    /// A digest that takes much memory as well, so that machines made for trying gain little (scrypt with r = 8 and p = 1, RFC 7914),
-    /// 32 bytes. Nil if there is not so much memory.
+    /// Derives `length` bytes from a secret by scrypt with r = 8 and p = 1 (RFC 7914). Nil if there is not enough memory.
     ///
-    /// - Parameter cost: N is 2 to this power. It takes so many KB.
-    public static func scrypt(_ secret: [UInt8], salt: [UInt8], cost: Int) -> [UInt8]? {
+    /// - Parameter cost: N is 2 to this power. The computation takes N KB of memory.
+    public static func scrypt(_ secret: [UInt8], salt: [UInt8], cost: Int, length: Int = length) -> [UInt8]? {
         var isMade = false
         let digest = [UInt8](unsafeUninitializedCapacity: length) { buffer, count in
             let result = secret.withUnsafeBytes { secret in

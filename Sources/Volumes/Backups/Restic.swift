@@ -35,7 +35,7 @@ package struct Restic: Sendable {
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
 
-    let repository: BackupRepository
+    var repository: BackupRepository
     let host: VolumeHost
     let loop: EventLoop
     var gateway = GatewayPort()
@@ -59,25 +59,6 @@ package struct Restic: Sendable {
 
     /// Checks that the repository answers, and that the password opens it.
     package func open() async throws { try await run(["cat", "config", "--no-lock"], through: Self.firstAnswer) }
-
-    /// Lets another password open the repository.
-    package func addKey(_ password: String) async throws {
-        let output = try await attemptWhenUnlocked(
-            ["key", "add", "--new-password-file=/dev/stdin"], input: Array(password.utf8))
-        guard output.status.isSuccess else { throw failure(output) }
-    }
-
-    /// The ID of the key that the password opens; nil if it opens none.
-    package func keyID() async throws -> String? {
-        struct Key: Decodable {
-            let id: String
-            let current: Bool
-        }
-        // restic 0.14 locks the repository in spite of `--no-lock`.
-        let output = try await attemptWhenUnlocked(["key", "list", "--json", "--no-lock"])
-        if Self.isWrongPassword(output) { return nil }
-        return try decode([Key].self, from: output).first(where: \.current)?.id
-    }
 
     /// Oldest first.
     package func snapshots() async throws -> [StoredSnapshot] {
@@ -167,7 +148,7 @@ package struct Restic: Sendable {
         return output
     }
 
-    private func attemptWhenUnlocked(_ arguments: [String], input: [UInt8] = []) async throws -> ChildProcess.Output {
+    func attemptWhenUnlocked(_ arguments: [String], input: [UInt8] = []) async throws -> ChildProcess.Output {
         let deadline = loop.time.monotonic + Self.lockWait
         var pauses = Backoff(from: .milliseconds(500), to: .seconds(8))
         while true {

@@ -1,6 +1,5 @@
 import Engine
 import FoundationEssentials
-import Glibc
 import HTTP
 import Model
 import Platform
@@ -86,52 +85,11 @@ final class RcloneServer: Sendable {
         return port
     }
 
-    /// Translates restic's spelling of the target into rclone's. All secrets are in variables and files.
     static func command(for repository: BackupRepository, in folder: String) throws -> ChildProcess.Command {
-        let target = repository.target
-        func file(_ name: String, _ text: String?) throws -> String? {
-            guard let text else { return nil }
-            try Files.write("\(folder)/\(name)", Array("\(text)\n".utf8), mode: 0o600)
-            return "\(folder)/\(name)"
-        }
-        var settings: [String: String?] = [
-            "CONFIG": "/dev/null", "LOG_FILE": folder + "/log", "CA_CERT": try file("ca", target.rootCertificate),
-        ]
-        let place = repository.url.cut(byte: ":").after ?? ""
-        let remote: String
-        switch try target.checkedPlace() {
-        case .folder: remote = repository.url
-        case .s3:
-            let (server, path) = (place.cut(bytes: "//").after ?? place).cut(byte: "/")
-            // Without an endpoint, rclone finds the region of a bucket at AWS by itself.
-            let isAWS = server.hasSuffix(".amazonaws.com")
-            remote = ":s3:\(path ?? "")"
-            settings.merge([
-                "S3_PROVIDER": isAWS ? "AWS" : "Other", "S3_ENV_AUTH": "true", "S3_NO_CHECK_BUCKET": "true",
-                "S3_ENDPOINT": isAWS ? nil : "\(place.hasPrefix(bytes: "http://") ? "http" : "https")://\(server)",
-                "S3_REGION": target.credentials?["AWS_DEFAULT_REGION"],
-            ]) { $1 }
-        case .sftp(let login, let port):
-            let (first, second) = login.cut(byte: "@")
-            let path = place.hasPrefix(bytes: "//") ? place.dropFirst(2).cut(byte: "/") : place.cut(byte: ":")
-            remote = ":sftp:\(path.after ?? "")"
-            settings.merge([
-                "SFTP_HOST": String(second ?? first), "SFTP_USER": second == nil ? "root" : String(first),
-                "SFTP_PORT": "\(port)",
-                "SFTP_KEY_FILE": try file("key", target.sshKey),
-                "SFTP_KNOWN_HOSTS_FILE": try file("hosts", target.knownHosts),
-                "SFTP_SHELL_TYPE": "none", "SFTP_DISABLE_HASHCHECK": "true", "SFTP_SET_MODTIME": "false",
-            ]) { $1 }
-        }
-        // The leader removes old backups beside it, so it must remember no files. restic repeats failed requests itself.
-        var command = try Program.rclone.command([
-            "serve", "restic", "--append-only", "--cache-objects=false", "--addr=127.0.0.1:0", "--low-level-retries=2",
-            "--contimeout=15s", "--", remote,
+        let rclone = try Rclone(repository, in: folder)
+        // The leader removes old backups beside it, so it must remember no files.
+        return try rclone.command([
+            "serve", "restic", "--append-only", "--cache-objects=false", "--addr=127.0.0.1:0", "--", rclone.remote,
         ])
-        command.environment?.merge(Restic.variables(for: target)) { $1 }
-        for case (let name, let value?) in settings { command.environment?["RCLONE_" + name] = value }
-        command.environment?["HOME"] = folder
-        command.deathSignal = SIGTERM
-        return command
     }
 }
