@@ -2,8 +2,12 @@
 ///
 /// Swift splits and compares text by visible characters. There, `=` before an accent is not `=`, CR LF is not a line
 /// feed, and a composed `é` equals a decomposed one.
+///
+/// Other modules would call generic code for each byte, so the functions with loops are specialised for both kinds of text.
 extension StringProtocol {
     /// The parts between all occurrences of an ASCII character, like `split(separator:)` of a list of bytes.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func split(
         byte separator: Unicode.Scalar, maxSplits: Int = .max, omittingEmptySubsequences: Bool = true
     ) -> [SubSequence] {
@@ -24,6 +28,8 @@ extension StringProtocol {
     }
 
     /// The same for a separator of several characters.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func cut(bytes separator: String) -> (before: SubSequence, after: SubSequence?) {
         var place = startIndex
         while place < endIndex {
@@ -35,17 +41,21 @@ extension StringProtocol {
 
     /// The words between white space and control characters of ASCII.
     public var words: [SubSequence] {
-        var words: [SubSequence] = []
-        var start: Index?
-        for place in utf8.indices {
-            if utf8[place] > 0x20 {
-                start = start ?? place
-            } else if let begin = start {
-                words.append(self[begin..<place])
-                start = nil
+        @_specialize(where Self == String)
+        @_specialize(where Self == Substring)
+        get {
+            var words: [SubSequence] = []
+            var start: Index?
+            for place in utf8.indices {
+                if utf8[place] > 0x20 {
+                    start = start ?? place
+                } else if let begin = start {
+                    words.append(self[begin..<place])
+                    start = nil
+                }
             }
+            return start.map { words + [self[$0...]] } ?? words
         }
-        return start.map { words + [self[$0...]] } ?? words
     }
 
     /// The lines, empty ones included, without their ends (LF or CR LF).
@@ -59,9 +69,13 @@ extension StringProtocol {
     }
 
     /// Where an ASCII character stands first.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func firstIndex(byte: Unicode.Scalar) -> Index? { utf8.firstIndex(of: UInt8(ascii: byte)) }
 
     /// Where an ASCII character stands last.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func lastIndex(byte: Unicode.Scalar) -> Index? {
         var last: Index?
         while let next = self[(last.map { utf8.index(after: $0) } ?? startIndex)...].firstIndex(byte: byte) {
