@@ -32,13 +32,21 @@ struct ImageExchange {
         var source: String
     }
 
+    /// The requests for one blob that have no source yet.
+    private struct Queue {
+        /// In the order in which they came.
+        var requests: [Request] = []
+        /// Includes the image of each request. A node that has neither one of these nor the blob need not look at the requests.
+        var images: Set<String> = []
+    }
+
     private(set) var directory = ImageDirectory()
     /// Blobs that a node has of an image that it does not have yet: the image, by node and blob.
     private var received: [String: [String: String]] = [:]
     /// Nodes in `received`, by blob.
     private var receivers: [String: Set<String>] = [:]
-    /// Requests without a source, by blob, in the order in which they came.
-    private var waiting: [String: [Request]] = [:]
+    /// Requests without a source, by blob.
+    private var waiting: [String: Queue] = [:]
     private var transfers: [UInt64: Transfer] = [:]
     private var uploads: [String: Int] = [:]
     /// Blobs that one node sends at a time.
@@ -52,7 +60,8 @@ struct ImageExchange {
         guard !holders.isEmpty else { return [Answer(id: request.id)] }
         let free = holders.filter { uploads[$0, default: 0] < uploadLimit }
         guard let source = free.min(by: { (uploads[$0, default: 0], $0) < (uploads[$1, default: 0], $1) }) else {
-            waiting[request.blob, default: []].append(request)
+            waiting[request.blob, default: Queue()].requests.append(request)
+            waiting[request.blob]?.images.insert(request.image)
             return []
         }
         return [begin(request, from: source)]
@@ -99,12 +108,12 @@ struct ImageExchange {
     /// Has nodes send to other sites that have lost their own sources.
     private mutating func useOtherSites() -> [Answer] {
         guard !sites.isEmpty else { return [] }
-        return Set(waiting.values.joined().flatMap(senders)).sorted().flatMap { use($0) }
+        return Set(waiting.values.flatMap(\.requests).flatMap(senders)).sorted().flatMap { use($0) }
     }
 
     /// Blobs that are on their way.
     var transferCount: Int { transfers.count }
-    var waitingCount: Int { waiting.values.reduce(0) { $0 + $1.count } }
+    var waitingCount: Int { waiting.values.reduce(0) { $0 + $1.requests.count } }
 
     /// Nodes that may send the requested content: those of the same site if there are any.
     private func senders(of request: Request) -> Set<String> {
@@ -134,14 +143,16 @@ struct ImageExchange {
         var answers: [Answer] = []
         while uploads[nodeID, default: 0] < uploadLimit {
             var best: (rarity: Int, blob: String, place: Int)?
-            for (blob, requests) in waiting {
-                guard let place = requests.firstIndex(where: { maySend(nodeID, $0) }) else { continue }
-                let copies = directory.holders(of: requests[place].image).count + (receivers[blob]?.count ?? 0)
+            for (blob, queue) in waiting {
+                guard received[nodeID]?[blob] != nil || queue.images.contains(where: { directory.has(nodeID, $0) }),
+                    let place = queue.requests.firstIndex(where: { maySend(nodeID, $0) })
+                else { continue }
+                let copies = directory.holders(of: queue.requests[place].image).count + (receivers[blob]?.count ?? 0)
                 if let best, (best.rarity, best.blob) < (copies, blob) { continue }
                 best = (copies, blob, place)
             }
-            guard let best, let request = waiting[best.blob]?.remove(at: best.place) else { break }
-            if waiting[best.blob]?.isEmpty == true { waiting[best.blob] = nil }
+            guard let best, let request = waiting[best.blob]?.requests.remove(at: best.place) else { break }
+            if waiting[best.blob]?.requests.isEmpty == true { waiting[best.blob] = nil }
             answers.append(begin(request, from: nodeID))
         }
         return answers
@@ -150,21 +161,21 @@ struct ImageExchange {
     /// Ends the wait for what no node has any more.
     private mutating func refuseHopeless() -> [Answer] {
         var answers: [Answer] = []
-        for (blob, requests) in waiting {
-            let hopeless = requests.filter { senders(of: $0).isEmpty }
+        for (blob, queue) in waiting {
+            let hopeless = queue.requests.filter { senders(of: $0).isEmpty }
             guard !hopeless.isEmpty else { continue }
             answers += hopeless.map { Answer(id: $0.id) }
-            let rest = requests.filter { request in !hopeless.contains { $0.id == request.id } }
-            waiting[blob] = rest.isEmpty ? nil : rest
+            let rest = queue.requests.filter { request in !hopeless.contains { $0.id == request.id } }
+            waiting[blob] = rest.isEmpty ? nil : Queue(requests: rest, images: queue.images)
         }
         return answers.sorted { $0.id < $1.id }
     }
 
     private mutating func withdraw(_ id: UInt64) {
-        for (blob, requests) in waiting {
-            guard let place = requests.firstIndex(where: { $0.id == id }) else { continue }
-            waiting[blob]?.remove(at: place)
-            if requests.count == 1 { waiting[blob] = nil }
+        for (blob, queue) in waiting {
+            guard let place = queue.requests.firstIndex(where: { $0.id == id }) else { continue }
+            waiting[blob]?.requests.remove(at: place)
+            if queue.requests.count == 1 { waiting[blob] = nil }
             return
         }
     }
