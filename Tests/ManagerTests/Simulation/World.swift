@@ -31,6 +31,8 @@ struct World {
     /// False while a manager of an earlier version is taken to be left.
     var storesVolumes = true
     private var watch: InvariantWatch
+    /// The state that the last round of the planners has looked at, and the earliest time for which they have asked to run again.
+    private var planned: (revision: UInt64, deadline: Timestamp?)?
 
     static let start = Timestamp(seconds: 1_800_000_000)
 
@@ -126,8 +128,15 @@ struct World {
         let before = store.snapshot
         let draft = reconciler.plan(
             before, .all, storesVolumes: storesVolumes, now: now, monotonic: elapsed, identifiers: ids)
+        planned = (store.revision, draft.deadlines.values.min())
         try apply(draft.transaction, batches: batches, size: size)
         watch.check(before, store.snapshot, at: elapsed)
+    }
+
+    /// Whether a leader would run the planners now: the state has changed since their last round, or a deadline has come.
+    var arePlannersDue: Bool {
+        guard let planned, planned.revision == store.revision else { return true }
+        return planned.deadline.map { $0 <= now } ?? false
     }
 
     /// As the dispatcher does it: nothing is known of the nodes until they come.
@@ -166,7 +175,7 @@ struct World {
                 }
             }
         }
-        watch.check(before, store.snapshot, at: elapsed)
+        if arePlannersDue { watch.check(before, store.snapshot, at: elapsed) }
     }
 
     private mutating func nextState(of task: ClusterTask) -> TaskState? {
@@ -189,12 +198,15 @@ struct World {
         snapshot.tasks(ofService: serviceID).filter { $0.status.state == .running && $0.desiredState == .running }
     }
 
-    /// Rounds and steps until nothing changes, or `limit` of them.
+    /// Runs planners and agents until nothing has changed for 40 steps (28 s), or for `limit` steps.
+    ///
+    /// The planners skip to their next deadline while nothing changes. They always run in the last step, which shows that a settled world
+    /// stays settled.
     mutating func settle(limit: Int = 400) throws {
         var quiet = 0
-        for _ in 0..<limit where quiet < 40 {
+        for step in 0..<limit where quiet < 40 {
             let revision = store.revision
-            try reconcile()
+            if step == 0 || step == limit - 1 || quiet == 39 || arePlannersDue { try reconcile() }
             try stepAgents()
             quiet = store.revision == revision ? quiet + 1 : 0
         }

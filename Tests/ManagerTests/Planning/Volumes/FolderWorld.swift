@@ -50,11 +50,21 @@ struct FolderWorld {
     /// One round of the planners, a report of each node that is up, and a step of each task.
     mutating func step(batches: Int? = nil) throws {
         try world.reconcile(batches: batches, size: batches == nil ? Command.writesLimit : 1)
+        try stepNodes()
+    }
+
+    /// Takes 60 steps. As in `World.settle`, the planners skip those in which they have nothing to do, except for the last one.
+    mutating func settle() throws {
+        for number in 1...60 {
+            if number == 1 || number == 60 || world.arePlannersDue { try world.reconcile() }
+            try stepNodes()
+        }
+    }
+
+    private mutating func stepNodes() throws {
         for node in disks.keys.sorted() where world.machines[node]?.isUp == true { try report(from: node) }
         try world.stepAgents()
     }
-
-    mutating func settle() throws { for _ in 0..<60 { try step() } }
 
     private mutating func report(from node: String) throws {
         for task in world.snapshot.tasks(onNode: node) where task.status.state == .running {
