@@ -107,14 +107,18 @@ struct UsageTests {
     @Test func damagedPagesAreRead() {
         var random = Seeded(1)
         let bytes = Array(Self.page.utf8)
+        var accepted = 0
         for _ in 0..<2_000 {
             var damaged = bytes
             for _ in 0..<5 {
                 damaged[Int.random(in: 0..<bytes.count, using: &random)] = .random(in: 0...255, using: &random)
             }
             damaged.removeLast(Int.random(in: 0..<bytes.count, using: &random))
-            if let reading = MetricReading("requests_in_flight", on: damaged) { #expect(reading.value.isFinite) }
+            guard let reading = MetricReading("requests_in_flight", on: damaged) else { continue }
+            #expect(reading.value.isFinite)
+            accepted += 1
         }
+        #expect(accepted > 0)
     }
 }
 

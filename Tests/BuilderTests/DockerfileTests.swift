@@ -8,7 +8,7 @@ import Testing
 /// Files that others wrote, where they are on this machine.
 private enum Examples {
     static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(
-        "../../../../shared/dockerfiles"
+        "../../../shared/dockerfiles"
     ).standardizedFileURL.path
     static let names = (try? FileManager.default.contentsOfDirectory(atPath: folder).sorted()) ?? []
 }
@@ -165,12 +165,14 @@ struct DockerfileTests {
             "\n", "#", "\u{0}", "é", "ONBUILD ", "ENV ", "${", "}", "$a", "--", " ", "\t",
         ]
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<3_000 {
             let text = "FROM a\n" + (0..<20).map { _ in pieces.randomElement(using: &random) ?? "" }.joined()
             var bytes = Array(text.utf8)
             bytes[Int.random(in: 0..<bytes.count, using: &random)] = UInt8.random(in: 0...255, using: &random)
-            _ = try? Dockerfile(bytes)
+            if (try? Dockerfile(bytes)) != nil { accepted += 1 }
         }
+        #expect(accepted > 0)
         #expect(throws: DockerfileError.self) { try Dockerfile([UInt8](repeating: 10, count: 3 << 20)) }
         #expect(throws: DockerfileError.self) { try parse("FROM a\n" + String(repeating: "USER a\n", count: 11_000)) }
     }

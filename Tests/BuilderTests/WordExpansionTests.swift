@@ -43,9 +43,11 @@ struct WordExpansionTests {
         let expansion = WordExpansion(escape: 0x5C) { _ in long }
         #expect(throws: WordExpansion.Problem.self) { try expansion.expand("$a$a$a$a$a$a") }
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<5_000 {
             let bytes = (0..<12).map { _ in Array("$${}:-+?#%/x*\\'\" é".utf8).randomElement(using: &random) ?? 0 }
-            _ = try? expand(String(decoding: bytes, as: UTF8.self))
+            if (try? expand(String(decoding: bytes, as: UTF8.self))) != nil { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

@@ -38,6 +38,10 @@ import Testing
     @Test func noBitMayChange() throws {
         var bytes: [UInt8] = []
         Frame(type: 1, payload: [1, 2, 3, 4]).encode(into: &bytes)
+        var intact = FrameDecoder(payloadLimit: 1000)
+        intact.append(bytes)
+        let whole = try intact.next()
+        #expect(whole?.payload == [1, 2, 3, 4])
         for bit in 0..<bytes.count * 8 {
             var changed = bytes
             changed[bit / 8] ^= 1 << UInt8(bit % 8)
@@ -62,18 +66,21 @@ import Testing
         let mutator = Mutator(frames, spice: [[0, 0, 0], [0, 0, 0, 1], [255, 255, 255, 255]], seed: 1)
         try await mutator.feed { bytes, mutator in
             var decoder = FrameDecoder(payloadLimit: 1000)
+            var hasFrame = false
             for piece in mutator.pieces(of: bytes) {
                 decoder.append(piece)
                 do {
                     while let frame = try decoder.next() {
                         #expect(frame.payload.count <= 1000)
                         whole.add(1, ordering: .relaxed)
+                        hasFrame = true
                     }
                 } catch {
                     refused.add(1, ordering: .relaxed)
-                    return
+                    return hasFrame
                 }
             }
+            return hasFrame
         }
         #expect(whole.load(ordering: .relaxed) > 0 && refused.load(ordering: .relaxed) > 0)
     }

@@ -37,10 +37,10 @@ import Testing
             [Greeting.client(.api), Greeting.server(refusing: "no"), Greeting.server(refusing: nil)],
             spice: [[0, 2, 0, 0], [0xff], [UInt8]("MARTLET\0".utf8)], seed: seed)
         try await mutator.feed { bytes, _ in
-            if let (purpose, _) = try? Greeting.readClient(bytes) {
-                #expect(bytes.count == Greeting.clientLength && bytes[12] == purpose.rawValue, "seed \(seed)")
-            }
-            _ = try? Greeting.readServer(bytes)
+            guard let (purpose, _) = try? Greeting.readClient(bytes) else { return false }
+            #expect(bytes.count == Greeting.clientLength && bytes[12] == purpose.rawValue, "seed \(seed)")
+            return true
         }
+        try await mutator.feed { bytes, _ in (try? Greeting.readServer(bytes)) != nil }
     }
 }

@@ -42,7 +42,7 @@ import Testing
 
     @Test func damagedRequestsNeverReachTheAPI() async throws {
         let test = TestSite()
-        _ = try await test.logIn()
+        let secret = try await test.logIn()
         let corpus = [
             "/api/services?a=b\n127.0.0.1:9470\nBearer abc\n", "/terminal/e1?session=abc\nlocalhost\n\n",
             "/session\n[::1]:1\n\n{\"Code\":\"abc\"}", "/stream/events?session=&x\nlocalhost:1\nBearer \n",
@@ -60,5 +60,9 @@ import Testing
             #expect(response.status.code < 500 || response.status == .notImplemented, "\(text)")
         }
         #expect(test.forwarded.isEmpty)
+        // The same call does reach it with the right secret.
+        _ = await test.send(
+            .get, "/api/services?a=b", headers: ["Host": "127.0.0.1:9470", "Authorization": "Bearer \(secret)"])
+        #expect(test.forwarded.count == 1)
     }
 }

@@ -26,6 +26,7 @@ import Testing
             bytes, _ in
             let ports = OpenPort.list(in: String(decoding: bytes, as: UTF8.self)).map(\.port)
             #expect(Set(ports).count == ports.count)
+            return !ports.isEmpty
         }
     }
 }

@@ -22,7 +22,9 @@ import Testing
 
     @Test func damagedPacketsGiveSizesWithinBounds() async throws {
         try await Mutator([Self.packet], spice: [[0x4F], [0xFF, 0xFF]], seed: 1).feed { bytes, _ in
-            #expect((20...65_555).contains(ProbePacket.arrival(in: bytes, id: 7)?.size ?? 20))
+            guard let arrival = ProbePacket.arrival(in: bytes, id: 7) else { return false }
+            #expect((20...65_555).contains(arrival.size))
+            return true
         }
     }
 }

@@ -74,10 +74,12 @@ struct IgnoreListTests {
         let stars = try #require(PathPattern(String(repeating: "*a", count: 1_000).utf8))
         #expect(!stars.matches(String(repeating: "a", count: 900).utf8))
         var random = Seeded(1)
+        var (patterns, lists) = (0, 0)
         for _ in 0..<2_000 {
             let bytes = (0..<12).map { _ in Array("ab*?[]^-\\/.!é".utf8).randomElement(using: &random) ?? 0 }
-            _ = PathPattern(bytes)?.matches(bytes)
-            _ = try? IgnoreList(bytes).ignores(bytes)
+            if PathPattern(bytes)?.matches(bytes) != nil { patterns += 1 }
+            if (try? IgnoreList(bytes).ignores(bytes)) != nil { lists += 1 }
         }
+        #expect(patterns > 0 && lists > 0)
     }
 }

@@ -118,12 +118,15 @@ import Testing
         let mutator = Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 29)
         try await mutator.feed(atLeast: 2_000) { bytes, _ in
             let pattern = String(decoding: bytes, as: UTF8.self)
+            var accepted = 0
             for rules in [Self.strict, Self.lenient] {
                 guard let expression = try? RegularExpression(pattern, rules) else { continue }
+                accepted += 1
                 for text in ["", "abcd", "web-\u{e9}1x"] {
                     #expect(expression.matches(text) == (expression.groups(in: text) != nil), "\(pattern) \(text)")
                 }
             }
+            return accepted == 2
         }
     }
 }

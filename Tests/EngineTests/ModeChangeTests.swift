@@ -19,9 +19,12 @@ struct ModeChangeTests {
     @Test func damagedModesAreRefusedOrGiveOnlyPermissionBits() {
         for bad in ["", "8", "17777", "u", "x", "u+x,", "u+q", "+7"] { #expect(ModeChange(bad) == nil, "\(bad)") }
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<2_000 {
             let text = String((0..<4).compactMap { _ in "ugoa+-=rwxXst,07é".randomElement(using: &random) })
             #expect(ModeChange(text)?.applied(to: S_IFDIR | 0o755) ?? 0 <= 0o7777)
+            if ModeChange(text) != nil { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

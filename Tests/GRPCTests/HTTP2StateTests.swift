@@ -143,12 +143,15 @@ import Testing
         bytes += client.takeOutput()
         link.settle()
         let spice: [[UInt8]] = [[0, 0, 4, 8, 0, 0, 0, 0, 0], [0xFF, 0xFF, 0xFF], [0, 0, 0, 0, 1, 0, 0, 0, 1]]
-        let count = try await Mutator([bytes], spice: spice, seed: 5).feed { bytes, mutator in
+        try await Mutator([bytes], spice: spice, seed: 5).feed { bytes, mutator in
             var server = HTTP2State(.server)
+            var isRead = false
             for piece in mutator.pieces(of: bytes) {
-                for id in server.receive(piece) { while let piece = try? server.take(id), piece != .end {} }
+                for id in server.receive(piece) {
+                    while let piece = try? server.take(id), piece != .end { isRead = true }
+                }
             }
+            return isRead
         }
-        #expect(count > 0)
     }
 }

@@ -188,6 +188,8 @@ struct ImageStoreTests {
             }
             let left = try Files.list(store.content.incoming) + Files.list(store.layers.directory + "/incoming")
             #expect(left.isEmpty)
+            let undamaged = try await load(store, folder, sound)
+            #expect(undamaged.count == 1)
         }
     }
 

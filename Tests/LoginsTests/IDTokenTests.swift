@@ -105,17 +105,21 @@ import Testing
         #expect(refusal(token, issuer: IDToken.google) == nil)
     }
 
-    @Test func damagedTokensAndKeysNeverGiveOtherClaims() async throws {
+    @Test func damagedTokensAndKeysNeverGiveOtherClaims() throws {
         let token = try provider.token(at: now, nonce: "n")
         let signed = token.split(separator: ".").prefix(2)
         let spice = [".", "=", "\"", "null", "[", "é"].map { Array($0.utf8) }
-        try await Mutator([Array(token.utf8)], spice: spice, seed: 57).feed(atLeast: 2_000) { [self] bytes, _ in
-            let text = String(decoding: bytes, as: UTF8.self)
+        // The signature lets almost no damaged token pass, and none with the keys of another provider.
+        #expect(refusal(token) == nil && refusal(token, keys: provider.keys) == nil)
+        var tokens = Mutator([Array(token.utf8)], spice: spice, seed: 57)
+        for _ in 0..<2_000 {
+            let text = String(decoding: tokens.next(), as: UTF8.self)
             #expect(refusal(text) != nil || text.split(separator: ".").prefix(2) == signed)
         }
-        try await Mutator([Array(TestProvider().keys.utf8)], spice: spice, seed: 57).feed(atLeast: 2_000) {
-            [self] bytes, _ in
-            #expect(refusal(token, keys: String(decoding: bytes, as: UTF8.self)) != nil)
+        var keys = Mutator([Array(TestProvider().keys.utf8)], spice: spice, seed: 57)
+        for _ in 0..<2_000 {
+            let text = String(decoding: keys.next(), as: UTF8.self)
+            #expect(refusal(token, keys: text) != nil)
         }
     }
 }

@@ -57,6 +57,7 @@ struct LogArchiveTests {
         var random = Seeded(seed)
         let lines = (0..<30).map { "line \($0)" }
         for start in [0, 10, 20] { try test.write(Array(lines[start..<start + 10]), from: start) }
+        #expect(try test.find() == lines)
         test.reopen()
         let path = try #require(try test.segments.first)
         var bytes = try Files.read(path)

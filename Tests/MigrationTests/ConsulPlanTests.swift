@@ -40,9 +40,10 @@ struct ConsulPlanTests {
     @Test func damagedCatalogThatTheClusterHasIsNotWrittenAgain() async throws {
         let spice = ["null", "[]", "{}", ":", "-1"].map { Array($0.utf8) }
         try await Mutator([Array(Self.instances.utf8)], spice: spice, seed: 34).feed(atLeast: 1_000) { bytes, _ in
-            guard let entries = try? HTTPJSON.decode([JSONValue].self, from: bytes) else { return }
+            guard let entries = try? HTTPJSON.decode([JSONValue].self, from: bytes) else { return false }
             let content = ConsulContent(instances: entries)
             #expect(ConsulPlan(from: content, to: content, nodes: [], overwrites: false).registrations.isEmpty)
+            return !entries.isEmpty
         }
     }
 }

@@ -181,11 +181,12 @@ struct PlannerTests {
             Array($0.utf8)
         }
         try await Mutator([Array(Inventory.sampleText.utf8)], spice: spice, seed: 34).feed(atLeast: 1_000) { bytes, _ in
-            guard let sample = try? HTTPJSON.decode(JSONValue.self, from: bytes) else { return }
+            guard let sample = try? HTTPJSON.decode(JSONValue.self, from: bytes) else { return false }
             let plans = Planner.applications(in: Inventory(sample: sample))
             let targets = plans.flatMap(\.journal.volumes).map { [$0.host, $0.newName] }
             #expect(Set(targets).count == targets.count)
             #expect(plans.allSatisfy { !$0.lines(sizes: [:]).isEmpty })
+            return !plans.isEmpty
         }
     }
 }

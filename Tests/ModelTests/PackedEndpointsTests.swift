@@ -22,8 +22,9 @@ import Testing
     @Test func damagedBytesAreRefusedOrGiveValidEndpoints() async throws {
         try await Mutator([PackedEndpoints(Self.endpoints).encoded], spice: [[255, 255, 255, 255]], seed: 1).feed {
             bytes, _ in
-            guard let read = try? PackedEndpoints(decoding: bytes) else { return }
+            guard let read = try? PackedEndpoints(decoding: bytes) else { return false }
             #expect((try? PackedEndpoints(decoding: read.encoded)) == read)
+            return true
         }
     }
 }

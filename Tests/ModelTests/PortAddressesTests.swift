@@ -44,11 +44,14 @@ import Testing
 
     @Test func aDamagedLabelIsRefusedOrNamesPorts() {
         var random = Seeded(56)
+        var accepted = 0
         for _ in 0..<2000 {
             var bytes = Array("10.0.0.5:5432,100.64.0.0/10:9000/udp".utf8)
             bytes[Int.random(in: bytes.indices, using: &random)] = UInt8.random(in: 0...255, using: &random)
             let ports = read(other: String(decoding: bytes, as: UTF8.self))
             #expect(ports.mistake != nil || !ports.isEmpty)
+            if ports.mistake == nil { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

@@ -64,18 +64,24 @@ import Testing
 
     @Test func garbageNeverTraps() {
         var random = Seeded(3)
+        var accepted: Set<UInt64> = []
         for _ in 0..<5_000 {
             var reader = Reader((0..<random.next() % 40).map { _ in UInt8(truncatingIfNeeded: random.next() % 5) })
             for _ in 0..<20 {
-                switch random.next() % 6 {
-                case 0: _ = try? reader.integer(UInt16.self)
-                case 1: _ = try? reader.integer(UInt64.self)
-                case 2: _ = try? reader.string()
-                case 3: _ = try? reader.data(limit: 3)
-                case 4: try? reader.skip()
-                default: _ = try? reader.raw(Int(truncatingIfNeeded: random.next() % 9))
-                }
+                let kind: UInt64 = random.next() % 6
+                do {
+                    switch kind {
+                    case 0: _ = try reader.integer(UInt16.self)
+                    case 1: _ = try reader.integer(UInt64.self)
+                    case 2: _ = try reader.string()
+                    case 3: _ = try reader.data(limit: 3)
+                    case 4: try reader.skip()
+                    default: _ = try reader.raw(Int(truncatingIfNeeded: random.next() % 9))
+                    }
+                    accepted.insert(kind)
+                } catch {}
             }
         }
+        #expect(accepted.count == 6)
     }
 }

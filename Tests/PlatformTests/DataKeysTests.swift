@@ -22,6 +22,7 @@ import Testing
     @Test func noBitOfARecordMayChange() {
         let cipher = RecordCipher(key: key)
         let record = cipher.seal([1, 2, 3], nonce: [UInt8](repeating: 0, count: 12), context: [])
+        #expect(cipher.open(record, context: []) == [1, 2, 3])
         for index in record.indices {
             var changed = record
             changed[index] ^= 1

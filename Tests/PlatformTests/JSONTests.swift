@@ -206,6 +206,7 @@ import Testing
         ]
         let alphabet = Array(#"{}[]",:\u0tfn1.e-+ "#.utf8) + [0, 0x80, 0xc3]
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<4_000 {
             var bytes = Array((texts.randomElement(using: &random) ?? "").utf8)
             for _ in 0..<Int.random(in: 1...3, using: &random) {
@@ -217,9 +218,11 @@ import Testing
                 }
             }
             guard let mine = try? JSON.decode(Tree.self, from: bytes) else { continue }
+            accepted += 1
             let other = try? JSONDecoder().decode(Tree.self, from: Data(bytes))
             #expect(mine == other, "\(String(decoding: bytes, as: UTF8.self))")
         }
+        #expect(accepted > 0)
     }
 
     @Test func whatIsTooDeepIsRefused() {

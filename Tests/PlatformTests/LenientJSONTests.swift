@@ -50,12 +50,17 @@ struct LenientJSONTests {
     @Test func damagedDocumentsAreReadOrRefusedWithAReason() {
         var random = Seeded(28)
         let whole = Array(#"{"USER":"a","Labels":{"a":null},"ports":{"80":null},"lists":[null,["x"]]}"#.utf8)
+        var accepted = 0
         for _ in 0..<3_000 {
             var bytes = whole
             bytes[Int.random(in: bytes.indices, using: &random)] = whole.randomElement(using: &random) ?? 0
-            do { _ = try JSON.decodeLeniently(Document.self, from: bytes) } catch {
+            do {
+                _ = try JSON.decodeLeniently(Document.self, from: bytes)
+                accepted += 1
+            } catch {
                 #expect((error as? DecodingError)?.reason.isEmpty == false)
             }
         }
+        #expect(accepted > 0)
     }
 }

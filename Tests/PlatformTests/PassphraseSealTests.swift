@@ -39,6 +39,7 @@ import Testing
 
     @Test func aWrongPassphraseIsToldFromADamagedFile() throws {
         let sealed = try Self.seal([1, 2, 3])
+        #expect(try Self.open(sealed) == [1, 2, 3])
         #expect(throws: PassphraseSeal.Failure.wrongPassphrase) {
             try Self.open(sealed, passphrase: [UInt8]("correct hors".utf8))
         }

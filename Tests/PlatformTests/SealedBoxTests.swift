@@ -18,6 +18,7 @@ import Testing
 
     @Test func noBitMayChange() throws {
         let box = try SealedBox.seal([1, 2, 3], key: key)
+        #expect(try SealedBox.open(box, key: key) == [1, 2, 3])
         for index in box.indices {
             var changed = box
             changed[index] ^= 1

@@ -37,10 +37,12 @@ struct TimeZoneRulesTests {
             #expect(throws: TimeZoneRules.Failure.self) { try TimeZoneRules(parsing: Array(bytes.prefix(length))) }
         }
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<2_000 {
             var damaged = bytes
             damaged[Int.random(in: 0..<damaged.count, using: &random)] = .random(in: 0...255, using: &random)
-            _ = try? TimeZoneRules(parsing: damaged).offset(at: 1_800_000_000)
+            if (try? TimeZoneRules(parsing: damaged).offset(at: 1_800_000_000)) != nil { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

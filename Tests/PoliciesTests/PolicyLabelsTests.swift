@@ -47,6 +47,7 @@ import Testing
         try await mutator.feed { bytes, _ in
             let rules = PolicyLabels(["martlet.allow.from": String(decoding: bytes, as: UTF8.self)]).rules[.incoming]
             #expect(rules?.allSatisfy { PolicyRule($0.description) == $0 } == true)
+            return rules?.isEmpty == false
         }
     }
 }

@@ -38,6 +38,7 @@ import Testing
             bytes, _ in
             let survey = HostSurvey(String(decoding: bytes, as: UTF8.self))
             #expect(!(survey.obstacles.joined() + survey.system).utf8.contains(0x1B))
+            return survey.system.hasPrefix("Debian")
         }
     }
 

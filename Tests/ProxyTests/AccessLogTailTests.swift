@@ -30,14 +30,19 @@ struct AccessLogTailTests {
         #expect(try #require(AccessLogTail.Line(Array(Self.line(7, status: status).utf8)[...])).milliseconds == nil)
     }
 
-    @Test(arguments: 0..<200 as Range<UInt64>) func aDamagedLineIsSkippedOrHasPlausibleFields(seed: UInt64) {
-        var random = Seeded(seed)
-        var bytes = Array(Self.line(7).utf8.prefix(.random(in: 1...80, using: &random)))
-        for _ in 0..<3 {
-            bytes[.random(in: bytes.indices, using: &random)] =
-                Array(" .-9\u{0}".utf8).randomElement(using: &random) ?? 0
+    @Test func aDamagedLineIsSkippedOrHasPlausibleFields() {
+        var accepted = 0
+        for seed in 0..<200 as Range<UInt64> {
+            var random = Seeded(seed)
+            var bytes = Array(Self.line(7).utf8.prefix(.random(in: 1...80, using: &random)))
+            for _ in 0..<3 {
+                bytes[.random(in: bytes.indices, using: &random)] =
+                    Array(" .-9\u{0}".utf8).randomElement(using: &random) ?? 0
+            }
+            let line = AccessLogTail.Line(bytes[...])
+            #expect(line?.milliseconds ?? 0 >= 0 && line?.time.seconds ?? 0 >= 0, "seed \(seed)")
+            if line?.milliseconds != nil { accepted += 1 }
         }
-        let line = AccessLogTail.Line(bytes[...])
-        #expect(line?.milliseconds ?? 0 >= 0 && line?.time.seconds ?? 0 >= 0)
+        #expect(accepted > 0)
     }
 }

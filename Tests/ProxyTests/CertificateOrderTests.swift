@@ -88,9 +88,12 @@ import Testing
         #expect(advice.window.upperBound - advice.window.lowerBound == .seconds(86_400) && advice.pause == .seconds(60))
         try await Mutator([Array(text.utf8)], spice: [Array("9999".utf8), Array("null".utf8)], seed: 31).feed {
             bytes, _ in
-            do { _ = try RenewalAdvice(TransferResponse(address: address, status: 200, body: bytes), now: .zero) } catch
-            {
+            do {
+                _ = try RenewalAdvice(TransferResponse(address: address, status: 200, body: bytes), now: .zero)
+                return true
+            } catch {
                 #expect(error is ACMEError)
+                return false
             }
         }
     }
@@ -134,13 +137,22 @@ import Testing
         let address = try #require(WebAddress("https://ca.test/"))
         let corpus = [Self.directory, Self.order, Self.authorization("valid").body]
         let spice = ["\"", "{", "[", "null", "\\u0000", "\u{1B}"]
+        let readTypes = Mutex<Set<String>>([])
         try await Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 30).feed {
             bytes, _ in
             let response = TransferResponse(address: address, status: 200, body: bytes)
+            var isRead = false
             for type in [ACME.Directory.self, ACME.Order.self, ACME.Authorization.self] as [any Decodable.Type] {
-                #expect(Self.mistake(type, in: response)?.description.utf8.contains(0x1B) != true)
+                let mistake = Self.mistake(type, in: response)
+                #expect(mistake?.description.utf8.contains(0x1B) != true)
+                guard mistake == nil else { continue }
+                let name = "\(type)"
+                readTypes.withLock { _ = $0.insert(name) }
+                isRead = true
             }
+            return isRead
         }
+        #expect(readTypes.withLock { $0.count } == 3)
     }
 
     private static func mistake<Object: Decodable>(_ type: Object.Type, in response: TransferResponse) -> ACMEError? {

@@ -44,11 +44,16 @@ import Testing
     @Test func damagedLinesAreSkippedOrGiveNoNegativeCounts() async throws {
         let corpus = [Self.logLine, Self.statistics("1.t1.80", requests: 5, errors: 1)]
         let spice = [" ", ",", ".", ":", "-1", "9223372036854775807", "\n"]
-        try await Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 30).feed {
-            bytes, _ in
-            let text = String(decoding: bytes, as: UTF8.self)
-            #expect(AccessLog.record(text)?.status ?? 1 > 0)
-            #expect(StatisticsRow.read(text).allSatisfy { $0.requests > 0 && $0.running >= 0 })
+        let mutator = Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 30)
+        try await mutator.feed { bytes, _ in
+            let record = AccessLog.record(String(decoding: bytes, as: UTF8.self))
+            #expect(record?.status ?? 1 > 0)
+            return record != nil
+        }
+        try await mutator.feed { bytes, _ in
+            let rows = StatisticsRow.read(String(decoding: bytes, as: UTF8.self))
+            #expect(rows.allSatisfy { $0.requests > 0 && $0.running >= 0 })
+            return !rows.isEmpty
         }
     }
 }

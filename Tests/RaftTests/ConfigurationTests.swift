@@ -34,12 +34,15 @@ import Testing
             #expect(throws: RaftError.self) { try Configuration(decoding: Array(bytes.prefix(count))) }
         }
         var random = SeededGenerator(seed: 7)
+        var accepted = 0
         for _ in 0..<5_000 {
             var damaged = bytes
             damaged[Int(random.below(UInt64(bytes.count)))] = UInt8(truncatingIfNeeded: random.next())
             guard let configuration = try? Configuration(decoding: damaged) else { continue }
             #expect(configuration.encoded() == damaged)
+            accepted += 1
         }
+        #expect(accepted > 0)
     }
 
     @Test func bothHalvesMustAgree() {

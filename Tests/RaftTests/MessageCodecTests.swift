@@ -93,6 +93,7 @@ import Testing
 
     @Test(arguments: samples.indices) func everyCutIsRefused(_ position: Int) {
         let bytes = message(Self.samples[position]).encoded()
+        #expect(throws: Never.self) { try Message(decoding: bytes) }
         for count in 0..<bytes.count {
             #expect(throws: RaftError.self) { try Message(decoding: Array(bytes.prefix(count))) }
         }

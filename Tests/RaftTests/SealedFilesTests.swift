@@ -166,6 +166,8 @@ import Testing
                 #expect(code { _ = try open(disk, sealing) } == .corrupted, "bit \(bit) of byte \(position)")
             }
         }
+        disk.modify(name) { $0 = whole }
+        #expect(try open(disk, sealing).recovered.lastIndex == 3)
     }
 
     @Test func aWrongKeyIsCalledThat() throws {
@@ -311,6 +313,7 @@ import Testing
         try write(5, Array(Self.state.prefix(300)), to: SnapshotStore.open(disk: disk, sealing: sealing))
         let name = try #require(disk.snapshots.first)
         let whole = disk.content(of: name)
+        #expect(try SnapshotStore.open(disk: disk, sealing: sealing).readAll() == Array(Self.state.prefix(300)))
         for position in whole.indices {
             disk.modify(name) { bytes in
                 bytes = whole
@@ -358,6 +361,7 @@ import Testing
         try write(5, Array(Self.state.prefix(900)), to: SnapshotStore.open(disk: disk, sealing: sealing))
         let name = try #require(disk.snapshots.first)
         let whole = disk.content(of: name)
+        #expect(try SnapshotStore.open(disk: disk, sealing: sealing).readAll() == Array(Self.state.prefix(900)))
         for _ in 0..<1_500 {
             disk.modify(name) { bytes in
                 bytes = whole

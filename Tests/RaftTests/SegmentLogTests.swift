@@ -205,6 +205,8 @@ import Testing
     }
 
     @Test func garbageNeitherTrapsNorPasses() throws {
+        let undamaged = try five().disk
+        #expect(try open(undamaged).recovered.lastIndex == 5)
         var random = SeededGenerator(seed: 5)
         let (disk, name, last) = try five()
         let whole = disk.content(of: name)

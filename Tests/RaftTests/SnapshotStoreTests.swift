@@ -74,6 +74,7 @@ import Testing
         try store.write(5, [[UInt8](repeating: 1, count: 100), [5, 6]])
         let name = try #require(disk.snapshots.first)
         let whole = disk.content(of: name)
+        #expect(try SnapshotStore.open(disk: disk).readAll().count == 102)
         for position in whole.indices {
             disk.modify(name) { bytes in
                 bytes = whole

@@ -42,7 +42,8 @@ import Testing
         let spice = ["'", "\"", " ", "#", "%[", "\r", "\\", "$", "(", "||", "..", "//", "99999999999999999999", "é"]
         let mutator = Mutator(Self.corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 30)
         try await mutator.feed { bytes, _ in
-            for route in RouteSet(lines: String(decoding: bytes, as: UTF8.self)).routes {
+            let routes = RouteSet(lines: String(decoding: bytes, as: UTF8.self)).routes
+            for route in routes {
                 let options = route.options
                 let words = [route.host.text, route.path, options.stickyCookie ?? "", options.canaryCookie?.name ?? ""]
                 #expect(words.joined().utf8.allSatisfy { WebRoute.isPathByte($0) || $0 == UInt8(ascii: "*") })
@@ -52,6 +53,7 @@ import Testing
                 #expect(sent.compactMap(\.self).joined().utf8.allSatisfy { (0x21...0x7E).contains($0) })
                 #expect((options.responseHeaders ?? []).flatMap(\.value.utf8).allSatisfy { $0 >= 0x20 })
             }
+            return !routes.isEmpty
         }
     }
 }

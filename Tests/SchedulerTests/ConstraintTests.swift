@@ -88,6 +88,7 @@ struct ConstraintTests {
             "node", ".", "labels", "==", "!=", "=", "!", ">", "=~", "[", "*", "5", " ", "x", "ü", "\u{0}", "role", "id",
             "\t",
         ]
+        var accepted = 0
         for _ in 0..<20_000 {
             var text = ""
             for _ in 0..<8 {
@@ -95,6 +96,9 @@ struct ConstraintTests {
                 text += pieces[Int(state >> 33) % pieces.count]
             }
             _ = try? Constraint(text)
+            // The pieces hardly ever form a known key by themselves.
+            if (try? Constraint("node.labels.x" + text)) != nil { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

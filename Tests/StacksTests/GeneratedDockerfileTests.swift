@@ -106,7 +106,10 @@ import Testing
             [Array(">=3.9.1, <3.13 || ^18.2 | ~> 3.1 != 3.12.* 1 - 2".utf8)], spice: [[46], [57, 57, 57, 57]], seed: 55
         ).feed {
             bytes, _ in
-            #expect(VersionRange(String(decoding: bytes, as: UTF8.self)).choose(near: [3, 13])?.count ?? 2 == 2)
+            let version = VersionRange(String(decoding: bytes, as: UTF8.self)).choose(near: [3, 13])
+            #expect(version?.count ?? 2 == 2)
+            // A range of which nothing was read allows the usual version.
+            return version != nil && version != [3, 13]
         }
     }
 

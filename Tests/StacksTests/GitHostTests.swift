@@ -39,8 +39,9 @@ import Testing
     @Test func damagedAddressesAreReadAsTheyAreWrittenOrRefused() async throws {
         let texts = ["https://a:b@git.test:8443/team/shop.git", "git@git.test:team/shop.git", "ssh://git@[::1]:22/a"]
         try await Mutator(texts.map { Array($0.utf8) }, spice: [[64], [58], [45], [47]], seed: 55).feed { bytes, _ in
-            guard let address = GitAddress(String(decoding: bytes, as: UTF8.self)) else { return }
+            guard let address = GitAddress(String(decoding: bytes, as: UTF8.self)) else { return false }
             #expect(GitAddress(address.text) == address && !address.text.hasPrefix("-"))
+            return true
         }
     }
 

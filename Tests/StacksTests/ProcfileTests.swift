@@ -30,7 +30,9 @@ import Testing
 
     @Test func damagedFilesAreReadOrRefused() async throws {
         try await Mutator([Array(text.utf8)], spice: [[58], [13], [0xCC, 0x81]], seed: 32).feed { bytes, _ in
-            #expect((try? Procfile(bytes))?.processes.contains { $0.name.isEmpty || $0.command.isEmpty } != true)
+            let processes = (try? Procfile(bytes))?.processes
+            #expect(processes?.contains { $0.name.isEmpty || $0.command.isEmpty } != true)
+            return processes?.isEmpty == false
         }
     }
 }

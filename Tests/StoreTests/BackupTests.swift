@@ -164,6 +164,7 @@ import Testing
 
     @Test func aByteThatChangedAnywhereIsFound() async throws {
         let bytes = try Self.backup(try await Self.state(rows: 100)).flatMap { $0 }
+        #expect(try Self.read(bytes).rows > 0)
         for place in Array(0..<120) + stride(from: 120, to: bytes.count, by: 8_191) + [bytes.count - 1] {
             var damaged = bytes
             damaged[place] ^= 0x20
@@ -196,6 +197,7 @@ import Testing
     /// Whatever the bytes are, they are refused and not trapped on.
     @Test func garbageIsRefused() async throws {
         let bytes = try Self.backup(try await Self.state(rows: 100)).flatMap { $0 }
+        #expect(try Self.read(bytes).rows > 0)
         var random = Seeded(7)
         for _ in 0..<200 {
             var damaged = Array(bytes.prefix(Int(random.next() % 4_000) + 1))

@@ -228,14 +228,17 @@ import Testing
             .init(
                 table: "service", id: "s1", expected: 0, object: try ObjectCoding.encode(makeService("s1", name: "w")))
         ]).encoded
+        var accepted = 0
         for _ in 0..<2000 {
             var bytes = valid
             for _ in 0...Int(random.next() % 4) {
                 bytes[Int(random.next() % UInt64(bytes.count))] = UInt8(truncatingIfNeeded: random.next())
             }
             if random.next() % 3 == 0 { bytes.removeLast(Int(random.next() % UInt64(bytes.count))) }
-            _ = try? store.apply(index: store.applied.index + 1, term: 1, command: bytes)
+            let result = try? store.apply(index: store.applied.index + 1, term: 1, command: bytes)
+            if result?.isEmpty == false { accepted += 1 }
         }
+        #expect(accepted > 0)
         let before = store.digest
         for _ in 0..<200 {
             var bytes = store.snapshotBytes().bytes
@@ -243,6 +246,9 @@ import Testing
             #expect(throws: StoreError.self) { try store.restore(bytes) }
         }
         #expect(store.digest == before)
+        let copy = Store()
+        try copy.restore(store.snapshotBytes().bytes)
+        #expect(copy.digest == before)
     }
 
     @Test func theEnvelopeStaysAsItIs() throws {

@@ -32,6 +32,7 @@ import Testing
 
     @Test func bytesThatAreNoTaskAreRefused() throws {
         let bytes = try ObjectCoding.encode(makeTask("t1", service: "s", slot: 1))
+        _ = try row(bytes)
         for length in 0..<bytes.count { #expect(throws: StoreError.self) { try row(Array(bytes[..<length])) } }
         for text in [#"{"Spec":1}"#, #"{"Spec":"#, #"{"Spec":{}}"#, "[]", "}}", #"{"Spec":{}"#, "\"\\"] {
             #expect(throws: StoreError.self) { try row(Array(text.utf8)) }

@@ -67,7 +67,9 @@ import Testing
         try await Mutator(Self.documents, spice: Self.spice, seed: 3).feed { bytes, _ in
             do throws(TOMLError) { _ = try TOMLValue(bytes) } catch {
                 #expect((1...bytes.count { $0 == 10 } + 1).contains(error.line))
+                return false
             }
+            return !bytes.isEmpty
         }
     }
 

@@ -40,6 +40,7 @@ import Testing
         try await Mutator(Self.examples.map { Array($0.0.utf8) }, spice: spice, seed: 1).feed { bytes, _ in
             let output = try? Self.render(String(decoding: bytes, as: UTF8.self))
             #expect(output?.utf8.count ?? 0 <= 1 << 10)
+            return output?.isEmpty == false
         }
     }
 }

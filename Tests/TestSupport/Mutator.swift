@@ -1,5 +1,6 @@
 import Foundation
 import Platform
+public import Testing
 
 /// Damages messages of any protocol in the ways that parsers get wrong: flipped, lost, doubled and spliced bytes, a cut, a
 /// piece of another message, and bits of the protocol's own grammar where they do not belong.
@@ -56,22 +57,28 @@ public struct Mutator: Sendable {
         return pieces
     }
 
-    /// Gives the parser damaged messages on a thread of its own, and returns their number. A seed always gives the same ones.
-    @discardableResult
+    /// Gives the parser damaged messages on a thread of its own. A seed always gives the same ones.
+    ///
+    /// The test fails if the parser accepts none of them, because its checks of accepted messages have then not run.
+    ///
+    /// - Parameter parser: returns true if the message was accepted.
     public consuming func feed(
-        atLeast minimum: Int = 5_000, _ parser: @escaping @Sendable (_ bytes: [UInt8], _ mutator: inout Mutator) -> Void
-    ) async throws -> Int {
+        atLeast minimum: Int = 5_000, sourceLocation: SourceLocation = #_sourceLocation,
+        _ parser: @escaping @Sendable (_ bytes: [UInt8], _ mutator: inout Mutator) -> Bool
+    ) async throws {
         let start = self
-        return try await runOnThread(named: "mutator") {
+        let accepted = try await runOnThread(named: "mutator") {
             var mutator = start
             let end = Self.duration.map { ContinuousClock.now + $0 }
             var count = 0
+            var accepted = 0
             while count < minimum || end.map({ ContinuousClock.now < $0 }) == true {
                 let bytes = mutator.next()
-                parser(bytes, &mutator)
+                if parser(bytes, &mutator) { accepted += 1 }
                 count += 1
             }
-            return count
+            return accepted
         }
+        #expect(accepted > 0, "the parser refused every message", sourceLocation: sourceLocation)
     }
 }

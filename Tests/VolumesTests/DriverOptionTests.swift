@@ -1,6 +1,7 @@
 import Engine
 import Model
 import Platform
+import Synchronization
 import TestSupport
 import Testing
 
@@ -36,14 +37,18 @@ import Testing
             "copies=2 size=20G interval=10s failover=auto bandwidth=50M max-age=2m",
         ]
         let spice = ["-", "/../", ",", "=", "\n", "9223372036854775807", "1e400", "\0"]
+        let readSettings = Atomic(0)
         try await Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 31).feed {
             bytes, _ in
             let pairs = String(decoding: bytes, as: UTF8.self).split(byte: " ").map { $0.cut(byte: "=") }
             let options = Dictionary(pairs.map { (String($0.before), String($0.after ?? "")) }) { $1 }
             let settings = VolumeSettings(stored: options)
             #expect((1...5).contains(settings.copies) && settings.size > 0 && settings.interval >= .seconds(1))
+            if settings.copies > 1 { readSettings.add(1, ordering: .relaxed) }
             let source = try? GlusterDriver.Source(options, name: "v")
             #expect(source?.arguments.allSatisfy { $0.words.count == 1 && $0.cut(bytes: "/..").after == nil } != false)
+            return source != nil
         }
+        #expect(readSettings.load(ordering: .relaxed) > 0)
     }
 }

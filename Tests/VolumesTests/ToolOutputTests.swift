@@ -61,7 +61,9 @@ import Testing
                 "the backup has no file other. The path . lists the top folder",
             ])
         try await Mutator([listing], spice: [Array("-9".utf8), [10]], seed: 31).feed { bytes, _ in
-            #expect((try? Restic.size(ofFile: "/_data/sub/file", in: bytes)) ?? 0 >= 0)
+            guard let size = try? Restic.size(ofFile: "/_data/sub/file", in: bytes) else { return false }
+            #expect(size >= 0)
+            return true
         }
     }
 
@@ -71,6 +73,7 @@ import Testing
             $0.map(3, ["zone": "a"])
         }
         #expect(try CSIClient.Message(ProtobufReader(answer)).capabilities() == [9])
+        #expect(Restic.reason(in: Self.unreadable) != nil)
         let corpus = [answer, Array(Self.deleted.utf8), Array(Self.unreadable.utf8)]
         try await Mutator(corpus, spice: [[0xFF, 0xFF, 0xFF], Array("\nFatal: ".utf8)], seed: 31).feed { bytes, _ in
             let message = try? CSIClient.Message(ProtobufReader(bytes))
@@ -78,6 +81,7 @@ import Testing
                 (try? message?.capabilities().count) ?? 0 <= bytes.count
                     && (try? message?.map(3).count) ?? 0 <= bytes.count)
             #expect(Restic.reason(in: String(decoding: bytes, as: UTF8.self))?.count ?? 0 < 500)
+            return (try? message?.capabilities())?.isEmpty == false
         }
     }
 }

@@ -85,12 +85,17 @@ import Testing
 
     @Test func damagedPacketsAreErrorsAtWorst() async throws {
         let packets = [file("a/b", 0o644, size: 10, link: "x") { $0.attributes["user.a"] = [1] }, data(3, "text")]
-        try await Mutator(packets.map(\.encoded), spice: [[8, 2], [0x12, 0xFF]], seed: 3).feed { bytes, _ in
-            _ = try? FilePacket(bytes)
-            _ = try? SolveRequest(bytes)
-            _ = try? BridgeSolveRequest(bytes)
-            _ = try? BridgeReturn(bytes)
+        let corpus = packets.map(\.encoded)
+        let solve = ProtobufWriter.message { $0.text(2, "dockerfile.v0") }
+        let result = ProtobufWriter.message { $0.message(1) { $0.text(1, "result") } }
+        func mutator(_ corpus: [[UInt8]]) -> Mutator { Mutator(corpus, spice: [[8, 2], [0x12, 0xFF]], seed: 3) }
+        // An empty message is valid for each parser, so it does not count.
+        try await mutator(corpus).feed { bytes, _ in (try? FilePacket(bytes)) != nil && !bytes.isEmpty }
+        try await mutator(corpus + [solve]).feed { bytes, _ in (try? SolveRequest(bytes)) != nil && !bytes.isEmpty }
+        try await mutator(corpus + [solve]).feed { bytes, _ in
+            (try? BridgeSolveRequest(bytes)) != nil && !bytes.isEmpty
         }
+        try await mutator(corpus + [result]).feed { bytes, _ in (try? BridgeReturn(bytes)) != nil && !bytes.isEmpty }
     }
 
     @Test func valuesWithOtherLettersAreEscapedAsClientsExpect() {

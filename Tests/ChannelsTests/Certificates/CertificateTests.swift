@@ -131,6 +131,10 @@ import Testing
     @Test func garbageIsNoRequestKeyOrCertificate() async throws {
         let credentials = try TestCertificates.credentials(of: Self.authority, "n1")
         let request = CertificateRequest(signedBy: credentials.key).der
+        // Signatures let almost no damaged message pass.
+        #expect(try CertificateRequest(der: request).der == request)
+        #expect(try NodeCredentials(pem: credentials.pem).node == Self.node)
+        #expect(try !Certificate.all(pem: credentials.pem).isEmpty)
         let seed = UInt64.random(in: 0...UInt64.max)
         let mutator = Mutator(
             [request, credentials.pem, credentials.certificate.der],
@@ -145,7 +149,7 @@ import Testing
             }
             if let other = try? NodeCredentials(pem: bytes) { #expect(other.node == Self.node, "seed \(seed)") }
             _ = try? Certificate.all(pem: bytes)
-            _ = try? PrivateKey(pem: bytes)
+            return (try? PrivateKey(pem: bytes)) != nil
         }
     }
 

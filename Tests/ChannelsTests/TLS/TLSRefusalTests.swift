@@ -50,16 +50,15 @@ import Testing
         #expect(Self.failure(end) == .untrusted("self-signed certificate"))
     }
 
-    @Test func aCertificateThatHasExpired() async throws {
-        let (server, client) = try await Self.refusal(of: Self.client(Self.day, from: Self.now + Self.day * -2))
-        #expect(server == .untrusted("certificate has expired"))
-        #expect(client == .refused("certificate expired"))
-    }
-
-    @Test func aCertificateThatIsNotValidYet() async throws {
-        let (server, client) = try await Self.refusal(of: Self.client(Self.day * 9, from: Self.now + Self.day * 2))
-        #expect(server == .untrusted("certificate is not yet valid"))
-        #expect(client == .refused("bad certificate"))
+    @Test(arguments: [
+        (1, -2, "certificate has expired", "certificate expired"),
+        (9, 2, "certificate is not yet valid", "bad certificate"),
+    ])
+    func certificateOutsideItsLifetimeIsRefused(days: Int, firstDay: Int, reason: String, alert: String) async throws {
+        let (server, client) = try await Self.refusal(
+            of: Self.client(Self.day * days, from: Self.now + Self.day * firstDay))
+        #expect(server == .untrusted(reason))
+        #expect(client == .refused(alert))
     }
 
     @Test func aServerOfAnotherRootIsToldAndGetsNothing() async throws {
@@ -250,22 +249,27 @@ import Testing
         let (serverContext, clientContext) = (TLSContext.server(server), TLSContext.client(client))
         let flights = Self.flights(clientContext, serverContext)
         #expect(flights.count >= 4)
+        // A fresh end can accept only the client's hello. It comes often, so that every seed has some that pass.
+        let corpus = flights + flights.flatMap { _ in flights.prefix(1) }
         let mutator = Mutator(
-            flights, spice: [[0x16, 3, 3], [0x17, 3, 3, 0, 1], [0x15, 3, 3, 0, 2, 1, 0], [0x14, 3, 3, 0, 1, 1]],
+            corpus, spice: [[0x16, 3, 3], [0x17, 3, 3, 0, 1], [0x15, 3, 3, 0, 2, 1, 0], [0x14, 3, 3, 0, 1, 1]],
             seed: seed)
-        let count = try await mutator.feed(atLeast: 1_000) { bytes, mutator in
-            var end = TLSSession(Bool.random(using: &mutator.random) ? serverContext : clientContext)
+        try await mutator.feed(atLeast: 2_000) { bytes, mutator in
+            let isServer = Bool.random(using: &mutator.random)
+            var end = TLSSession(isServer ? serverContext : clientContext)
             _ = end.handshake()
             for piece in mutator.pieces(of: bytes) {
                 end.feed(piece)
                 if case .done = end.handshake() { Issue.record("noise was taken for a peer, seed \(seed)") }
                 if case .bytes = end.read(upTo: 100) { Issue.record("noise was read, seed \(seed)") }
             }
+            // A server that accepts a hello answers with a handshake record, and otherwise with an alert.
+            let answer = end.takeOutgoing()
             end.feed([])
             _ = end.handshake()
             _ = end.end()
+            return isServer && answer.first == 0x16
         }
-        print("tls: \(count) damaged handshakes, seed \(seed)")
     }
 
     /// What the two ends send in a good session, flight by flight.

@@ -29,14 +29,18 @@ import Testing
                 "sftp:me@host.test:/backups", "sftp://me@192.0.2.1:2222//backups", "s3:https://s3.test/bucket",
             ]
         let spice = ["-oProxyCommand=", " ", "@", ":", "\"", "\n", "\0"]
-        try await Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 31).feed {
-            bytes, _ in
-            let text = String(decoding: bytes, as: UTF8.self)
-            #expect((try? BackupArguments.credentials(text))?.keys.allSatisfy(BackupTarget.variables.contains) != false)
-            var target = BackupTarget(url: text)
+        let mutator = Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 31)
+        try await mutator.feed { bytes, _ in
+            let credentials = try? BackupArguments.credentials(String(decoding: bytes, as: UTF8.self))
+            #expect(credentials?.keys.allSatisfy(BackupTarget.variables.contains) != false)
+            return credentials?.isEmpty == false
+        }
+        try await mutator.feed { bytes, _ in
+            var target = BackupTarget(url: String(decoding: bytes, as: UTF8.self))
             (target.sshKey, target.knownHosts) = ("key", "hosts")
-            guard case .sftp(let login, _)? = try? target.checkedPlace() else { return }
+            guard case .sftp(let login, _)? = try? target.checkedPlace() else { return false }
             #expect(login.words.count == 1 && !login.hasPrefix("-") && !login.contains(byte: "\""))
+            return true
         }
     }
 }

@@ -35,6 +35,9 @@ import Testing
             var demultiplexer = LogDemultiplexer()
             #expect(throws: Failure.self) { try demultiplexer.feed(head) }
         }
+        var intact = LogDemultiplexer()
+        let frames = try intact.feed(frame(1, "one"))
+        #expect(frames.count == 1)
         var random = Seeded(1)
         for _ in 0..<2000 {
             var demultiplexer = LogDemultiplexer()

@@ -39,9 +39,11 @@ import Testing
         #expect(error?.line == line && error?.message.contains(message) == true, "\(String(describing: error))")
     }
 
-    @Test func damagedArraysNeverTrap() {
+    @Test func damagedArraysNeverTrap() async throws {
         let corpus = [#"[{"key":"a","value":"\""},[1,2]]"#, "[]", " [ 1 , \"\\u0041\" ]"].map { Array($0.utf8) }
-        var mutator = Mutator(corpus, spice: ["[", "]", "{", "\"", "\\", ","].map { Array($0.utf8) }, seed: 7)
-        for _ in 0..<5_000 { _ = try? elements(String(decoding: mutator.next(), as: UTF8.self), pieces: 7) }
+        let mutator = Mutator(corpus, spice: ["[", "]", "{", "\"", "\\", ","].map { Array($0.utf8) }, seed: 7)
+        try await mutator.feed(atLeast: 5_000) { bytes, _ in
+            (try? elements(String(decoding: bytes, as: UTF8.self), pieces: 7))?.isEmpty == false
+        }
     }
 }

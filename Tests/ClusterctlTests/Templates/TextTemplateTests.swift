@@ -116,14 +116,16 @@ import Testing
             ])
     }
 
-    @Test func damagedTemplatesNeverTrap() {
+    @Test func damagedTemplatesNeverTrap() async throws {
         let corpus = [
             #"{{ range $i, $s := service "web" }}{{ if $i }},{{ end }}{{ $s.ID }}{{ else }}{{ end }}"#,
             #"{{- with parseJSON (key "json") -}}{{ index .a.b 1 }}{{ .x.y }}{{ toJSON .a }}{{ end }}{{/* x */}}"#,
             #"{{ $x := 1 }}{{ $x = add $x 1 }}{{ "é\n" | toUpper | len }}{{ `a` }}"#,
         ]
         let spice = ["{{", "}}", "{{-", "-}}", "(", ")", "|", "$", ".", ":=", "end", "\"", "/*", "9223372036854775807"]
-        var mutator = Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 3)
-        for _ in 0..<5_000 { _ = try? render(String(decoding: mutator.next(), as: UTF8.self)) }
+        let mutator = Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 3)
+        try await mutator.feed(atLeast: 5_000) { bytes, _ in
+            (try? render(String(decoding: bytes, as: UTF8.self)))?.isEmpty == false
+        }
     }
 }

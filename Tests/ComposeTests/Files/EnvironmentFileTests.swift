@@ -16,13 +16,7 @@ struct EnvironmentFileTests {
         ("\u{FEFF}# first\r\n\r\nA=1\r\n", "1"),
         ("A='two\nlines'", "two\nlines"), ("A=a=b", "a=b"), ("A=5$", "5$"), ("A=pa$5word", "pa$5word"),
         ("A=\"^a+$ $(date)\"", "^a+$ $(date)"),
-    ])
-    func valuesAreRead(text: String, value: String) throws {
-        #expect(try values(text)["A"] == value)
-    }
-
-    /// All that the parser of docker compose takes.
-    @Test(arguments: [
+        // The further forms that the parser of Docker Compose accepts.
         ("A: 1", "1"), ("A : 1 # note", "1"), ("A:1", "1"), ("export A: 'x y'", "x y"), ("A: \"x\\ty\" # note", "x\ty"),
         ("A: b=c", "b=c"), ("A=1:2", "1:2"), ("A: http://h:1/", "http://h:1/"), ("A:", ""), ("\texport\tA=1", "1"),
         ("exported=2\nA=$exported", "2"), ("a.b-c[1]=2\nA=1", "1"), ("A=\"x#y\"#note", "x#y"),
@@ -30,7 +24,7 @@ struct EnvironmentFileTests {
         ("A=\"\\a\\b\\f\\v\\\\\\0123\\0999\\q\"", "\u{7}\u{8}\u{C}\u{B}\\S\\0999\\q"), ("A='C:\\x\\\\'", "C:\\x\\\\"),
         ("A=\\t", "\\t"),
     ])
-    func formsOfDockerComposeAreRead(text: String, value: String) throws {
+    func valuesAreRead(text: String, value: String) throws {
         #expect(try values(text)["A"] == value)
     }
 
@@ -95,11 +89,14 @@ struct EnvironmentFileTests {
         let pieces = [
             "A", "=", "'", "\"", "\\", "$", "{", "}", "\n", "#", " ", "export ", ":", "0123", "é", "\r", "\u{0}",
         ]
+        var accepted = 0
         for _ in 0..<5_000 {
             let text = (0..<Int.random(in: 0..<20, using: &random)).map { _ in
                 pieces.randomElement(using: &random) ?? ""
             }
-            _ = try? EnvironmentFile(Array(text.joined().utf8), file: ".env") { _ in nil }
+            let file = try? EnvironmentFile(Array(text.joined().utf8), file: ".env") { _ in nil }
+            if file?.entries.isEmpty == false { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

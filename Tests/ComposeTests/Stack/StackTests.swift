@@ -359,7 +359,7 @@ struct StackTests {
         }
     }
 
-    @Test func damagedFilesNeverTrap() throws {
+    @Test func damagedFilesNeverTrap() async throws {
         let text = """
             services:
               web: &web
@@ -372,24 +372,20 @@ struct StackTests {
               db: {<<: *web, extends: web, depends_on: !reset }
             volumes: {a: }
             """
-        var mutator = Mutator(
+        let mutator = Mutator(
             [Array(text.utf8)],
             spice: ["!reset ", "!override ", "null", "-1", "99999999999999999999", "[]", "{}", ": ", "$", "\"\""].map {
                 Array($0.utf8)
             },
             seed: 3)
-        var readable = 0
-        for _ in 0..<3_000 {
-            let bytes = mutator.next()
+        try await mutator.feed(atLeast: 3_000) { bytes, _ in
             let sources = ProjectSources(folder: "/work") { _ in
                 nil
             } read: { path, _ in
                 path == "/work/a" ? bytes : nil
             }
-            guard let project = try? Project(.init(files: ["a"]), from: sources) else { continue }
-            _ = try? Stack("shop", of: project, from: sources)
-            readable += 1
+            guard let project = try? Project(.init(files: ["a"]), from: sources) else { return false }
+            return (try? Stack("shop", of: project, from: sources)) != nil
         }
-        #expect(readable > 0)
     }
 }

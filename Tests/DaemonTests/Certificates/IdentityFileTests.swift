@@ -69,6 +69,8 @@ import Testing
         try IdentityFile(dataDirectory: folder.path).save(identity)
         let path = folder.file("identity.json")
         let whole = try Files.read(path)
+        let undamaged = try IdentityFile(dataDirectory: folder.path).load()
+        #expect(undamaged == identity)
         func check(_ bytes: [UInt8], mayLoad: Bool, sourceLocation: SourceLocation = #_sourceLocation) throws {
             try Files.write(path, bytes)
             do {

@@ -104,6 +104,7 @@ import Testing
         let key = UnlockKey.random()
         let locked = try LockedIdentity(try NodeIdentity.founder(), with: key, version: 1)
         let json = try JSONEncoder().encode(locked)
+        #expect(try JSONDecoder().decode(LockedIdentity.self, from: json).open(with: key) != nil)
         let members = try #require(JSONSerialization.jsonObject(with: json) as? [String: Any])
         for name in ["salt", "sealed"] {
             let text = Array(try #require(members[name] as? String).utf8)

@@ -25,6 +25,7 @@ import Testing
             "/v1/status/peers", "/v1/kv/?keys&separator=%2F",
         ].map { Array($0.utf8) }
         var mutator = Mutator(corpus, spice: Self.spice, seed: 1)
+        var accepted = 0
         for _ in 0..<4_000 {
             let text = String(decoding: mutator.next().filter { $0 > 0x20 && $0 != 0x7f }, as: UTF8.self)
             // A wait of minutes is no mistake.
@@ -34,9 +35,11 @@ import Testing
                 try await member.ask(method, target.contains("index") ? target + "&stale&consistent" : target, "x")
             }
             let answer = try await request.value
+            if answer.status == 200 { accepted += 1 }
             let isSession = answer.text.hasPrefix("invalid session")
             #expect(answer.status < 500 || isSession, "\(method) \(target): \(answer.status) \(answer.text)")
         }
+        #expect(accepted > 0)
         try Self.checkReplicas(of: member)
     }
 
@@ -51,18 +54,21 @@ import Testing
             #"{"name":"n","ttl":"24h","lockdelay":15000000000,"nodechecks":[]}"#,
         ].map { Array($0.utf8) }
         var mutator = Mutator(corpus, spice: Self.spice, seed: 2)
+        var accepted: Set<String> = []
         for round in 0..<4_000 {
             let bytes = mutator.next()
             let target = round % 3 == 0 ? "/v1/session/create" : "/v1/txn"
             let answer = await DiscoveryAPI(cluster: member).respond(
                 to: HTTPRequest(.put, target, body: HTTPBody(bytes)))
             let text = String(decoding: try await answer.body.collect(upTo: 1 << 24), as: UTF8.self)
+            if answer.status.code == 200, !bytes.isEmpty { accepted.insert(target) }
             // Consul refuses sessions so.
             let isRefusal = ["Missing check ", "Invalid Behavior ", "Session TTL ", "Invalid Session TTL "]
                 .contains { text.hasPrefix($0) }
             #expect(
                 answer.status.code < 500 || isRefusal, "\(target) \(String(decoding: bytes, as: UTF8.self)): \(text)")
         }
+        #expect(accepted == ["/v1/session/create", "/v1/txn"])
         try Self.checkReplicas(of: member)
     }
 
@@ -81,11 +87,16 @@ import Testing
         var mutator = Mutator(
             corpus.map(Array.init), spice: [[0xff, 0xff, 0xff, 0xff], [0, 0, 0, 0], [1], [255]], seed: 3)
         let store = Store(schema: LoneMember.schema)
+        var accepted: Set<String> = []
         for index in 1...6_000 {
             let kind = ["kv", "kv-txn", "session"][index % 3]
             let command = Command(kind: kind, payload: mutator.next()).encoded
-            do { _ = try store.apply(index: store.applied.index + 1, term: 1, command: command) } catch is StoreError {}
+            do {
+                _ = try store.apply(index: store.applied.index + 1, term: 1, command: command)
+                accepted.insert(kind)
+            } catch is StoreError {}
         }
+        #expect(accepted == ["kv", "kv-txn", "session"])
         let copy = Store(schema: LoneMember.schema)
         try copy.restore(store.snapshotBytes().bytes)
         #expect(copy.digest == store.digest)

@@ -101,7 +101,7 @@ import Testing
         }
     }
 
-    @Test func damagedBodiesAreRefused() {
+    @Test func damagedBodiesAreRefused() async throws {
         let corpus = [
             Self.web,
             #"{"Name":"w","Checks":[{"HTTP":"http://a/","Interval":"10s","Header":{"a":["b"]}},{"TCP":"a:1","Interval":1e9}]}"#,
@@ -109,16 +109,17 @@ import Testing
             #"{"Name":"w","Check":{"GRPC":"[::1]:9/s","Interval":"1m","TLSServerName":"x","DeregisterCriticalServiceAfter":"1h"}}"#,
         ].map { Array($0.utf8) }
         let spice = ["null", "{", "[", "-1", "1e999", "\u{301}", "\"\"", "18446744073709551616"].map { Array($0.utf8) }
-        var mutator = Mutator(corpus, spice: spice + [[0xff], [0]], seed: 3)
-        for _ in 0..<4_000 {
-            let body = mutator.next()
+        let mutator = Mutator(corpus, spice: spice + [[0xff], [0]], seed: 3)
+        try await mutator.feed(atLeast: 4_000) { body, _ in
             do {
                 let registration = try ServiceRegistration.request(body, allowsCommands: true)
                 // What was taken can be kept and read again.
                 let kept = try RequestJSON.peek(ServiceRegistration.self, into: JSON.encode(registration))
                 #expect(kept == registration)
+                return true
             } catch {
                 #expect(HTTPError(describing: error).status == .badRequest, "\(error)")
+                return false
             }
         }
     }

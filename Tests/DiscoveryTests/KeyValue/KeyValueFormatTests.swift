@@ -68,12 +68,16 @@ import Testing
             #expect(throws: StoreError.self) { try KeyVersion(row: Array(row.prefix(count))) }
         }
         var random = Seeded(1)
+        var accepted = 0
         for _ in 0..<2_000 {
             var damaged = row
             damaged[Int.random(in: 0..<row.count, using: &random)] = .random(in: 0...255, using: &random)
             // Whatever is taken is what it says.
-            if let version = try? KeyVersion(row: damaged) { #expect(version.row == damaged) }
+            guard let version = try? KeyVersion(row: damaged) else { continue }
+            #expect(version.row == damaged)
+            accepted += 1
         }
+        #expect(accepted > 0)
     }
 
     @Test func aCompactionOfTheFirstVersionIsUnderstood() throws {

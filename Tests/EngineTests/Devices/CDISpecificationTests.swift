@@ -87,6 +87,7 @@ struct CDISpecificationTests {
     func damagedBytes(seed: UInt64) {
         var random = Seeded(seed)
         let bytes = Array(Self.json.utf8)
+        #expect(throws: Never.self) { try CDISpecification(bytes) }
         for _ in 0..<500 {
             var damaged = bytes
             for _ in 0..<Int.random(in: 1...4, using: &random) {

@@ -181,11 +181,22 @@ import Testing
     /// Damaged requests and answers, in pieces of any size: only ever parsed or refused.
     @Test func garbageNeverCrashes() async throws {
         let refused = Atomic(0)
-        let count = try await Mutator(Self.corpus, spice: Self.spice, seed: 1).feed { bytes, mutator in
-            let (_, failure) = ParserDriver.requests(mutator.pieces(of: bytes))
+        let count = Atomic(0)
+        try await Mutator(Self.corpus, spice: Self.spice, seed: 1).feed { bytes, mutator in
+            count.add(1, ordering: .relaxed)
+            let (requests, failure) = ParserDriver.requests(mutator.pieces(of: bytes))
             if failure != nil { refused.add(1, ordering: .relaxed) }
             _ = ParserDriver.responses(mutator.pieces(of: bytes), closed: true)
+            return !requests.isEmpty
         }
-        #expect(refused.load(ordering: .relaxed) > count / 10)
+        #expect(refused.load(ordering: .relaxed) > count.load(ordering: .relaxed) / 10)
+        let answers = [
+            "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello",
+            "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n",
+        ]
+        try await Mutator(answers.map { Array($0.utf8) }, spice: Self.spice, seed: 1).feed { bytes, mutator in
+            let (responses, failure) = ParserDriver.responses(mutator.pieces(of: bytes), closed: true)
+            return failure == nil && !responses.isEmpty
+        }
     }
 }

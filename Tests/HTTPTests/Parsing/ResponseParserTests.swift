@@ -44,6 +44,7 @@ import Testing
 
     @Test func aTruncatedResponseIsAnError() {
         let text = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhel"
+        #expect(ParserDriver.responses([Array((text + "lo").utf8)], closed: true).failure == nil)
         for end in 1...text.utf8.count {
             #expect(ParserDriver.responses([Array(text.utf8.prefix(end))], closed: true).failure == 502)
         }

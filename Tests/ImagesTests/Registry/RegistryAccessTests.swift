@@ -40,12 +40,16 @@ import Transfers
 
     @Test func damagedChallengesEnd() {
         var random = Seeded(7)
+        var accepted = 0
         for _ in 0..<2_000 {
             let bytes = (0..<Int.random(in: 0...60, using: &random)).map { _ in
                 Array("Bear =\",\\\t realm".utf8).randomElement(using: &random) ?? 0
             }
-            #expect(AuthenticationChallenge.all(in: [String(decoding: bytes, as: UTF8.self)]).count <= 16)
+            let challenges = AuthenticationChallenge.all(in: [String(decoding: bytes, as: UTF8.self)])
+            #expect(challenges.count <= 16)
+            if !challenges.isEmpty { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 
     @Test func aLoginIsCheckedAtTheRegistry() async throws {

@@ -119,12 +119,14 @@ struct AlertLimitTests {
     @Test(arguments: 1...3 as ClosedRange<UInt64>) func aDamagedValueIsRefusedOrHasAMeaning(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         let cluster = AlertLimits(try World(seed: seed, nodes: 1).snapshot)
+        var accepted = 0
         for limit in AlertLimit.all {
             for _ in 0..<50 {
                 var bytes = Array((limit.defaultValue + "9").utf8)
                 bytes[random.below(bytes.count)] = random.pick(Array("-+.e09%dms x\n\0".utf8)) ?? 0
                 let value = String(decoding: bytes.dropLast(random.below(2)), as: UTF8.self)
                 let limits = cluster.with([AlertLimits.labelPrefix + limit.name: value])
+                if limits.given(limit) == value { accepted += 1 }
                 switch limit.unit {
                 case .duration(let seconds): #expect(seconds.contains(limits.duration(limit).components.seconds))
                 case .count(let range): #expect(range.contains(limits.count(limit)))
@@ -134,5 +136,6 @@ struct AlertLimitTests {
                 }
             }
         }
+        #expect(accepted > 0)
     }
 }

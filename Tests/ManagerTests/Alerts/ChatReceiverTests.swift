@@ -104,6 +104,8 @@ struct ChatReceiverTests {
     @Test(arguments: 1...10 as ClosedRange<UInt64>) func aDamagedTemplateGivesJSONOrARefusal(seed: UInt64) {
         var random = Seeded(seed)
         let whole = Array(#"{"a": [{{ range $e := .Events }}"{{ printf "%s" $e.Text | upper }}",{{ end }}]}"#.utf8)
+        let undamaged = formats(.webhook, [#"a"b"#], template: String(decoding: whole, as: UTF8.self))
+        #expect(throws: Never.self) { try json(undamaged) }
         for _ in 0..<30 {
             var damaged = whole
             damaged[Int.random(in: whole.indices, using: &random)] = whole.randomElement(using: &random) ?? 0

@@ -213,5 +213,8 @@ import Testing
             }
         }
         #expect(refused > 100)
+        // The undamaged release is stored.
+        let fresh = try await ReleaseCluster()
+        _ = try await fresh.engine().open(.post, EngineClient.releases(of: "shop"), body: HTTPBody(body))
     }
 }

@@ -41,6 +41,7 @@ import Testing
             let read = file.decode(bytes).records
             #expect(read.allSatisfy(records.contains))
             survivors.withLock { $0 += read.count }
+            return !read.isEmpty
         }
         #expect(survivors.withLock { $0 } > 500)
     }

@@ -31,7 +31,9 @@ import Testing
         #expect(throws: MalformedLogBatch.self) { try LogBatch(decoding: [2] + Self.batch.encoded.dropFirst()) }
         let spice: [[UInt8]] = [[255, 255, 255, 255], [0, 0, 0, 0], [1], [2, 0, 0, 0]]
         try await Mutator([Self.batch.encoded], spice: spice, seed: 1).feed { bytes, _ in
-            if let batch = try? LogBatch(decoding: bytes) { #expect(batch.lines.count <= bytes.count) }
+            guard let batch = try? LogBatch(decoding: bytes) else { return false }
+            #expect(batch.lines.count <= bytes.count)
+            return true
         }
     }
 }

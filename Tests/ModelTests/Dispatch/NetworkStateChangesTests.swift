@@ -107,10 +107,16 @@ import Testing
         }
         let spice = [Array("null".utf8), Array("\"task1\"".utf8), Array("-1".utf8), Array("[".utf8)]
         try await Mutator(corpus, spice: spice, seed: 1).feed { bytes, _ in
-            guard let changes = try? JSONDecoder().decode(NetworkStateChanges.self, from: Data(bytes)) else { return }
-            for state in states where state.revision == changes.base {
-                if let next = state.applying(changes) { #expect(next.revision == changes.revision) }
+            guard let changes = try? JSONDecoder().decode(NetworkStateChanges.self, from: Data(bytes)) else {
+                return false
             }
+            var isApplied = false
+            for state in states where state.revision == changes.base {
+                guard let next = state.applying(changes) else { continue }
+                #expect(next.revision == changes.revision)
+                isApplied = true
+            }
+            return isApplied
         }
     }
 }

@@ -192,14 +192,16 @@ struct DNSMessageTests {
     @Test func garbageNeverTraps() async throws {
         let readable = Atomic(0)
         try await Mutator([Self.query, Self.answer], spice: Self.spice, seed: 1).feed { bytes, _ in
-            guard let message = try? DNSMessage(decoding: bytes) else { return }
+            guard let message = try? DNSMessage(decoding: bytes) else { return false }
             readable.add(1, ordering: .relaxed)
             #expect((try? DNSMessage(decoding: message.encoded())) == message)
+            return true
         }
         #expect(readable.load(ordering: .relaxed) > 0)
     }
 
     @Test func everyCutOfAMessageIsRefused() {
+        #expect(throws: Never.self) { try DNSMessage(decoding: Self.answer) }
         for length in 0..<Self.answer.count {
             #expect(throws: DNSFormatError.self) { try DNSMessage(decoding: Array(Self.answer.prefix(length))) }
         }

@@ -50,7 +50,9 @@ import Testing
         #expect(throws: ResolverError.self) { try PackedNames.unpack(PackedNames.pack(Self.state) + [0]) }
         let spice: [[UInt8]] = [[255, 255, 255, 255], [0, 0, 0, 0], [4], [6], [33]]
         try await Mutator([PackedNames.pack(Self.state)], spice: spice, seed: 1).feed { bytes, _ in
-            if let state = try? PackedNames.unpack(bytes) { #expect(state.networks.count <= bytes.count) }
+            guard let state = try? PackedNames.unpack(bytes) else { return false }
+            #expect(state.networks.count <= bytes.count)
+            return true
         }
     }
 }

@@ -150,12 +150,15 @@ struct QueryResponderTests {
             DNSMessage(id: 5, query: DNSQuestion(try DomainName($0), .any), edns: EDNS(udpPayloadSize: 1_232)).encoded()
         }
         var mutator = Mutator(queries, spice: DNSMessageTests.spice, seed: seed)
+        var accepted = 0
         for _ in 0..<4_000 {
             let bytes = mutator.next()
             guard case .reply(let reply) = QueryResponder.respond(to: bytes, over: .udp, view: view, using: &random)
             else { continue }
             let message = try DNSMessage(decoding: reply)
             #expect(message.isResponse && reply[0] == bytes[0] && reply[1] == bytes[1])
+            if message.responseCode == .noError { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }

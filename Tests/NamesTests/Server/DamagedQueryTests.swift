@@ -27,15 +27,18 @@ struct DamagedQueryTests {
         try await Mutator(corpus, spice: DNSMessageTests.spice, seed: 3).feed { bytes, mutator in
             // A responder for each query would not meet answers that are kept.
             var responder = DirectoryResponder(zone, udpLimit: 1_232, seed: mutator.random.next())
+            var isAnswered = false
             for query in [bytes, corpus[0], bytes] {
                 let (outcome, reply) = responder.respond(to: query, over: .udp, mayForward: true)
                 if case .reply(let count) = outcome {
                     let message = try? DNSMessage(decoding: reply)
                     #expect(message?.isResponse == true && reply.prefix(2) == query.prefix(2) && count <= 1_232)
                     if message?.responseCode == .formatError { refused.add(1, ordering: .relaxed) }
+                    if query == bytes, message?.responseCode == .noError { isAnswered = true }
                 }
             }
             damaged.add(responder.counts.damaged, ordering: .relaxed)
+            return isAnswered
         }
         #expect(damaged.load(ordering: .relaxed) >= refused.load(ordering: .relaxed))
         #expect(refused.load(ordering: .relaxed) > 0)

@@ -83,14 +83,13 @@ struct UpstreamCacheTests {
         #expect(cache.count < 2 * UpstreamCache.generationLimit / 256 && cache.count > 5_000)
     }
 
-    @Test func damagedAnswersNeverTrap() throws {
+    @Test func damagedAnswersNeverTrap() async throws {
         let query = try Self.query()
         let answer = try Self.answer(to: query, times: [60, 20], negative: (5, 5)).bytes
-        var mutator = Mutator([answer], spice: DNSMessageTests.spice, seed: 2)
-        for _ in 0..<20_000 {
-            let bytes = mutator.next()
-            guard let answer = try? UpstreamAnswer(bytes) else { continue }
+        try await Mutator([answer], spice: DNSMessageTests.spice, seed: 2).feed(atLeast: 20_000) { bytes, _ in
+            guard let answer = try? UpstreamAnswer(bytes) else { return false }
             #expect(answer.reply(to: query, age: 7, limit: 4_096).count <= 4_096)
+            return true
         }
     }
 

@@ -75,15 +75,15 @@ import Testing
                 == .init(removed: [2, 3], successor: 1))
     }
 
-    @Test func damagedListingsAreRead() {
+    @Test func damagedListingsAreRead() async throws {
         let listing = Array(
             "-P FORWARD DROP\n-N x\n-A FORWARD ! -i a -m comment --comment \"\\\" b\" -j x\n-A x -j".utf8)
         let spice = ["-A", " -j", "-P", "\"", "\\", "\n", "!"].map { Array($0.utf8) }
-        var mutator = Mutator([listing], spice: spice, seed: 7)
-        for _ in 0..<5000 {
-            let text = String(decoding: mutator.next(), as: UTF8.self)
-            let chains = LegacyFirewall.chains(in: text, ours: "a")
-            #expect(chains.values.allSatisfy { $0.rules.count <= text.utf8.count })
+        try await Mutator([listing], spice: spice, seed: 7).feed(atLeast: 5_000) { bytes, _ in
+            let text = String(decoding: bytes, as: UTF8.self)
+            let mostRules = LegacyFirewall.chains(in: text, ours: "a").values.map(\.rules.count).max() ?? 0
+            #expect(mostRules <= text.utf8.count)
+            return mostRules > 0
         }
     }
 }

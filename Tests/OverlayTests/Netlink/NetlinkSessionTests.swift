@@ -105,12 +105,15 @@ struct NetlinkSessionTests {
             }
             $0.value(10, Int32(3))
         }
+        // Without its end a dump fails before any of its messages is read.
+        let done = ScriptedChannel.message(3, sequence: 1) { $0.integer(Int32(0)) }
+        var accepted = 0
         for _ in 0..<20_000 {
             var bytes = valid
             for _ in 0..<(1 + random(8)) { bytes[random(bytes.count)] = UInt8(random(256)) }
             bytes.removeLast(random(bytes.count))
-            let session = { NetlinkSession(ScriptedChannel([bytes])) }
-            _ = try? RouteSession(session()).links()
+            let session = { NetlinkSession(ScriptedChannel([bytes, done])) }
+            if (try? RouteSession(session()).links())?.isEmpty == false { accepted += 1 }
             _ = try? RouteSession(session()).routes()
             _ = try? RouteSession(session()).addresses()
             _ = try? RouteSession(session()).neighbours(of: 0)
@@ -119,5 +122,6 @@ struct NetlinkSessionTests {
             _ = try? ConntrackSession(session()).ipv6Connections()
             _ = try? PacketFilter(session()).foreignTables()
         }
+        #expect(accepted > 0)
     }
 }

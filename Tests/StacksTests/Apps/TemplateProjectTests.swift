@@ -184,6 +184,7 @@ struct InstalledTemplate {
                 let installed = try? InstalledTemplate(
                     isSettings ? damaged : Self.generated, isSettings ? compose : damaged)
                 #expect(installed?.project.files.keys.contains { $0.split(byte: "/").contains("..") } != true)
+                return installed != nil
             }
         }
     }

@@ -30,14 +30,21 @@ import Testing
                 && !allows(.delete, "/locks/"))
     }
 
-    @Test func damagedTargetsThatPassNameOneFileOfTheRepository() {
+    @Test func damagedTargetsThatPassNameOneFileOfTheRepository() async throws {
         let corpus = ["/locks/\(Self.name)", "/snapshots/\(Self.name)/locks/..", "/data/", "/?create=true"]
-        var mutator = Mutator(
+        let mutator = Mutator(
             corpus.map { Array($0.utf8) }, spice: ["/", "..", "%2e", "locks/", "?"].map { Array($0.utf8) }, seed: 1)
-        for _ in 0..<5_000 {
-            let target = String(decoding: mutator.next(), as: UTF8.self)
-            if allows(.delete, target) { #expect(target.wholeMatch(of: #//locks/[0-9a-f]{64}/#) != nil) }
-            if allows(.get, target) { #expect(target.wholeMatch(of: #//config|/[a-z]+/([0-9a-f]{64})?/#) != nil) }
+        try await mutator.feed(atLeast: 5_000) { bytes, _ in
+            let target = String(decoding: bytes, as: UTF8.self)
+            guard allows(.delete, target) else { return false }
+            #expect(target.wholeMatch(of: #//locks/[0-9a-f]{64}/#) != nil)
+            return true
+        }
+        try await mutator.feed(atLeast: 5_000) { bytes, _ in
+            let target = String(decoding: bytes, as: UTF8.self)
+            guard allows(.get, target) else { return false }
+            #expect(target.wholeMatch(of: #//config|/[a-z]+/([0-9a-f]{64})?/#) != nil)
+            return true
         }
     }
 

@@ -79,12 +79,12 @@ import Testing
             #"Checks.Output matches "(?i)S[l-o]*\\w" or Service.TaggedAddresses.lan.Port not in Service.Tags"#,
         ].map { Array($0.utf8) }
         let spice = [" and ", " or ", "not ", "(", ")", "\"", "`", " in ", "is empty", "[", "]", "{9}", "*", "\\", "."]
-        let count = try await Mutator(corpus, spice: spice.map { Array($0.utf8) }, seed: 19).feed { bytes, _ in
+        try await Mutator(corpus, spice: spice.map { Array($0.utf8) }, seed: 19).feed { bytes, _ in
             let text = String(decoding: bytes, as: UTF8.self)
-            guard let holds = try? Self.holds(text) else { return }
+            guard let holds = try? Self.holds(text) else { return false }
             #expect((try? Self.holds("not (\(text))")) == !holds, "\(text)")
             #expect((try? Self.holds("(\(text)) and (\(text))")) == holds, "\(text)")
+            return true
         }
-        #expect(count > 0)
     }
 }

@@ -97,13 +97,16 @@ import Testing
     @Test func damagedRulesAreRefusedOrRead() {
         var random = Seeded(1)
         let whole = Array(#"key_prefix "app/\u00e9" { policy = "write" } /* */ operator = "read" # end"#.utf8)
+        var accepted = 0
         for _ in 0..<2_000 {
             var bytes = whole
             for _ in 0..<Int.random(in: 1...4, using: &random) {
                 bytes[Int.random(in: 0..<bytes.count, using: &random)] = UInt8.random(in: 0...255, using: &random)
             }
-            _ = try? ConsulRules.policy(
+            let policy = try? ConsulRules.policy(
                 of: String(decoding: bytes.prefix(Int.random(in: 0...bytes.count, using: &random)), as: UTF8.self))
+            if policy?.rules.isEmpty == false { accepted += 1 }
         }
+        #expect(accepted > 0)
     }
 }
