@@ -39,7 +39,7 @@ struct Story: Sendable {
     /// What it needs and this machine does not have.
     var lacking: [String] { needs.filter { !Probe.hasProgram($0) } + (fitsProcessor ? [] : ["another processor"]) }
 
-    /// Runs the script with the programs of the debug build.
+    /// Runs the script with the programs of this build. The last line of its standard error is its processor time.
     ///
     /// - Parameter subnet: the first three numbers of its hosts' addresses. Stories that run at the same time need different ones.
     func run(subnet: String) async throws -> ChildProcess.Output {
@@ -53,9 +53,12 @@ struct Story: Sendable {
             "DEMO_PREFIX": "mt", "DEMO_SUBNET": "10.76.0",
         ]) { $1 }
         func run(_ script: String) async throws -> ChildProcess.Output {
-            try await ChildProcess.run(
-                .init("/bin/bash", [Self.repository + "/" + script], environment: environment), timeout: Self.limit,
-                loop: loop)
+            // tini adopts the daemons and containers, so that their time counts too.
+            let timed = #"TIMEFORMAT='%U %S'; time tini -s -- bash "$0""#
+            var command = ChildProcess.Command(
+                "/bin/bash", ["-c", timed, Self.repository + "/" + script], environment: environment)
+            command.isSessionLeader = true
+            return try await ChildProcess.run(command, timeout: Self.limit, loop: loop)
         }
         let output = try await run(script)
         if let cleanup { _ = try await run(cleanup) }

@@ -35,21 +35,26 @@ struct StoryTests {
     func everyScriptRuns() throws {
         let folder = "Tests/Stories/"
         let scripts = try FileManager.default.contentsOfDirectory(atPath: Story.repository + "/" + folder).filter {
-            try String(contentsOfFile: Story.repository + "/" + folder + $0, encoding: .utf8).contains("/lib\"\n")
+            let text = try String(contentsOfFile: Story.repository + "/" + folder + $0, encoding: .utf8)
+            return text.contains("/lib\"\n") && !text.contains("\n# long form only")
         }
         #expect(Set(scripts.map { folder + $0 }) == Set(Story.all.map(\.script).filter { $0.hasPrefix(folder) }))
     }
 
     private static func check(_ story: Story, subnet: String) async {
         let begin = ContinuousClock.now
+        var processorSeconds = 0.0
         do {
             let output = try await story.run(subnet: subnet)
+            let times = output.stderrText.trimmed.lines.last?.words ?? []
+            processorSeconds = times.compactMap { Double($0) }.reduce(0, +)
             #expect(
                 output.status.isSuccess,
                 "\(story.script):\n\(output.stdoutText.suffix(6000))\n\(output.stderrText.suffix(4000))")
         } catch {
             Issue.record(error, "\(story.script)")
         }
-        print("story \(story.name) ended after \((ContinuousClock.now - begin).components.seconds) s")
+        let seconds = (ContinuousClock.now - begin).components.seconds
+        print("story \(story.name) took \(seconds) s, and \(Int(processorSeconds)) s of processor time")
     }
 }
