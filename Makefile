@@ -14,13 +14,13 @@ PROGRAMS := MARTLET_BUILD=programs $(COMPILE)
 # Debug information would be stripped by the package, and takes time.
 RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
 # A complete build for the tests or the demo: whole modules at once, without debug information. Each has its own folder, so that
-# `swift build` and `swift test` keep their incremental build in .build.
+# `make build`, `make check` and `swift test` keep their incremental build in .build.
 QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separately-wmo -use-ld=lld)
 # The discovery of tests needs an index, but not that of the system's modules.
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
-.PHONY: help build release install package dist repository image run stop test test-long simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test check test-long test-long-status simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -29,12 +29,14 @@ help:
 	@echo 'make repository   adds that package to a signed apt repository in $(REPOSITORY); KEY= names your gpg key'
 	@echo 'make image      as root: a disk image that boots into a node, and its update files, in .build/image; KEY= names the gpg key that signs them'
 	@echo 'make install    as root: what `make release` built, a systemd unit and the manual, under $(PREFIX)'
-	@echo 'make test       every test: units and simulations first, then those with real hosts, networks and containers'
-	@echo 'make test-long  hours, with release programs: the package on a clean Debian system, updates under load, an upgrade, a real application, the guide, both runtimes, fuzzing'
+	@echo 'make check      the tests of the modules that you have changed; T=NAME for one test target, suite or story'
+	@echo 'make test       every test: stories on real hosts, unit tests and simulations'
+	@echo 'make test-long  hours, with release programs: packages, upgrades, real applications, fuzzing. MINUTES=60 runs a part, and the next call goes on'
+	@echo 'make test-long-status   when and on which sources each long test has passed'
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
-	@echo 'make lint       the style: swift format, ESLint and tsc for the dashboard, and the rules of Tests/RepositoryTests'
+	@echo 'make lint       the style: swift format, ESLint, tsc, shellcheck, flake8, mypy, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
 	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
 	@echo 'make bench      about 40 minutes: Martlet beside Docker, Nomad, etcd and Consul, with one table of ratios at the end'
@@ -96,12 +98,18 @@ test: deps
 	@echo 'make test: about 30 minutes on two cores'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
+check: deps
+	@SWIFT=$(SWIFT) Tests/check $(T)
+
 test-long:
-	@echo 'make test-long: about three hours on two cores. Tests/run-long NAME runs one test'
+	@echo 'make test-long: a release build, then $(if $(MINUTES),$(MINUTES) minutes of tests,several hours of tests; MINUTES=60 runs a part)'
 	$(MAKE) release
 	$(COMPILE) $(RELEASE) --product simulate-agents
 	$(COMPILE) $(RELEASE) --product serve-names
-	BUILT=$(BUILT) Tests/run-long
+	BUILT=$(BUILT) MINUTES=$(MINUTES) Tests/run-long $(T)
+
+test-long-status:
+	@Tests/run-long --status
 
 SEEDS ?= 1000
 FROM ?= 1
@@ -110,16 +118,15 @@ simulate: deps
 	.build/release/raft-simulate --from $(FROM) --seeds $(SEEDS) --keep-going
 
 simulate-state: deps
-	STATE_SEEDS=$(SEEDS) STATE_FROM=$(FROM) $(SWIFT) test --disable-xctest --filter '^DaemonTests.StateSimulationTests'
+	STATE_SEEDS=$(SEEDS) STATE_FROM=$(FROM) SWIFT=$(SWIFT) Tests/check StateSimulationTests
 
 simulate-cluster: deps
-	CLUSTER_SEEDS=$(SEEDS) CLUSTER_FROM=$(FROM) $(SWIFT) test --disable-xctest --filter '^ManagerTests.ControlPlaneSimulationTests'
+	CLUSTER_SEEDS=$(SEEDS) CLUSTER_FROM=$(FROM) SWIFT=$(SWIFT) Tests/check ControlPlaneSimulationTests
 
 lint: deps
 	@$(DEPS) lint
-	Tests/lint-dashboard
-	$(SWIFT) format lint --strict --parallel --recursive $(SOURCES)
-	SWIFT=$(SWIFT) Tests/run RepositoryTests
+	SWIFT=$(SWIFT) Tests/lint
+	SWIFT=$(SWIFT) Tests/check RepositoryTests
 
 format:
 	$(SWIFT) format format --in-place --parallel --recursive $(SOURCES)

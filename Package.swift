@@ -21,8 +21,13 @@ let waiting: Set = [
 let rare: Set = [
     "clusterctl", "Stacks", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration", "Logins", "TOML",
 ]
+// Tests spend most of their time in these, so `make test` optimises them too. Their assertions and bounds checks stay on.
+let hot: Set = ["Platform", "Store", "Raft", "RaftSimulation"]
 
 func settings(of name: String) -> [SwiftSetting] {
+    if hot.contains(name), Context.environment["MARTLET_BUILD"] == "tests" {
+        return strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
+    }
     // Without the last two flags, `assert` would run in a release.
     let flags =
         rare.contains(name) ? ["-Onone", "-assert-config", "Release"] : waiting.contains(name) ? ["-Osize"] : []
@@ -195,7 +200,7 @@ let package = Package(
         // One seed, one history: the simulator that RaftTests runs, and the program that runs it alone.
         .target(
             name: "RaftSimulation", dependencies: ["Raft", "Platform"], path: "Tests/RaftSimulation",
-            swiftSettings: strict),
+            swiftSettings: settings(of: "RaftSimulation")),
         .executableTarget(
             name: "raft-simulate", dependencies: ["RaftSimulation"], path: "Tests/raft-simulate",
             swiftSettings: strict),
@@ -220,7 +225,7 @@ let package = Package(
         // The DNS server alone, for `make bench-names`.
         .executableTarget(
             name: "serve-names", dependencies: ["Names", "Platform"], path: "Tests/serve-names", swiftSettings: strict),
-        tests("NamesTests", of: ["Names", "Agent", "Model", "Platform", "CArchive", "CLinux"]),
+        tests("NamesTests", of: ["clusterd", "Names", "Agent", "Model", "Platform", "CArchive", "CLinux"]),
         tests(
             "ImagesTests",
             of: [
@@ -289,7 +294,16 @@ if Context.environment["MARTLET_BUILD"] == "programs" {
     package.targets.removeAll { $0.isTest || $0.path?.hasPrefix("Tests/") == true }
 }
 
-// Only the test targets named, for a quick build while working on one module: MARTLET_TESTS='RaftTests StoreTests'.
+// Only the named test targets and what they depend on, for `make check`: MARTLET_TESTS='RaftTests StoreTests'.
 if let names = Context.environment["MARTLET_TESTS"]?.split(separator: " ") {
-    package.targets.removeAll { $0.isTest && !names.contains($0.name[...]) }
+    var needed: Set<String> = ["EmbedPage"]
+    var pending = names.map(String.init)
+    while let name = pending.popLast() {
+        guard needed.insert(name).inserted else { continue }
+        for case .byNameItem(let below, _) in package.targets.first(where: { $0.name == name })?.dependencies ?? [] {
+            pending.append(below)
+        }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products.removeAll { !needed.contains($0.name) }
 }

@@ -18,9 +18,10 @@ struct CodeScanner {
 
     private mutating func scan() {
         while position < bytes.count {
-            if starts(with: "//") {
+            let isSlash = bytes[position] == UInt8(ascii: "/")
+            if isSlash, starts(with: "//") {
                 while position < bytes.count, bytes[position] != UInt8(ascii: "\n") { blankOne() }
-            } else if starts(with: "/*") {
+            } else if isSlash, starts(with: "/*") {
                 blankComment()
             } else if bytes[position] == UInt8(ascii: "\"") || startsRawString {
                 blankString()
@@ -98,5 +99,7 @@ struct CodeScanner {
 
     private func peek(_ ahead: Int) -> UInt8? { position + ahead < bytes.count ? bytes[position + ahead] : nil }
 
-    private func starts(with text: String) -> Bool { bytes[position...].starts(with: text.utf8) }
+    private func starts(with text: String) -> Bool {
+        peek(0) == text.utf8.first && bytes[position...].starts(with: text.utf8)
+    }
 }

@@ -11,7 +11,7 @@ import Testing
         #expect(try !Repository.text(path).isEmpty)
     }
 
-    @Test(arguments: [".ci/run", "Tests/run", "deploy/install-dependencies"])
+    @Test(arguments: [".ci/run", "Tests/run", "Tests/check", "Tests/lint", "deploy/install-dependencies"])
     func isExecutable(_ path: String) {
         #expect(FileManager.default.isExecutableFile(atPath: Repository.root.appending(path: path).path))
     }

@@ -26,6 +26,7 @@ struct SourceFile: Sendable {
     /// Modules the file imports, each with its line number from 1.
     var imports: [(module: String, line: Int)] {
         code.enumerated().compactMap { index, line in
+            guard strstr(line, "import") != nil else { return nil }
             var words = line.split(whereSeparator: { $0 == " " || $0 == "\t" })
             while let first = words.first, first.hasPrefix("@") || Self.importModifiers.contains(first) {
                 words.removeFirst()
