@@ -18,6 +18,8 @@ RELEASE := -c release --static-swift-stdlib -Xswiftc -gnone
 QUICK := $(addprefix -Xswiftc ,-gnone -wmo -num-threads 2 -no-emit-module-separately-wmo -use-ld=lld)
 # The discovery of tests needs an index, but not that of the system's modules.
 TEST_FLAGS := --scratch-path .build-test $(QUICK) -Xswiftc -index-ignore-system-modules
+# The compiler's checks of its own output, and its search for unchanged objects, take a tenth of the time.
+TEST_FLAGS += $(foreach flag,-disable-llvm-verify -sil-verify-none -disable-incremental-llvm-codegen,-Xswiftc -Xfrontend -Xswiftc $(flag))
 DEMO_FLAGS := --scratch-path .build-demo $(QUICK) --disable-index-store
 
 .PHONY: help build release install package dist repository image run stop test check test-long test-long-status simulate simulate-state simulate-cluster lint format docs bench bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
@@ -67,7 +69,7 @@ build: deps
 	$(PROGRAMS)
 
 release: deps
-	@echo 'make release: about 10 minutes on two cores the first time'
+	@echo 'make release: 10 to 25 minutes on two cores the first time'
 	$(PROGRAMS) $(RELEASE)
 
 # These take the programs from $(BUILT) and build nothing: BUILT=.build/debug packages a debug build.
@@ -225,10 +227,10 @@ bench-scale: release
 	deploy/bench/scale
 
 demo:
-	@echo 'make demo: about four minutes the first time, half a minute later'
+	@echo 'make demo: four to eight minutes on two cores the first time, half a minute later'
 	@echo '1/3 installing what is missing (the first time: half a minute)'
 	@$(DEPS) build run demo
-	@echo '2/3 building clusterd and clusterctl (the first time: over three minutes)'
+	@echo '2/3 building clusterd and clusterctl (the first time: three to seven minutes on two cores)'
 	@$(PROGRAMS) $(DEMO_FLAGS)
 	@echo '3/3 starting five hosts and a service on them (20 seconds)'
 	@BIN=$(CURDIR)/.build-demo/debug deploy/demo/run
@@ -241,7 +243,7 @@ run:
 	@$(DEPS) run $(if $(BIN),libraries,build)
 	@deploy/run/start --check
 ifeq ($(BIN),)
-	@echo 'building clusterd and clusterctl (the first time: over three minutes)'
+	@echo 'building clusterd and clusterctl (the first time: three to seven minutes on two cores)'
 	@$(PROGRAMS) $(DEMO_FLAGS)
 endif
 	@BIN='$(or $(BIN),.build-demo/debug)' deploy/run/start

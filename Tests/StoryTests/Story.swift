@@ -11,7 +11,7 @@ struct Story: Sendable {
     private static let limit: Duration = .seconds(580)
 
     let name: String
-    /// About how long it takes on an idle machine.
+    /// About how long it takes beside the other stories.
     let seconds: Int
     /// The programs that it needs, beside those of every story.
     let needs: [String]
