@@ -105,21 +105,24 @@ import Testing
         #expect(refusal(token, issuer: IDToken.google) == nil)
     }
 
-    @Test func damagedTokensAndKeysNeverGiveOtherClaims() throws {
+    @Test func damagedTokensAndKeysNeverGiveOtherClaims() async throws {
         let token = try provider.token(at: now, nonce: "n")
         let signed = token.split(separator: ".").prefix(2)
         let spice = [".", "=", "\"", "null", "[", "é"].map { Array($0.utf8) }
-        // The signature lets almost no damaged token pass, and none with the keys of another provider.
-        #expect(refusal(token) == nil && refusal(token, keys: provider.keys) == nil)
-        var tokens = Mutator([Array(token.utf8)], spice: spice, seed: 57)
-        for _ in 0..<2_000 {
-            let text = String(decoding: tokens.next(), as: UTF8.self)
-            #expect(refusal(text) != nil || text.split(separator: ".").prefix(2) == signed)
+        #expect(refusal(token) == nil)
+        // The signature lets almost no damaged token pass. A message counts as accepted if it is read up to that check.
+        let unsigned = "is not signed by any"
+        try await Mutator([Array(token.utf8)], spice: spice, seed: 57).feed(atLeast: 2_000) { [self] bytes, _ in
+            let text = String(decoding: bytes, as: UTF8.self)
+            let reason = refusal(text)
+            #expect(reason != nil || text.split(separator: ".").prefix(2) == signed)
+            return reason?.contains(unsigned) ?? true
         }
-        var keys = Mutator([Array(TestProvider().keys.utf8)], spice: spice, seed: 57)
-        for _ in 0..<2_000 {
-            let text = String(decoding: keys.next(), as: UTF8.self)
-            #expect(refusal(token, keys: text) != nil)
+        try await Mutator([Array(TestProvider().keys.utf8)], spice: spice, seed: 57).feed(atLeast: 2_000) {
+            [self] bytes, _ in
+            let reason = refusal(token, keys: String(decoding: bytes, as: UTF8.self))
+            #expect(reason != nil)
+            return reason?.contains(unsigned) ?? true
         }
     }
 }

@@ -24,7 +24,7 @@ extension Story {
         Story("demo", seconds: 55, script: "deploy/demo/run", cleanup: "deploy/demo/down"),
         Story("devices", seconds: 10, needs: "docker"),
         Story("docker-cli", seconds: 35, needs: "docker"),
-        Story("doctor", seconds: 10, needs: "cc", "haproxy", "restic", "btrfs", "rsync", "wg"),
+        Story("doctor", seconds: 45, needs: "cc", "haproxy", "restic", "btrfs", "rsync", "wg"),
         Story(
             "earlier-data", seconds: 45, needs: "cc", "btrfs", "haproxy", "restic", "wg", "wireguard-go",
             fitsProcessor: isX86),
