@@ -5,13 +5,17 @@ import Platform
 extension Restic {
     /// Makes sure that a key for nodes opens the repository, and returns it with its ID.
     ///
-    /// - Parameter former: the key that the cluster has used so far. It is kept, because it opens the cluster's earlier targets too.
+    /// - Parameter former: the key that the cluster has used so far. Its password stays the same in a new target.
     package func nodeKey(keeping former: BackupRepository.Key?) async throws -> BackupRepository.Key {
         var key = former ?? .init(password: Identifier.randomHex(bytes: 32))
         if former != nil, let id = try await id(of: key) { return .init(password: key.password, id: id) }
-        // This fails without rclone, for example. restic's own key works as well, and is only slower.
-        key.id = try? await addUnstretchedKey(key.password)
-        if key.id != nil, let id = try await id(of: key) { return .init(password: key.password, id: id) }
+        do {
+            key.id = try await addUnstretchedKey(key.password)
+            if let id = try await id(of: key) { return .init(password: key.password, id: id) }
+        } catch {
+            // rclone may be missing. A key that restic adds works as well, and is only slower.
+            Logger("backups").info("restic adds the key of the nodes itself", ["error": "\(error)"])
+        }
         let output = try await attemptWhenUnlocked(
             ["key", "add", "--new-password-file=/dev/stdin"], input: Array(key.password.utf8))
         guard output.status.isSuccess else { throw failure(output) }
