@@ -97,7 +97,7 @@ install:
 	BUILT=$(BUILT) deploy/package/stage '$(DESTDIR)' $(PREFIX) /etc/systemd/system
 
 test: deps
-	@echo 'make test: about 30 minutes on two cores'
+	@echo 'make test: 15 to 40 minutes on two cores, depending on their speed'
 	SWIFT=$(SWIFT) BUILD_FLAGS='$(TEST_FLAGS)' Tests/run
 
 check: deps
