@@ -1,3 +1,5 @@
+import APIClient
+
 /// Cuts a JSON array into its elements while its bytes come in, so that a long one is never held as a whole.
 ///
 /// It looks at brackets, commas and text alone. What an element says is for its reader.

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Removes containers that do not run.
 enum ContainerPrune: Command {
     static let syntax = Syntax(

@@ -1,3 +1,4 @@
+import APIClient
 import Platform
 
 /// Removes images that nothing uses.

@@ -1,15 +1,17 @@
 import Platform
 
 /// Sizes in bytes as users write them and as Docker prints them.
-enum ByteSize {
+package enum ByteSize {
     /// Bytes of `512M`; see `Quantity`.
-    static func parse(_ text: String) -> Int64? { Quantity.bytes(text) }
+    package static func parse(_ text: String) -> Int64? { Quantity.bytes(text) }
 
     /// `4.26MB`: four significant digits and units of 1,000, as Docker prints image sizes.
-    static func decimal(_ bytes: Int64) -> String { text(bytes, 1000, ["B", "kB", "MB", "GB", "TB", "PB"]) }
+    package static func decimal(_ bytes: Int64) -> String { text(bytes, 1000, ["B", "kB", "MB", "GB", "TB", "PB"]) }
 
     /// `1.5GiB`: units of 1,024, as Docker prints memory.
-    static func binary(_ bytes: Int64) -> String { text(bytes, 1024, ["B", "KiB", "MiB", "GiB", "TiB", "PiB"]) }
+    package static func binary(_ bytes: Int64) -> String {
+        text(bytes, 1024, ["B", "KiB", "MiB", "GiB", "TiB", "PiB"])
+    }
 
     private static func text(_ bytes: Int64, _ step: Double, _ units: [String]) -> String {
         var value = Double(bytes)
