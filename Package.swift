@@ -112,7 +112,9 @@ let package = Package(
             ]),
         floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
         floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
-        floor("Volumes", on: ["Engine", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux", "COpenSSL"]),
+        floor(
+            "Volumes",
+            on: ["Engine", "Images", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux", "COpenSSL", "CZstd"]),
         floor(
             "Stacks",
             on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "DockerAPI", "Transfers", "Platform"]),

@@ -29,6 +29,9 @@ public enum ErrorReason: String, Sendable, CaseIterable {
     /// The caller's token or session does not exist, or has expired.
     case unknownToken = "unknown-token"
 
+    /// The target of backups lacks data, or has data that does not match its checksum.
+    case damagedBackup = "damaged-backup"
+
     case noSuchService = "no-such-service"
     case noSuchNode = "no-such-node"
     case noSuchNetwork = "no-such-network"

@@ -121,7 +121,8 @@ public final class Manager: Sendable {
             store: store, proposer: proposer, clock: clock, proxies: proxies, environment: acme)
         let nodes = BackupLoop.Nodes(
             isConnected: { await dispatcher.sessions[$0] != nil },
-            lookUpImages: { [weak self] in await self?.lookUpImages(named: $0, digests: $1) ?? ImageLookup() })
+            lookUpImages: { [weak self] in await self?.lookUpImages(named: $0, digests: $1) ?? ImageLookup() },
+            registries: registries)
         let backups = storage.map { BackupLoop($0, store: store, proposer: proposer, clock: clock, nodes: nodes) }
         let controllers = nodeClient.map { client in
             ControllerLoop(store: store, proposer: proposer, clock: clock) { [store] call, nodeID in
@@ -133,7 +134,9 @@ public final class Manager: Sendable {
         }
         let releases = ReleaseLoop(api: api(nodeClient), clock: clock, logs: RolloutLogs())
         let (alerts, watches) = makeAlerts(dispatcher, nodeClient)
-        let drills = drillNodes.map { DrillLoop(store: store, proposer: proposer, clock: clock, nodes: $0) }
+        let drills = drillNodes.map {
+            DrillLoop(store: store, proposer: proposer, clock: clock, nodes: $0, verifier: backups?.verifier)
+        }
         let architectures = ImageArchitectures(store: store, proposer: proposer, clock: clock, find: findArchitectures)
         let images = registries.map { ImageWatch(api: api(nodeClient), registries: $0, announce: alerts.announce) }
         let merge = timeline.flatMap { timeline in

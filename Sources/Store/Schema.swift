@@ -40,7 +40,10 @@ public struct Schema: Sendable {
             indexes: [NodeIndex.manager: { $0.spec.role == .manager || $0.role != nil ? [NodeIndex.manager] : [] }]),
         TableSchema(
             of: Service.self, wakes: [.plannersOfRow, .agentsOfRow],
-            indexes: [ServiceTrait.index: ServiceTrait.keys, ServiceTrait.imageIndex: ServiceTrait.imageKeys]),
+            indexes: [
+                ServiceTrait.index: ServiceTrait.keys, ServiceTrait.imageIndex: ServiceTrait.imageKeys,
+                ServiceTrait.mountIndex: ServiceTrait.mountKeys,
+            ]),
         TableSchema(
             of: ClusterTask.self, wakes: [.plannersOfRow, .agentsOfRow],
             indexes: [

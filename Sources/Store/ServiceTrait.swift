@@ -18,6 +18,13 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
 
     static let index = "trait"
     static let imageIndex = "image"
+    static let mountIndex = "mount"
+
+    /// The names of its volumes and the paths of its writable folders, before placeholders are filled in.
+    static func mountKeys(of service: Service) -> [String] {
+        Set((service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { $0.volumeName ?? $0.writableFolder })
+            .sorted()
+    }
 
     /// The image with its digest, and whether a stack builds it.
     static func imageKeys(of service: Service) -> [String] {
@@ -46,6 +53,11 @@ extension Snapshot {
     /// The services that have the trait, sorted by ID.
     public func services(with trait: ServiceTrait) -> [Service] {
         indexed(Service.self, by: ServiceTrait.index, trait.rawValue)
+    }
+
+    /// The services that mount a volume of this name, or write to a folder at this very path, sorted by ID.
+    public func services(mounting source: String) -> [Service] {
+        indexed(Service.self, by: ServiceTrait.mountIndex, source)
     }
 
     /// For each digest of an image name, the two services that were updated last. One may be the service that asks.

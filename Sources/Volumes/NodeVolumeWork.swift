@@ -80,6 +80,7 @@ public actor NodeVolumeWork {
     /// Called when the node takes up its part in a cluster.
     public func connect(_ links: Links) {
         self.links = links
+        if orders == nil { parts.volumes.needs = .unknown }
         parts.gatewayPort.connect(links.dialGateway)
     }
 
@@ -87,6 +88,7 @@ public actor NodeVolumeWork {
     public func leave() async {
         await take(VolumeOrders(nodeID: ""))
         (links, orders) = (nil, nil)
+        parts.volumes.needs = .known(VolumeNeeds())
         parts.gatewayPort.connect(nil)
         for lineage in parts.leases.lineages { parts.leases.lift(lineage) }
     }
@@ -101,6 +103,7 @@ public actor NodeVolumeWork {
     public func take(_ orders: VolumeOrders) async {
         if orders.folders != self.orders?.folders { parts.volumes.store.wakeListener() }
         self.orders = orders
+        parts.volumes.needs = orders.needs.map { .known($0) } ?? .guessed
         let ids = Set(orders.operations.map(\.id))
         (steps, memories) = (steps.filter { ids.contains($0.key) }, memories.filter { ids.contains($0.key) })
         received.withLock { $0 = $0.filter { ids.contains($0.key) } }
@@ -251,7 +254,7 @@ public actor NodeVolumeWork {
                 if case .step(let operation, _) = job, !operation.phase.isOver,
                     isFinal(error) || waited >= Limits.patience
                 {
-                    return finish(job, error: "\(error)")
+                    return finish(job, error: error)
                 }
                 if retry.isAtLongest, problems.updateValue("\(error)", forKey: key) != "\(error)" {
                     log.warning("work on a volume fails, trying again", ["of": key, "error": "\(error)"])
@@ -296,8 +299,13 @@ public actor NodeVolumeWork {
         }
     }
 
-    private func finish(_ job: VolumeJob, error: String?) {
-        if case .step(let operation, _) = job { steps[operation.id] = .init(operation.phase, error: error) }
+    private func finish(_ job: VolumeJob, error: (any Error)?) {
+        if case .step(let operation, _) = job {
+            var step = VolumeOperation.Step(operation.phase, error: error.map { "\($0)" })
+            step.damagedVolume = (error as? RecoveryStep.Damage)?.volume
+            step.warnings = memories[operation.id]?.warnings.withLock { $0 }
+            steps[operation.id] = step
+        }
         parts.volumes.store.wakeListener()
     }
 
@@ -312,6 +320,7 @@ public actor NodeVolumeWork {
         async let _: Void = csi.run(parts.containers, parts.volumes)
         await backupTurn.enter()
         await parts.pause.resume()
+        try? await HostFolder.delete(parts.host.frozenDirectory, loop: parts.loop)
         backupTurn.leave()
         let loop = ControlLoop(to: "keep up volumes", on: time, wokenBy: parts.pool.uses, rest: .fixed(Limits.upkeep))
         await loop.run {

@@ -13,6 +13,7 @@ extension Program {
     static let mount = Program("mount")
     static let findmnt = Program("findmnt", package: "util-linux")
     static let find = Program("find", package: "findutils")
+    static let cp = Program("cp", package: "coreutils")
     static let rm = Program("rm", package: "coreutils")
     static let du = Program("du", package: "coreutils")
 }

@@ -23,24 +23,32 @@ import Testing
             "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"
         #expect(Restic.reason(in: text) == "subprocess ssh: Host key verification failed.; unable to open repository")
         let changedKey = Restic.failure(on: "sftp:x", errors: "ssh: @@@@@@@@\n" + text, status: .exited(1))
-        #expect(changedKey.message.contains("shows a key that --known-hosts"))
+        #expect("\(changedKey)".contains("shows a key that --known-hosts"))
         let retry = "Stat(<config/>) returned error, retrying after 1.2s: Stat: Access Denied.\n"
-        #expect(
-            Restic.failure(on: "s3:x", errors: retry, status: .exited(124)).message.hasSuffix("x: Stat: Access Denied.")
-        )
-        #expect(
-            Restic.failure(on: "s3:x", errors: "", status: .exited(124)).message == "s3:x has not answered for 45 s")
+        let late = [retry, ""].map { "\(Restic.failure(on: "s3:x", errors: $0, status: .exited(124)))" }
+        #expect(late[0].hasSuffix("x: Stat: Access Denied.") && late[1] == "s3:x has not answered for 45 s")
         #expect(Restic.reason(in: #"{"message":"Fatal: no config\nIs there a repository?"}"#) == "no config")
         #expect(Restic.reason(in: Self.unreadable) == "read _data/b: input/output error")
     }
 
-    @Test func damageIsFinalAndALockIsNot() {
-        let finals = [
-            "decrypting blob 58 failed: ciphertext verification failed", "Fatal: repository is already locked",
-        ].map {
-            isFinal(Restic.failure(on: "/backups", errors: $0, status: .exited(1)))
-        }
-        #expect(finals == [true, false])
+    @Test(arguments: [
+        ("decrypting blob 58 failed: ciphertext verification failed", true), ("Unknown blob 103a", true),
+        ("Load(<data/cf8e>, 10, 0) returned error, retrying after 1s: file does not exist", true),
+        ("Load(<data/cf8e>, 10, 0) failed: The specified key does not exist.", true),
+        ("Fatal: load <index/0263829989>: invalid data returned", true), ("Fatal: repository is already locked", false),
+        ("Load(<data/cf8e>, 10, 0) returned error, retrying after 1s: connection refused", false),
+    ]) func damageIsToldFromATargetThatIsAway(errors: String, isDamage: Bool) {
+        #expect(Restic.failure(on: "/backups", errors: errors, status: .exited(1)).isDamagedBackup == isDamage)
+    }
+
+    @Test(
+        arguments: [
+            ("http://127.0.0.1:39813/\n", 39813), ("[http://127.0.0.1:44149/]\n", 44149), ("http://127.0.0.1:39", nil),
+        ] as [(String, UInt16?)])
+    func portIsReadFromTheLogOfOldAndNewRclone(address: String, port: UInt16?) {
+        let log = "NOTICE: Serving remote control on http://127.0.0.1:5/\nNOTICE: Serving restic REST API on \(address)"
+        #expect(
+            RcloneServer.port(of: "REST API", in: log) == port && RcloneServer.port(of: "remote control", in: log) == 5)
     }
 
     @Test func onlyRegularFilesOfAListingCanBeDownloaded() async throws {

@@ -60,6 +60,10 @@ public struct EngineVolumes: NodeVolumes {
             described.containers = users[volume.name].map { Array($0.sorted().prefix(Self.namedContainers)) }
             (described.lineage, described.setAside) = (volume.lineage, volume.setAside)
             if volume.lineage != nil { described.options = volume.options }
+            // `NodeVolumeWork` looks at the data in the pool.
+            if volume.lineage == nil, engine.containers.volumes.folder(of: volume).map(Files.exists) == false {
+                described.isLost = true
+            }
             return described
         }
         return VolumeReport(engineID: engine.configuration.engineID, volumes: volumes)

@@ -33,6 +33,8 @@ struct CSIVolumeForwarding: Sendable {
             return try .json(volume)
         }
         routes.intercept(.delete, "/volumes/{name...}") { request in
+            let isOwn = node.agent.engine.containers.volumes.volume(try request.capture("name")) != nil
+            try await overview(for: request)?.checkRemoval(of: try request.capture("name"), isOnThisNode: isOwn)
             guard try await clusterVolume(of: request) != nil else { return try await remove(request) }
             return try await forward(request, .delete, [try request.capture("name")])
         }

@@ -5,7 +5,8 @@ import Platform
 import Store
 
 /// The state as a file, and back. Docker has no word for it: `GET /swarm/backup` is answered by the manager that is asked, of
-/// its own copy; `POST /swarm/restore` and `/swarm/recover` by a node that is in no cluster.
+/// its own copy; `POST /swarm/restore` and `/swarm/recover` by a node that is in no cluster. Any node answers `POST /swarm/backups`,
+/// which lists the backups in a target.
 struct BackupRoutes: Sendable {
     let node: LocalNode
 
@@ -22,6 +23,10 @@ struct BackupRoutes: Sendable {
         routes.node.change(.post, "/swarm/restore", .admin(.cluster, .all)) { request in
             let (advertise, dataPath) = (request.query["advertiseAddr"], request.query["dataPathAddr"])
             return try .json(await node.restore(request.body, advertise: advertise, dataPath: dataPath))
+        }
+        routes.node.post("/swarm/backups", .admin(.cluster, .all)) { request in
+            let stored = try StoredCluster(try await request.decode(RecoveryRequest.self), volumes: node.volumes)
+            return try .json(await stored.backups())
         }
         routes.node.change(.post, "/swarm/recover", .admin(.cluster, .all)) { request in
             try .json(await node.recover(try await request.decode(RecoveryRequest.self)))

@@ -57,13 +57,16 @@ struct ResticStorage: BackupStorage {
             .decode([SavedVolume].self)
     }
 
-    func save(_ all: [BackupImage], to repository: BackupRepository, tag: String) async throws -> [String] {
+    func save(_ all: [BackupImage], to repository: BackupRepository, tag: String, readsAll: Bool) async throws
+        -> [String]
+    {
         let folder = volumes.backupDirectory + "/images"
         try Files.remove(folder)
         defer { try? Files.remove(folder) }
         let failures = try await images.export(all, to: folder)
         // A new link changes the time of an inode, and the name of a blob is the digest of its content.
-        try await volumes.restic(repository).save(folder, tags: [tag, BackupTag.images], options: ["--ignore-inode"])
+        let options = [readsAll ? "--force" : "--ignore-inode"]
+        try await volumes.restic(repository).save(folder, tags: [tag, BackupTag.images], options: options)
         return failures
     }
 
@@ -75,6 +78,10 @@ struct ResticStorage: BackupStorage {
 
     func verify(_ snapshotID: String, in repository: BackupRepository) async throws {
         try await volumes.restic(repository).verify(snapshotID)
+    }
+
+    func rebuildIndex(of repository: BackupRepository) async throws {
+        try await volumes.restic(repository).rebuildIndex()
     }
 
     func file(_ path: String, in snapshotID: String, of repository: BackupRepository) async throws -> HTTPBody {

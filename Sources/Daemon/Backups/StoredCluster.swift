@@ -1,4 +1,5 @@
 import HTTP
+import Manager
 import Model
 import Platform
 import Registry
@@ -11,15 +12,22 @@ struct StoredCluster: Sendable {
     private let repository: BackupRepository
     private let volumes: NodeVolumeWork
 
-    init(_ request: RecoveryRequest, volumes: NodeVolumeWork) throws(HTTPError) {
+    init(_ request: RecoveryRequest, volumes: NodeVolumeWork?) throws(HTTPError) {
+        guard let volumes else { throw HTTPError(.notImplemented, "this node cannot run restic") }
         do { _ = try request.target.checkedPlace() } catch { throw HTTPError(.badRequest, error.description) }
         (self.request, self.volumes) = (request, volumes)
         repository = BackupRepository(
             .cluster, of: request.target, key: .init(password: request.passphrase), clusterID: "")
     }
 
+    /// Oldest first.
+    func backups() async throws -> [StoredBackup] {
+        try await volumes.restic(repository).open()
+        return try await volumes.restic(repository).snapshots().compactMap(StoredBackup.init)
+    }
+
     /// Reads the state of the wanted backup, and stores its images on this node.
-    func fetch(into images: ClusterImages) async throws -> (id: String, state: Backup) {
+    func fetch(into images: ClusterImages) async throws -> (Backup, ClusterRecovery?) {
         let restic = volumes.restic(repository)
         try await restic.open()
         let stored = try await restic.snapshots()
@@ -45,14 +53,27 @@ struct StoredCluster: Sendable {
             throw HTTPError(
                 .badRequest, "\(error). Nothing was changed. Choose another backup with --backup:\(choices)")
         }
-        if let snapshot = stored.last(where: { $0.has(BackupTag.images) && $0.backupID == id }) {
-            let folder = volumes.backupDirectory + "/images"
-            try Files.remove(folder)
-            try Files.createDirectories(folder, mode: 0o700)
-            defer { try? Files.remove(folder) }
-            try await restic.restore(snapshot.id, into: folder)
-            try await images.importImages(from: folder)
+        let snapshot = stored.last { $0.has(BackupTag.images) && $0.backupID == id }
+        let warnings = if let snapshot { try await fetchImages(snapshot.id, into: images) } else { [String]() }
+        return (state, ClusterRecovery(of: id, request, warnings: warnings))
+    }
+
+    /// Stores the images that can be read, and returns a message for each other one.
+    private func fetchImages(_ snapshotID: String, into images: ClusterImages) async throws -> [String] {
+        let folder = volumes.backupDirectory + "/images"
+        try Files.remove(folder)
+        try Files.createDirectories(folder, mode: 0o700)
+        defer { try? Files.remove(folder) }
+        var damage: [String] = []
+        do { try await volumes.restic(repository).restore(snapshotID, into: folder, salvages: true) } catch let error
+            where error.isDamagedBackup
+        {
+            damage = ["not all images could be read. Build, load or push the missing ones again. \(error)"]
         }
-        return (id, state)
+        do { return damage + (try await images.importImages(from: folder)) } catch {
+            // The list of the images is damaged too.
+            if damage.isEmpty { throw error }
+            return damage
+        }
     }
 }

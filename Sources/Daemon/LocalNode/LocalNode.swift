@@ -28,7 +28,7 @@ actor LocalNode {
     nonisolated let images: ClusterImages
     nonisolated let git: GitHost
     nonisolated let doctor: NodeDoctor
-    private let volumes: NodeVolumeWork?
+    let volumes: NodeVolumeWork?
     private var volumeUpkeep: Task<Void, Never>?
     private let loops: Loops
     nonisolated var time: any TimeSource { loops.time }
@@ -257,11 +257,9 @@ actor LocalNode {
 
     /// Makes a cluster of this node with the state and the images in a target of backups. The volumes follow.
     func recover(_ request: RecoveryRequest) async throws -> RestoreAnswer {
-        guard let volumes else { throw HTTPError(.notImplemented, "this node cannot run restic") }
-        return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) {
-            [images] in
-            let (id, state) = try await StoredCluster(request, volumes: volumes).fetch(into: images)
-            return (state, ClusterRecovery(of: id, request))
+        let stored = try StoredCluster(request, volumes: volumes)
+        return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) { [images] in
+            try await stored.fetch(into: images)
         }
     }
 

@@ -53,6 +53,10 @@ public struct VolumeRoutes: Sendable {
         let (name, force) = (try request.capture("name"), request.query.flag("force"))
         let labels = volumes.volume(name)?.labels
         if allows(.write, labels, request) {
+            // Containers come first, because their message names them.
+            if labels != nil, engine.containerVolumes.users(of: name).isEmpty {
+                try engine.containerVolumes.needs.checkRemoval(of: name)
+            }
             try await engine.containerVolumes.remove(name, force: force)
         } else if allows(.read, labels, request) {
             throw HTTPError(
@@ -72,10 +76,16 @@ public struct VolumeRoutes: Sendable {
             guard filters["driver"]?.contains(volume.driver) ?? true,
                 names?.contains(where: { $0.matches(volume.name) }) ?? true, filters.matchLabels(volume.labels)
             else { continue }
-            if let isDangling, engine.containerVolumes.users(of: volume.name).isEmpty != isDangling { continue }
+            if let isDangling, isUnused(volume.name) != isDangling { continue }
             found.append(volume)
         }
         return try .json(EngineVolumeList(volumes: found + (try await others(request))))
+    }
+
+    /// Whether neither a container nor a service needs the volume.
+    private func isUnused(_ name: String) -> Bool {
+        engine.containerVolumes.users(of: name).isEmpty
+            && volumes.volume(name).map(engine.containerVolumes.needs.protects) != true
     }
 
     /// Volumes made here, and those that plugins know besides.
@@ -152,18 +162,23 @@ public struct VolumeRoutes: Sendable {
         throw VolumeStore.missing(name)
     }
 
-    /// Removes volumes that no container has: since API 1.42 only anonymous ones, unless `all` is asked for. Those that
+    /// Removes volumes that no container or service needs: since API 1.42 only anonymous ones, unless `all` is asked for. Those that
     /// pass to the next task of a stack go only with that filter.
     private func prune(_ request: HTTPRequest) async throws -> HTTPResponse {
         let filters = try QueryFilters(request, known: Self.pruneFilters)
         let isNew = ContainerRoutes.isVersion(request.captures["version"], atLeast: 42)
         let asksForAll = try filters.truth("all")
         let takesAll = asksForAll ?? !isNew
+        if takesAll, case .unknown = engine.containerVolumes.needs {
+            throw HTTPError(
+                .serviceUnavailable,
+                "no manager has told this node which volumes the services need, so none was removed. Try again when it has one, or "
+                    + "remove volumes by their names")
+        }
         var result = EnginePruned<String>(key: "VolumesDeleted")
         for volume in volumes.all where volume.isLocal && (takesAll || volume.isAnonymous) {
             guard filters.matchLabels(volume.labels), !filters.excludeLabels(volume.labels),
-                volume.owner == nil || asksForAll == true,
-                engine.containerVolumes.users(of: volume.name).isEmpty
+                volume.owner == nil || asksForAll == true, isUnused(volume.name)
             else { continue }
             let size = await volumes.size(volume) ?? 0
             do {

@@ -17,8 +17,11 @@ package struct FolderContent: Sendable {
 
     /// Whether a directory has no content. Blocks, and reads only the directory itself.
     package static func isEmpty(_ directory: String) throws(SystemError) -> Bool {
-        try Files.list(directory).allSatisfy { $0.hasPrefix(bytes: workPrefix) || $0 == lostAndFound }
+        try !Files.list(directory).contains(where: isData)
     }
+
+    /// Whether an entry at the top of a directory counts as content.
+    package static func isData(_ name: String) -> Bool { !name.hasPrefix(bytes: workPrefix) && name != lostAndFound }
 
     /// Moves the content to another directory of the same file system, which also gets this one's owner and mode.
     package func move(to target: String) async throws {
@@ -33,7 +36,7 @@ package struct FolderContent: Sendable {
     }
 
     /// Copies the content of another directory here, unless this one has some. It appears only when the copy is complete.
-    func fill(from source: String) async throws {
+    package func fill(from source: String) async throws {
         let incomplete = "\(directory)/\(Self.workPrefix)copying"
         let complete = "\(directory)/\(Self.workPrefix)copied"
         if !Files.exists(complete) {

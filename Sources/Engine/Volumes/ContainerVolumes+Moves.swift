@@ -64,6 +64,28 @@ extension ContainerVolumes {
         store.set(name, to: nil)
     }
 
+    /// Replaces the description of a volume that is held.
+    package func describe(_ volume: Volume) async throws {
+        await store.locks.enter(volume.name)
+        defer { store.locks.leave(volume.name) }
+        try await store.save(volume)
+    }
+
+    /// Makes a volume that is set aside of the plain folder that a converted volume has left.
+    package func setPlainDataAside(of name: String, by operationID: String, at time: Timestamp) async throws {
+        guard var plain = store.volume(name) else { return }
+        let (data, folder) = (store.local.data(name), "\(incomingDirectory)/\(operationID)")
+        if Files.exists(data) {
+            try Files.createDirectories(folder, mode: 0o711)
+            try Files.rename(data, to: folder + "/_data")
+        }
+        guard Files.exists(folder + "/_data") else { return }
+        plain.driver = "local"
+        plain.options = [:]
+        plain.lineage = nil
+        try await install(store.aside(plain, as: .moved, at: time), from: folder)
+    }
+
     private func refuseMounted(_ name: String) throws(EngineError) {
         guard let container = mounting(name).first else { return }
         throw EngineError(.conflict, "the container \(container.prefix(12)) still uses the volume \(name)")

@@ -1,4 +1,5 @@
 import Images
+import Model
 import Platform
 import Synchronization
 
@@ -17,6 +18,7 @@ package final class ContainerVolumes: Sendable {
         /// The containers that have a volume, running or not, by its name.
         var users: [String: Set<String>] = [:]
         var holders: [String: Set<Holder>] = [:]
+        var needs = ServiceNeeds.known(VolumeNeeds())
     }
 
     package let store: VolumeStore
@@ -32,6 +34,12 @@ package final class ContainerVolumes: Sendable {
     }
 
     // MARK: Volumes
+
+    /// What this node knows about the volumes that services need, whether they have containers or not.
+    package var needs: ServiceNeeds {
+        get { state.withLock { $0.needs } }
+        set { state.withLock { $0.needs = newValue } }
+    }
 
     /// Creates a volume, or returns the one that has its name. That one gets the wanted options if its driver can change them.
     ///

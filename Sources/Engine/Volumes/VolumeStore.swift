@@ -75,7 +75,8 @@ public final class VolumeStore: Sendable {
         return volume
     }
 
-    private func save(_ volume: Volume) async throws {
+    /// Writes the description of a volume. The caller holds the name.
+    func save(_ volume: Volume) async throws {
         try await runOnThread(named: "volume") { [local] in try local.describe(volume, in: local.folder(volume.name)) }
         set(volume.name, to: volume)
     }

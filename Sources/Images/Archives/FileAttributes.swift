@@ -11,7 +11,8 @@ public enum FileAttributes {
     public static func isKept(_ name: String) -> Bool { name == "security.capability" || name.hasPrefix("user.") }
 
     /// The extended attributes of an open file.
-    public static func of(_ file: Int32) -> [(name: String, value: [UInt8])] {
+    public static func of(_ file: Int32, where isKept: (String) -> Bool = isKept) -> [(name: String, value: [UInt8])] {
+        guard flistxattr(file, nil, 0) > 0 else { return [] }
         var names = [UInt8](repeating: 0, count: limit)
         let size = names.withUnsafeMutableBytes { buffer in
             flistxattr(file, buffer.baseAddress?.assumingMemoryBound(to: CChar.self), buffer.count)

@@ -105,7 +105,7 @@ extension ImageStore {
     }
 
     /// Remembers that a registry has an image.
-    func remember(_ id: ContentDigest, as reference: ImageReference) async throws {
+    package func remember(_ id: ContentDigest, as reference: ImageReference) async throws {
         guard let digest = reference.digest else { return }
         try await change { changed in
             let origins = Set(changed.images[id]?.origins ?? []).union([reference.originKey(digest)])

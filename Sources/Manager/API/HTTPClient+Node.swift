@@ -1,3 +1,4 @@
+internal import DockerAPI
 package import HTTP
 import Platform
 
@@ -15,7 +16,9 @@ extension HTTPClient {
         guard response.status.code >= 300 else {
             return HTTPResponse(response.status, headers: headers, body: HTTPBody(bytes))
         }
-        let message = (try? HTTPJSON.decode([String: String].self, from: bytes))?["message"]
-        throw HTTPError(response.status, message ?? "the node answers \(response.status)")
+        let answer = try? HTTPJSON.decode([String: String].self, from: bytes)
+        throw HTTPError(
+            response.status, answer?["message"] ?? "the node answers \(response.status)",
+            reason: answer?["reason"].flatMap(ErrorReason.init(rawValue:)))
     }
 }

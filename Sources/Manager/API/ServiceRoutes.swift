@@ -175,9 +175,7 @@ struct ServiceRoutes: Sendable {
                 view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
-            let volumes = VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot)
-            try volumes.checkIsNoRenamedCopy()
-            try volumes.checkNewMounts()
+            try VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(service, after: nil, "created", rules, in: &transaction)
             try transaction.keep(login, of: id)
         }
@@ -190,6 +188,7 @@ struct ServiceRoutes: Sendable {
         guard let service = snapshot.get(Service.self, serviceID) else { return nil }
         var warnings =
             ServiceWarnings.list(for: service, after: nil, snapshot) + Self.routerWarnings(of: service, snapshot)
+            + DataGuard(service: service, former: nil, snapshot: snapshot).warnings
         if let member = service.spec.group,
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
@@ -237,18 +236,17 @@ struct ServiceRoutes: Sendable {
             guard let given else {
                 let former = try rules.rollBack(service, at: transaction.now)
                 try writer.write(former, after: service, "rollback", rules, in: &transaction)
-                return []
+                return DataGuard(service: former, former: service, snapshot: transaction.snapshot).warnings
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
-            let volumes = VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot)
-            try volumes.checkNewMounts()
+            try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
             let warnings =
                 ServiceWarnings.list(for: kept, after: service, transaction.snapshot)
                 + Self.routerWarnings(of: transaction.get(Service.self, kept.id) ?? kept, transaction.snapshot)
-                + volumes.lostBinding + volumes.dataWarnings
+                + DataGuard(service: kept, former: service, snapshot: transaction.snapshot).warnings
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "

@@ -8,6 +8,7 @@ public actor BackupLoop {
     struct Nodes: Sendable {
         let isConnected: @Sendable (_ nodeID: String) async -> Bool
         let lookUpImages: @Sendable (_ name: String, _ digests: Set<String>) async -> ImageLookup
+        var registries: RegistryQuestions?
     }
 
     private enum Limits {
@@ -45,6 +46,8 @@ public actor BackupLoop {
         BackupVerifier(storage: storage, store: store, proposer: proposer, clock: clock)
     }
 
+    private var upkeep: TargetUpkeep { TargetUpkeep(storage: storage, store: store, proposer: proposer, clock: clock) }
+
     /// Runs until the term ends.
     func run() async {
         // The agents need a moment to connect to a new leader.
@@ -52,7 +55,9 @@ public actor BackupLoop {
         let loop = ControlLoop(to: "record a backup", on: clock, rest: .fixed(.milliseconds(100)))
         await loop.run(watching: [BackupConfiguration.self, ClusterBackup.self, Node.self], in: store) {
             try await runNext()
-            guard let next = BackupTimetable(store.snapshot, at: clock.wall)?.next else { return nil }
+            guard let next = BackupTimetable.all(store.snapshot, at: clock.wall).compactMap(\.next).min() else {
+                return nil
+            }
             return min(max(next - clock.wall, Limits.interval), Limits.scheduleCheck)
         }
     }
@@ -63,8 +68,12 @@ public actor BackupLoop {
         // A restore adds this node to the state only after it has turned backups off.
         guard snapshot.backupConfiguration != nil, snapshot.has(Node.self, storage.nodeID) else { return }
         guard let backup = snapshot.backups.first(where: { $0.phase == .running }) else {
-            guard let next = BackupTimetable(snapshot, at: now)?.next, next <= now else { return }
-            try await store.update(through: proposer, at: now) { try Self.begin(in: &$0, volumeID: nil) }
+            // Restores may be waiting for it, also while backups are off. The next backup tries again.
+            if snapshot.backupConfiguration?.repair == .needsIndex { try? await upkeep.rebuildIndexes() }
+            guard let due = BackupTimetable.due(in: store.snapshot, at: now) else { return }
+            try await store.update(through: proposer, at: clock.wall) {
+                try Self.begin(in: &$0, volumeID: nil, stack: due.stack)
+            }
             return
         }
         progress = BackupProgress(backup)
@@ -72,6 +81,7 @@ public actor BackupLoop {
         do { try await save(backup) } catch {
             try Task.checkCancellation()
             log.error("a backup has failed", ["backup": backup.id, "error": "\(error)"])
+            if error.isDamagedBackup { try await write { try $0.noteRepair(.needsIndex) } }
             return try await change(backup) { ($0.phase, $0.failures) = (.failed, [.init("\(error)")]) }
         }
         let failures = store.snapshot.get(ClusterBackup.self, backup.id)?.failures ?? []
@@ -80,7 +90,7 @@ public actor BackupLoop {
             log.warning("a part of a backup has failed", ["backup": backup.id, "error": failure.message])
         }
         subjects = [:]
-        do { try await removeOld() } catch {
+        do { try await upkeep.removeOld(after: backup) } catch {
             try Task.checkCancellation()
             try await change(backup) { $0.removalError = "\(error)" }
         }
@@ -123,25 +133,6 @@ public actor BackupLoop {
         try await store.commit(transaction, through: proposer)
     }
 
-    /// restic sees that the owner of a lock has ended only on the owner's host. So each node that uses the repository is asked.
-    private func removeStaleLocks(in repository: BackupRepository) async throws {
-        guard try await storage.hasLocks(repository) else { return }
-        let writers = repository.name == .volumes ? Set(BackupSelection(store.snapshot).volumes.map(\.nodeID)) : []
-        let users = store.snapshot.all(Node.self) {
-            $0.status.state == .ready && $0.takesVolumeOrders && ($0.currentRole == .manager || writers.contains($0.id))
-        }
-        await withDiscardingTaskGroup { [storage, store] tasks in
-            // A lock that stays is named in the next error of restic.
-            for node in users {
-                guard
-                    let handed = repository.name == .cluster
-                        ? repository : try? store.snapshot.backupRepository(for: node.id)
-                else { continue }
-                tasks.addTask { try? await storage.removeStaleLocks(in: handed, on: node) }
-            }
-        }
-    }
-
     // MARK: Saving
 
     /// The state comes last, because it lists all the rest.
@@ -153,19 +144,27 @@ public actor BackupLoop {
         // Each run of restic begins with half a second of key derivation, so those that do not depend on each other run at once.
         async let earlierSnapshots = storage.snapshots(in: volumes)
         async let clusterSnapshots = storage.snapshots(in: cluster)
-        async let unlocked: Void = removeStaleLocks(in: volumes)
-        try await removeStaleLocks(in: cluster)
+        async let unlocked: Void = upkeep.removeStaleLocks(in: volumes)
+        try await upkeep.removeStaleLocks(in: cluster)
         try await unlocked
         let ownership = TargetOwnership(store.snapshot, stored: try await clusterSnapshots)
         try ownership.check()
         let before = Set(try await earlierSnapshots.map(\.id))
+        // After damage, no earlier snapshot is trusted as a parent, and each new one is read back.
+        let isRepair = store.snapshot.backupConfiguration?.repair != nil
+        if isRepair { try await upkeep.rebuildIndexes() }
         subjects[""] = nil
-        for _ in 0..<Limits.rounds { await save(progress.nextGroups(BackupSelection(store.snapshot)), stored: before) }
+        for _ in 0..<Limits.rounds {
+            await save(progress.nextGroups(BackupSelection(store.snapshot)), stored: isRepair ? [] : before)
+        }
         subjects[""] = ["images"]
-        async let missingImages = saveImages(of: backup, to: cluster)
+        async let missingImages = saveImages(of: backup, to: cluster, readsAll: isRepair)
         let after = progress.count == 0 ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
-        let rows = progress.rows(among: after)
-        try await write { for row in rows { try $0.put(row) } }
+        var rows = progress.rows(among: after)
+        if isRepair { rows = try await readBack(rows, from: volumes) }
+        try await write { [rows] transaction in
+            for row in rows { try transaction.add(row, to: backup) }
+        }
         let imageFailures = try await missingImages.map { ClusterBackup.Failure($0) }
 
         subjects[""] = ["the state of the managers"]
@@ -181,14 +180,54 @@ public actor BackupLoop {
             $0.leftOut = leftOut.isEmpty ? nil : Array(leftOut)
             $0.foreignBackupID = ownership.recentForeignBackupID
         }
-        try await storage.saveState(to: cluster, tags: [backup.tag] + ownership.tags)
+        let notes = [
+            BackupTag.complete + "\(failures.isEmpty && leftOut.isEmpty)",
+            backup.only.map { BackupTag.make(BackupTag.only, $0) },
+        ]
+        try await storage.saveState(to: cluster, tags: [backup.tag] + notes.compactMap(\.self) + ownership.tags)
+        if isRepair { try await finishRepair(by: backup, isComplete: failures.isEmpty) }
         try await change(backup) { $0.phase = .done }
     }
 
+    /// - Returns: the rows that can be restored. The others count as failures.
+    private func readBack(_ rows: [VolumeBackup], from repository: BackupRepository) async throws -> [VolumeBackup] {
+        var sound: [VolumeBackup] = []
+        for var row in rows {
+            subjects[""] = ["reading \(row.subject) back, because the target was damaged"]
+            do {
+                try await storage.verify(row.id, in: repository)
+                row.reading = .init(at: clock.wall, isDamaged: false)
+                sound.append(row)
+            } catch {
+                try Task.checkCancellation()
+                let advice = error.isDamagedBackup ? ". " + BackupOverview.adviceOnLastingDamage : ""
+                progress.reject(row, "it cannot be read back: \(error)\(advice)")
+            }
+        }
+        return sound
+    }
+
+    /// Reads the state and the images back. A complete backup of the whole cluster then ends the repair.
+    private func finishRepair(by backup: ClusterBackup, isComplete: Bool) async throws {
+        subjects[""] = ["reading the state and the images back"]
+        // The volumes are saved all the same, and the list shows the damage.
+        do { try await verifier.verifyState(of: backup) } catch let error where error.isDamagedBackup { return }
+        guard backup.isWhole, isComplete else { return }
+        try await write { if $0.snapshot.backupConfiguration?.repair == .needsBackup { try $0.noteRepair(nil) } }
+    }
+
     /// - Returns: a message for each image that could not be saved.
-    private func saveImages(of backup: ClusterBackup, to repository: BackupRepository) async throws -> [String] {
-        let images = await BackupSelection(store.snapshot).images(lookUp: nodes.lookUpImages)
-        return images.isEmpty ? [] : try await storage.save(images, to: repository, tag: backup.tag)
+    private func saveImages(of backup: ClusterBackup, to repository: BackupRepository, readsAll: Bool) async throws
+        -> [String]
+    {
+        var search = BackupImages(snapshot: store.snapshot, lookUp: nodes.lookUpImages)
+        // A stack may have a backup every 15 minutes, and registries limit their requests.
+        if backup.isWhole || !search.snapshot.backups.contains(where: { $0.images != nil }) {
+            search.registries = nodes.registries.map { ($0, clock) }
+        }
+        let images = await search.all()
+        try await write { try $0.note(images, of: backup) }
+        return images.isEmpty ? [] : try await storage.save(images, to: repository, tag: backup.tag, readsAll: readsAll)
     }
 
     /// A stage begins when all groups of the one before it have had their turn.
@@ -270,7 +309,10 @@ public actor BackupLoop {
             for (record, volume) in zip(group, volumes) where volume.isTooLarge == true {
                 await note(size: volume.size, of: record.id)
             }
-        } catch { progress.fail(planned, "\(error)") }
+        } catch {
+            progress.fail(planned, "\(error)")
+            if error.isDamagedBackup { try? await write { try $0.noteRepair(.needsIndex) } }
+        }
     }
 
     /// Lets `status` name a large folder before its node reports the size. If this fails, the next backup counts it again.
@@ -279,49 +321,6 @@ public actor BackupLoop {
             guard var record = transaction.get(ClusterVolume.self, recordID) else { return }
             record.volume.size = size
             try transaction.put(record)
-        }
-    }
-
-    // MARK: Removing
-
-    /// The state changes first, which a deposed leader cannot do. The rows go last, so that a crash leaves no unknown snapshots.
-    private func removeOld() async throws {
-        // A restore takes no lock, and the next backup catches up.
-        guard !store.snapshot.operations.contains(where: { $0.course.origin == .backup && !$0.phase.isOver }) else {
-            return
-        }
-        let (cluster, volumes) = (
-            try store.snapshot.backupRepository(.cluster), try store.snapshot.backupRepository(.volumes)
-        )
-        let stored = (
-            cluster: try await storage.snapshots(in: cluster), volumes: try await storage.snapshots(in: volumes)
-        )
-        // The target was changed meanwhile, and these lists say nothing about the new one.
-        guard try store.snapshot.backupRepository(.cluster) == cluster else { return }
-        let ownership = TargetOwnership(store.snapshot, stored: stored.cluster)
-        try ownership.check()
-        let retention = {
-            BackupRetention(snapshot: self.store.snapshot, cluster: stored.cluster, volumes: stored.volumes)
-        }
-        try await write { transaction in
-            for var backup in retention().expired {
-                backup.phase = .expired
-                try transaction.put(backup)
-            }
-        }
-        guard ownership.mayRemove(at: clock.wall) else { return }
-        let plan = retention()
-        for repository in [cluster, volumes] {
-            let ids = plan.snapshotIDs(in: repository.name)
-            guard !ids.isEmpty else { continue }
-            try await removeStaleLocks(in: repository)
-            try await storage.remove(ids, from: repository)
-        }
-        try await write { transaction in
-            for row in plan.unneeded { transaction.delete(VolumeBackup.self, row.id) }
-            for backup in plan.snapshot.backups where backup.phase == .expired {
-                transaction.delete(ClusterBackup.self, backup.id)
-            }
         }
     }
 }

@@ -1,9 +1,12 @@
+internal import APIClient
 internal import Model
 internal import Platform
 internal import Store
 
 /// Backups as the API shows them, with the warnings that become alerts.
 struct BackupOverview {
+    static let adviceOnLastingDamage =
+        "Choose a new target with 'clusterctl backup configure --target', and keep the old one for what it can still restore"
     private static let warningsOfOneKind = 10
 
     let snapshot: Snapshot
@@ -18,23 +21,32 @@ struct BackupOverview {
         (listing.settings, listing.nextAt) = (configuration.settings.shown, timetable?.next)
         listing.backups = backups.map { backup in
             let rows = backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }
-            return BackupListing.Entry(backup, saved: rows.filter { $0.backupID == backup.id })
+            var entry = BackupListing.Entry(backup, saved: rows.filter { $0.backupID == backup.id })
+            for (subject, extent) in snapshot.damagedParts(of: backup) {
+                entry.failures.append(
+                    "\(subject): \(extent == .damaged ? "it is damaged" : "it may share the damage of another backup")")
+                if entry.damage != .damaged { entry.damage = extent }
+            }
+            return entry
         }
-        if let timetable {
+        if timetable != nil {
             listing.warnings = failures(in: backups) + Self.shortened(BackupSelection.warnings(in: snapshot))
             if let id = backups.last(where: { $0.phase == .done })?.foreignBackupID {
                 listing.warnings.append(
                     "another cluster has written the backup \(id) to the target, and 'backup recover' takes the newest backup of "
                         + "either. Run 'clusterctl backup configure --disable' on that cluster")
             }
-            if let due = timetable.overdueSince {
-                listing.warnings.append("the backup that was due at \(due) is overdue")
+            for timetable in BackupTimetable.all(snapshot, at: now) {
+                guard let due = timetable.overdueSince else { continue }
+                let owner = timetable.stack.map { " of the stack \($0)" } ?? ""
+                listing.warnings.append("the backup\(owner) that was due at \(due) is overdue")
             }
         } else {
             listing.warnings = ["backups are off. Turn them on with 'clusterctl backup configure --enable'"]
             listing.warnings += Self.shortened(configuration.recoveryWarnings ?? [])
         }
-        listing.warnings += Self.shortened(failedChecks(in: configuration))
+        listing.warnings += [failedChecks(in: configuration), damages(in: configuration), losses].flatMap(
+            Self.shortened)
         var waits: [String] = []
         for plan in RecoveryPlanner(snapshot, at: now).plans {
             if case .wait(let reason) = plan.step {
@@ -49,12 +61,16 @@ struct BackupOverview {
         return listing
     }
 
-    /// The failures of the last backup of all volumes and of the last backup, unless their volumes were saved or removed since.
+    /// The failures of the last backup of all volumes, and of the last one of each stack or volume since, unless their volumes were saved or removed since.
     private func failures(in backups: [ClusterBackup]) -> [String] {
         let removal =
             backups.last { $0.phase == .done }?.removalError.map { ["old backups were not removed: \($0)"] } ?? []
         let ended = backups.filter { $0.phase != .running }
-        let recent = ended.filter(\.isWhole).suffix(1) + ended.suffix(1).filter { !$0.isWhole }
+        var scopes = Set<String?>()
+        let recent = ended[(ended.lastIndex(where: \.isWhole) ?? 0)...].reversed().filter {
+            scopes.insert($0.only).inserted
+        }
+        .reversed()
         return Self.shortened(recent.flatMap(openFailures)) + removal
     }
 
@@ -74,6 +90,53 @@ struct BackupOverview {
         snapshot.volumes(named: String(id.cut(byte: "/").after ?? "")).filter {
             ($0.id == id || $0.createdAt > backup.createdAt) && $0.isReleased != true
         }
+    }
+
+    /// The subjects whose newest backup is damaged or suspect.
+    private func damages(in configuration: BackupConfiguration) -> [String] {
+        guard let damages = configuration.damages else { return [] }
+        let rows = snapshot.all(VolumeBackup.self, where: snapshot.isListed).sorted { $0.createdAt < $1.createdAt }
+        let parts: [any BackupPart] = rows + snapshot.backups.filter { $0.phase == .done }
+        return damages.compactMap { damage in
+            guard let newest = parts.last(where: { $0.subject == damage.subject }), snapshot.damage(to: newest) != nil
+            else { return nil }
+            return
+                "the backup of \(damage.subject) cannot be restored: \(damage.message). 'clusterctl backup run' repairs "
+                + "the target if it can"
+        }
+    }
+
+    /// The places that have lost most of their content, and have not got it back.
+    private var losses: [String] {
+        let open = snapshot.all(VolumeBackup.self) { row in
+            row.loss.map { !$0.isAccepted && now - $0.time < BackupRetention.afterLoss } ?? false
+        }
+        return open.sorted { $0.createdAt < $1.createdAt }.compactMap { row -> String? in
+            let (name, size) = (row.volume.shortName, row.volume.size ?? 0)
+            guard
+                let record = snapshot.volumes(named: row.volume.name).first(where: {
+                    row.isOf($0) && $0.isReleased != true
+                }),
+                snapshot.backups(of: record).last?.volume.size ?? 0 < size / 2,
+                let backup = snapshot.backups.last(where: { $0.phase == .done && $0.volumeBackups.contains(row.id) })
+            else { return nil }
+            return "\(row.displayName) on \(record.hostname) has shrunk from \(ByteSize.decimal(size)) to "
+                + "\(ByteSize.decimal(row.loss?.size ?? 0)). 'clusterctl backup restore \(name) --backup \(backup.id)' brings the "
+                + "data back. If it was meant, run 'clusterctl backup run \(name)'"
+        }
+    }
+
+    /// See `BackupListing.unsavedPlaces`.
+    var unsavedPlaces: Int? {
+        guard snapshot.backupConfiguration == nil,
+            snapshot.all(Cluster.self).first?.spec.labels?[BackupLabel.reminder] != "false"
+        else { return nil }
+        let selection = BackupSelection(snapshot)
+        let count = selection.volumes.count { record in
+            selection.includes(record)
+                && selection.services.uses(of: record).contains { $0.writes && !$0.service.spec.leavesDataBehind }
+        }
+        return count == 0 ? nil : count
     }
 
     /// The failed checks of subjects that still have a backup.

@@ -119,10 +119,18 @@ struct BackupProgress {
                 }
                 var row = VolumeBackup(id: found.id, of: entry.record, entry.volume, in: backup)
                 row.uses = entry.uses
+                row.firstPassID = entry.volume.firstPassID.flatMap { id in stored.first { $0.id.hasPrefix(id) }?.id }
                 rows.append(row)
             }
         }
         return rows
+    }
+
+    /// Has the volume of a row count as failed.
+    mutating func reject(_ row: VolumeBackup, _ reason: String) {
+        let isOfRow = { (entry: Saved) in row.id.hasPrefix(entry.volume.snapshotID) }
+        fail((saved[row.volume.name] ?? []).filter(isOfRow).map(\.record), reason)
+        saved[row.volume.name]?.removeAll(where: isOfRow)
     }
 
     func failures(_ selection: BackupSelection) -> [ClusterBackup.Failure] {

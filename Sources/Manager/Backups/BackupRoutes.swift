@@ -36,8 +36,11 @@ struct BackupRoutes: VolumeRecordRoutes {
         return loop
     }
 
-    private func list() async throws -> HTTPResponse {
-        var listing = BackupOverview(snapshot: api.snapshot, now: api.now()).listing
+    private func list(targetWarnings: [String] = []) async throws -> HTTPResponse {
+        let overview = BackupOverview(snapshot: api.snapshot, now: api.now())
+        var listing = overview.listing
+        listing.unsavedPlaces = overview.unsavedPlaces
+        listing.targetWarnings = targetWarnings.isEmpty ? nil : targetWarnings
         let failover = await api.operations.failoverState()?.failover
         listing.steps = (await api.operations.backupLoop?.subjects ?? [:]).flatMap { nodeID, subjects in
             subjects.map {
@@ -93,103 +96,9 @@ struct BackupRoutes: VolumeRecordRoutes {
         return try .json(BackupListing.Entry(backup, saved: []), status: .created)
     }
 
-    /// Nothing is written unless restic can use the target. The query's `takeOver` claims a target that another cluster uses too.
     private func update() async throws -> HTTPResponse {
-        let (changes, former) = (try await request.decode(BackupSettings.self), api.snapshot.backupConfiguration)
-        var next = former ?? BackupConfiguration(createdAt: api.now())
-        next.settings = try next.settings.updated(by: changes)
-        next.settings.hasWeeklyDrills = try DrillRoutes.setting(changes, after: former?.settings, api)
-        let (old, new) = (former?.settings ?? BackupSettings(), next.settings)
-        let isNewTarget = old.target?.url != new.target?.url
-        var stored: [StoredSnapshot] = []
-        if changes.target != nil || changes.passphrase != nil, let target = new.target, let passphrase = new.passphrase
-        {
-            let repository = BackupRepository(
-                .cluster, of: target, key: .init(password: passphrase),
-                clusterID: api.snapshot.all(Cluster.self).first?.id ?? "")
-            next.nodeKey = try await loop().storage.prepare(repository, nodeKey: former?.nodeKey)
-            if isNewTarget, former != nil { stored = try await loop().storage.snapshots(in: repository) }
-        }
-        next.settings.isAppendOnly = try await isAppendOnly(next, asked: changes.isAppendOnly, changing: old)
-        next.takeover = try await takeover(for: next, changing: old)
-        if (old.schedule, old.timeZone, old.isEnabled) != (new.schedule, new.timeZone, new.isEnabled) {
-            next.scheduledSince = api.now()
-        }
-        try await api.update { transaction in
-            var written = transaction.snapshot.backupConfiguration ?? next
-            guard transaction.snapshot.backupConfiguration?.settings == former?.settings else {
-                throw HTTPError(.conflict, "the settings of backups were changed meanwhile. Try again")
-            }
-            if isNewTarget, transaction.snapshot.backups.contains(where: { $0.phase == .running }) {
-                throw Refusal(.invalid, "a backup is running. Change the target when it has ended")
-            }
-            if isNewTarget {
-                written.failedChecks = []
-                try transaction.listBackups(in: stored)
-            }
-            (written.settings, written.nodeKey, written.scheduledSince) = (
-                next.settings, next.nodeKey, next.scheduledSince
-            )
-            written.takeover = next.takeover
-            if new.isEnabled == true { written.recoveryWarnings = nil }
-            try transaction.put(written)
-        }
-        return try await list()
-    }
-
-    /// Whether workers may only add after a change of the settings. A new target gets that if it works. Once it is on, only the user
-    /// turns it off, or a change to a shared folder.
-    private func isAppendOnly(_ next: BackupConfiguration, asked: Bool?, changing old: BackupSettings) async throws
-        -> Bool?
-    {
-        let (target, wanted) = (next.settings.target, asked ?? old.isAppendOnly)
-        let isNewTarget = old.target?.url != target?.url
-        guard wanted != false, asked == true || isNewTarget || wanted == true && old.target != target else {
-            return wanted
-        }
-        if asked == nil, target?.isFolder == true { return nil }
-        do {
-            guard target?.isFolder == false else {
-                throw Refusal(.invalid, "they mount a shared folder themselves. Use an S3 or SFTP target")
-            }
-            let earlier = api.snapshot.all(Node.self) {
-                !$0.status.hasLeft && !$0.reaches(dispatchLevel: DispatchLevel.backupGateway)
-            }
-            guard earlier.isEmpty, api.proposer.reaches(level: CommandLevel.folders) else {
-                throw Refusal(
-                    .invalid,
-                    "\(earlier.first?.description.hostname ?? "a manager") runs an earlier version. Upgrade all nodes")
-            }
-            var trial = Transaction(api.snapshot, at: api.now())
-            try trial.put(next)
-            try await loop().storage.checkGateway(to: try trial.snapshot.backupRepository(.volumes))
-            return true
-        } catch {
-            guard wanted == true else { return nil }
-            throw Refusal(
-                .invalid,
-                "workers cannot be limited to adding backups: \(error). With --workers full, they get the credentials")
-        }
-    }
-
-    /// The claim to the target after a change of the settings.
-    ///
-    /// - Throws: `Refusal` if backups would begin in a target that is another cluster's.
-    private func takeover(for next: BackupConfiguration, changing old: BackupSettings) async throws
-        -> BackupConfiguration.Takeover?
-    {
-        var takeover = next.takeover
-        let isNewTarget = old.target?.url != next.settings.target?.url
-        if isNewTarget { takeover?.backupID = nil }
-        let begins = next.settings.isEnabled == true && (old.isEnabled != true || isNewTarget)
-        guard request.query.flag("takeOver") || begins && takeover != nil else { return takeover }
-        var trial = Transaction(api.snapshot, at: api.now())
-        try trial.put(next)
-        let stored = try await loop().storage.snapshots(in: try trial.snapshot.backupRepository(.cluster))
-        let ownership = TargetOwnership(trial.snapshot, stored: stored)
-        if request.query.flag("takeOver") { return ownership.confirmed(at: api.now()) }
-        try ownership.check()
-        return takeover
+        let change = BackupSetup(api: api, storage: try loop().storage, takesOver: request.query.flag("takeOver"))
+        return try await list(targetWarnings: try await change.apply(try await request.decode(BackupSettings.self)))
     }
 
     private func verifyState() async throws -> HTTPResponse {

@@ -95,7 +95,7 @@ struct BackupSelection {
             }
     }
 
-    /// - Parameter stored: the IDs of the snapshots in the repository.
+    /// - Parameter stored: the IDs of the snapshots that may be parents.
     /// - Parameter only: as for `groups(only:)`.
     /// - Throws: `Refusal` if the command of a service cannot run.
     func request(for group: [ClusterVolume], in backup: ClusterBackup, only: String?, stored: Set<String>) throws
@@ -114,9 +114,10 @@ struct BackupSelection {
                 BackupTag.make(BackupTag.node, record.hostname),
             ]
             let pauses = services.uses(of: record).compactMap { $0.flag(BackupLabel.pause) }
+            let last = snapshot.backups(of: record).last { stored.contains($0.id) }
             var item = VolumeBackupRequest.Item(
                 name: record.volume.name, tags: tags,
-                parent: snapshot.backups(of: record).last { stored.contains($0.id) }?.id,
+                parent: last?.firstPassID.flatMap { stored.contains($0) ? $0 : nil } ?? last?.id,
                 mayPause: flag(BackupLabel.pause, of: record, ofServices: pauses) ?? !reliesOnCommands(record))
             if record.id != only, hasSizeLimit(record) { item.sizeLimit = Self.folderSizeLimit }
             return item
@@ -132,32 +133,5 @@ struct BackupSelection {
         let writers = services.uses(of: record).filter(\.writes)
         return !writers.isEmpty && writers.allSatisfy { $0.service.backupCommand != nil }
             && (record.volume.containers ?? []).isEmpty
-    }
-
-    /// The images that no other registry has: those of the cluster's registry, those of services that were built or loaded here, and the
-    /// files of projects.
-    func images(lookUp: (_ name: String, _ digests: Set<String>) async -> ImageLookup) async -> [BackupImage] {
-        let specs =
-            snapshot.all(Service.self).flatMap { [$0.spec, $0.previousSpec].compactMap(\.self) }
-            + snapshot.all(ServiceVersion.self).map(\.spec)
-        // After a recovery, a release that was under way goes on or is deployed again.
-        let coming = snapshot.all(StackRelease.self, where: \.isUnderWay).flatMap(\.images)
-        let names =
-            specs.compactMap { $0.taskTemplate.containerSpec?.image } + specs.flatMap(\.taskTemplate.mountedImages)
-        let pinned = (names + coming).map { PinnedImage($0) }
-        var images = Set(
-            snapshot.all(RepositoryManifest.self).map {
-                BackupImage(name: $0.repository, digest: $0.digest, isNamed: false)
-            })
-        for (name, uses) in Dictionary(grouping: pinned, by: \.familiarName) {
-            let found = await lookUp(name, Set(uses.compactMap(\.digest)))
-            let named = found.named.first
-            let wanted = Set(uses.compactMap { $0.digest ?? named?.digest })
-            for image in found.named + found.byDigest where wanted.contains(image.digest) && !image.isPulled(as: name) {
-                let isNamed = image.digest == named?.digest && named?.isPushed != true
-                images.insert(BackupImage(name: name, digest: image.digest, isNamed: isNamed))
-            }
-        }
-        return images.sorted { ($0.name, $0.digest) < ($1.name, $1.digest) }
     }
 }

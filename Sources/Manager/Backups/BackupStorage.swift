@@ -12,18 +12,22 @@ public protocol BackupStorage: Sendable {
     /// - Returns: the key of the nodes.
     func prepare(_ cluster: BackupRepository, nodeKey: BackupRepository.Key?) async throws -> BackupRepository.Key
 
-    /// Checks that this node can open the repository for workers that may only add to it.
+    /// Checks that this node can write to the repository and read it for workers that may only add to it.
     func checkGateway(to repository: BackupRepository) async throws
     func snapshots(in repository: BackupRepository) async throws -> [StoredSnapshot]
     func hasLocks(_ repository: BackupRepository) async throws -> Bool
     func removeStaleLocks(in repository: BackupRepository, on node: Node) async throws
     func backUp(_ request: VolumeBackupRequest, on node: Node) async throws -> [SavedVolume]
 
+    /// - Parameter readsAll: true takes nothing from the last backup of the images.
     /// - Returns: a message for each image that could not be fetched. The others are saved.
-    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) async throws -> [String]
+    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String, readsAll: Bool) async throws
+        -> [String]
 
     func saveState(to repository: BackupRepository, tags: [String]) async throws
     func verify(_ snapshotID: String, in repository: BackupRepository) async throws
+    /// Takes missing packs and unreadable files out of the index.
+    func rebuildIndex(of repository: BackupRepository) async throws
     func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws
 
     /// The content of a regular file in the backup of a volume.

@@ -2,7 +2,7 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// Decides when a backup is due, and when one is overdue. Backups of single volumes or stacks do not count. Pure.
+/// Decides when a backup of the cluster or of one stack is due, and when it is overdue. Pure.
 struct BackupTimetable {
     enum Limits {
         /// A backup that has failed in whole or in part is tried again after this time, up to `attempts` in all.
@@ -11,6 +11,8 @@ struct BackupTimetable {
         static let grace: Duration = .seconds(3_600)
     }
 
+    /// Nil for the whole cluster.
+    let stack: String?
     private let schedule: JobSchedule
     private let since: Timestamp
     /// Oldest first.
@@ -18,14 +20,35 @@ struct BackupTimetable {
     private let now: Timestamp
 
     /// Nil while backups are off.
-    init?(_ snapshot: Snapshot, at now: Timestamp) {
+    init?(_ snapshot: Snapshot, of stack: String? = nil, at now: Timestamp) {
+        let plan = stack.flatMap { snapshot.backupConfiguration?.settings.stacks?[$0] }
         guard let configuration = snapshot.backupConfiguration, configuration.settings.isEnabled == true,
-            let schedule = try? configuration.settings.timetable()
+            stack == nil || plan?.schedule != nil, let schedule = try? configuration.settings.timetable(plan?.schedule)
         else { return nil }
+        self.stack = stack
         // Times in the future are from a leader whose clock ran ahead.
         (self.schedule, self.now) = (schedule, now)
-        since = configuration.scheduledSince <= now ? configuration.scheduledSince : now + (.zero - Limits.grace)
-        backups = snapshot.backups.filter { $0.isWhole && $0.createdAt <= now }
+        let begin = max(configuration.scheduledSince, plan?.since ?? .zero)
+        since = begin <= now ? begin : now + (.zero - Limits.grace)
+        backups = snapshot.backups.filter { ($0.isWhole || stack != nil && $0.stack == stack) && $0.createdAt <= now }
+    }
+
+    /// That of the cluster, and then those of the stacks that have a schedule and data to save.
+    static func all(_ snapshot: Snapshot, at now: Timestamp) -> [BackupTimetable] {
+        guard let whole = BackupTimetable(snapshot, at: now) else { return [] }
+        guard let stacks = snapshot.backupConfiguration?.settings.stacks else { return [whole] }
+        let selection = BackupSelection(snapshot)
+        let saved = stacks.keys.sorted().filter { stack in
+            StackPlaces(of: stack, selection).records.contains { selection.coverage(of: $0) == .saved }
+        }
+        return [whole] + saved.compactMap { BackupTimetable(snapshot, of: $0, at: now) }
+    }
+
+    /// The one whose backup begins now. The cluster comes first, and then the stack that has waited longest.
+    static func due(in snapshot: Snapshot, at now: Timestamp) -> BackupTimetable? {
+        let due = all(snapshot, at: now).filter { $0.next.map { $0 <= now } ?? false }
+        return due.first { $0.stack == nil }
+            ?? due.min { $0.backups.last?.createdAt ?? .zero < $1.backups.last?.createdAt ?? .zero }
     }
 
     /// It is in the past if a backup is due. Times that were missed make one backup, not several.

@@ -14,7 +14,7 @@ struct BackupVerifier: Sendable {
     /// Reads the state and the images.
     func verifyState(of backup: ClusterBackup) async throws {
         let repository = try store.snapshot.backupRepository(.cluster)
-        try await recording(ClusterBackup.subject, createdAt: backup.createdAt) {
+        try await recording(backup) {
             let stored = try await storage.snapshots(in: repository).filter { $0.has(backup.tag) }
             guard let state = stored.last(where: { $0.has(BackupTag.state) }) else {
                 throw Refusal(.notFound, "\(repository.url) no longer has the backup \(backup.id)")
@@ -30,20 +30,24 @@ struct BackupVerifier: Sendable {
 
     func verify(_ backup: VolumeBackup) async throws {
         let repository = try store.snapshot.backupRepository(.volumes)
-        try await recording(backup.subject, createdAt: backup.createdAt) {
+        try await recording(backup) {
             try await storage.verify(backup.id, in: repository)
         }
     }
 
-    private func recording(_ subject: String, createdAt: Timestamp, _ read: () async throws -> Void) async throws {
+    /// Damage is noted on the part. Any other failure may pass, and is only a warning.
+    private func recording<Part: BackupPart>(_ part: Part, _ read: () async throws -> Void) async throws {
         var failure: (any Error)?
         do { try await read() } catch { failure = error }
         try Task.checkCancellation()
+        let isDamaged = failure?.isDamagedBackup == true
         let message = failure.map { "\($0)" }
+        let (subject, createdAt) = (part.subject, part.createdAt)
         try await store.update(through: proposer, at: clock.wall) { transaction in
+            if message == nil || isDamaged { try transaction.noteReading(of: Part.self, part.id, damage: message) }
             guard var configuration = transaction.snapshot.backupConfiguration else { return }
             var checks = configuration.failedChecks.filter { $0.subject != subject || $0.createdAt > createdAt }
-            if let message, !checks.contains(where: { $0.subject == subject }) {
+            if let message, !isDamaged, !checks.contains(where: { $0.subject == subject }) {
                 checks.append(.init(of: subject, createdAt: createdAt, message: message))
             }
             guard checks != configuration.failedChecks else { return }
@@ -52,14 +56,4 @@ struct BackupVerifier: Sendable {
         }
         if let failure { throw failure }
     }
-}
-
-extension ClusterBackup {
-    /// The name of its own part in messages.
-    static let subject = "the state and the images"
-}
-
-extension VolumeBackup {
-    /// The name of its volume in messages.
-    var subject: String { "\(volume.name) of \(hostname)" }
 }

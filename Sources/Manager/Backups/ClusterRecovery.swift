@@ -5,12 +5,18 @@ public import Store
 /// Changes the state of a backup into that of a new cluster. Each change can be made again after a part of it was written.
 public struct ClusterRecovery: Sendable {
     private static let attempts = 20
-    private static let warningLimit = 100
+    static let warningLimit = 100
 
     private let backupID: String
     private let request: RecoveryRequest
+    private let warnings: [String]
 
-    public init(of backupID: String, _ request: RecoveryRequest) { (self.backupID, self.request) = (backupID, request) }
+    /// - Parameter warnings: about the parts of the backup that could not be read.
+    public init(of backupID: String, _ request: RecoveryRequest, warnings: [String] = []) {
+        self.backupID = backupID
+        self.request = request
+        self.warnings = warnings
+    }
 
     /// Writes the changes.
     ///
@@ -67,7 +73,7 @@ public struct ClusterRecovery: Sendable {
         guard var configuration = snapshot.backupConfiguration, configuration.takeover?.since != transaction.now,
             let backup = snapshot.get(ClusterBackup.self, backupID)
         else { return }
-        var warnings: [String] = []
+        var warnings = warnings.map { String($0.prefix(600)) }
         if let former = configuration.takeover, let origin = former.backupID, former.mayBeTrial(at: backup.createdAt) {
             warnings.append(
                 "the backup \(backupID) is of a cluster that was itself recovered from the backup \(origin). If that was a trial, "
@@ -152,6 +158,7 @@ public struct ClusterRecovery: Sendable {
         (configuration.settings.target, configuration.settings.passphrase) = (request.target, request.passphrase)
         configuration.settings.target?.bandwidth = bandwidth
         configuration.restoresToSameHosts = request.restoresToSameHosts == true
+        configuration.keepsSurvivors = request.backupID == nil
         for node in snapshot.all(Node.self) {
             if let labels = node.spec.labels, !labels.isEmpty {
                 configuration.formerNodeLabels[node.description.hostname] = labels

@@ -22,7 +22,7 @@ extension OperationRules {
         guard let home, !home.slots.isEmpty || home.state == .missing else {
             return try copy(backup, named: backup.volume.name, on: chosen)
         }
-        let group = VolumeGroup(of: [home], on: home.nodeID, snapshot)
+        let group = VolumeGroup.restoring(home, snapshot)
         let backups = group.records.compactMap { record in
             record.id == home.id ? backup : snapshot.backups(of: record).last { $0.createdAt <= backup.createdAt }
         }
@@ -58,7 +58,22 @@ extension OperationRules {
         let volumes = backups.compactMap { backup -> NodeVolume? in
             group.records.first { $0.volume.name == backup.volume.name }?.volume.restored(from: backup)
         }
-        return recovery(volumes, from: backups, replacing: group.nodeID, on: target)
+        let folders = backups.filter(\.volume.isFolder)
+        let contains = { (outer: VolumeBackup, inner: VolumeBackup) in
+            outer.id != inner.id && Files.isWithin(inner.volume.name, outer.volume.name)
+        }
+        guard
+            target.reaches(dispatchLevel: DispatchLevel.dataGuard)
+                || !folders.contains(where: { a in folders.contains { contains(a, $0) } })
+        else {
+            throw Refusal(
+                .invalid, "\(target.description.hostname) runs an earlier version of clusterd. Upgrade it first")
+        }
+        // The backup of a folder has the files of those inside it, unless theirs is newer.
+        let fetched = backups.filter { inner in
+            !folders.contains { contains($0, inner) && $0.createdAt >= inner.createdAt }
+        }
+        return recovery(volumes, from: fetched, replacing: group.nodeID, on: target)
     }
 
     private func replace(_ record: ClusterVolume, on node: Node, by backup: VolumeBackup) throws -> VolumeOperation {
@@ -71,8 +86,14 @@ extension OperationRules {
             )
         }
         try checkTarget(node, for: record.volume)
-        if record.volume.isFolder { try checkFolders(of: group, on: node) }
-        if group.records.allSatisfy({ $0.state == .present }), let obstacle = group.obstacle {
+        let others = view.snapshot.volumes(onNode: node.id).filter {
+            !Files.isWithin($0.volume.name, record.volume.name)
+        }
+        if let sharing = sharing(of: record) {
+            throw Refusal(.invalid, "\(sharing). 'clusterctl backup restore --as' restores it under a new name")
+        }
+        try checkFolders([record.volume], on: node, besides: group.records + others)
+        if group.records.allSatisfy({ $0.state == .present }), let obstacle = group.obstacle(to: [record]) {
             throw Refusal(.invalid, "\(obstacle). 'clusterctl backup restore --as' restores it under a new name")
         }
         return recovery([record.volume.restored(from: backup)], from: [backup], replacing: node.id, on: node)
@@ -134,7 +155,9 @@ extension OperationRules {
     private func recovery(
         _ volumes: [NodeVolume], from backups: [VolumeBackup], replacing sourceID: String, on target: Node
     ) -> VolumeOperation {
-        let ids = Dictionary(zip(volumes.map(\.name), backups.map(\.id))) { first, _ in first }
+        // The only volume may have another name than its backup.
+        let names = volumes.count == 1 ? volumes.map(\.name) : backups.map(\.volume.name)
+        let ids = Dictionary(zip(names, backups.map(\.id))) { first, _ in first }
         return VolumeOperation(
             id: identifiers.next(), .recovery(backups: ids), volumes, from: sourceID, to: target.id, at: now)
     }

@@ -33,7 +33,7 @@ struct RecoveryPlanner {
         var seen = Set<String>()
         // Those with a host of their own come first, because another volume of the same name would be in their way.
         for record in awaited.filter({ hosts.contains($0.hostname) }) + awaited where !seen.contains(record.id) {
-            let group = VolumeGroup(of: [record], on: record.nodeID, snapshot)
+            let group = VolumeGroup.restoring(record, snapshot)
             seen.formUnion(group.records.map(\.id))
             let step = step(for: group, among: nodes)
             if case .begin(let operation) = step { try? trial.put(operation) }
@@ -65,10 +65,14 @@ struct RecoveryPlanner {
             $0.sourceID == group.nodeID && $0.concerns(first.volume.name, on: group.nodeID)
         }
         if own.last?.phase.isOver == false { return .underWay }
+        let command = "'clusterctl backup restore \(first.volume.shortName) NODE'"
+        // A second attempt follows the repair of the index. Further ones would only fetch the same damage again.
+        if own.count(where: { $0.damagedVolume != nil }) > 1, let last = own.last, last.damagedVolume != nil {
+            return .wait("\(last.error ?? ""). \(command) with --backup restores another one")
+        }
         if let last = own.last, last.phase == .failed, trial.now - last.updatedAt < Limits.retry {
             return .wait("\(last.error ?? ""). It is tried again in a minute")
         }
-        let command = "'clusterctl backup restore \(first.volume.shortName) NODE'"
         let backups = group.records.compactMap { $0.awaitedBackup.flatMap { snapshot.get(VolumeBackup.self, $0) } }
         guard backups.count == group.records.count else {
             return .wait("not all volumes of its tasks have a backup. Run \(command) with --empty")
@@ -88,7 +92,13 @@ struct RecoveryPlanner {
             // It has just joined, and has not said which volumes it has.
             guard node.status.state == .ready else { return .underWay }
             do {
-                let operation = try rules.relocation(of: group, to: node, from: backups)
+                var operation = try rules.relocation(of: group, to: node, from: backups)
+                let folders = backups.filter { $0.volume.isFolder && $0.hostname == node.description.hostname }
+                if snapshot.backupConfiguration?.keepsSurvivors == true, !folders.isEmpty,
+                    node.reaches(dispatchLevel: DispatchLevel.dataGuard)
+                {
+                    operation.survivorsAfter = Dictionary(folders.map { ($0.volume.name, $0.createdAt) }) { $1 }
+                }
                 return open.count { $0.targetID == node.id } < Limits.operationsOfNode ? .begin(operation) : .underWay
             } catch { reason = reason ?? "\(error)" }
         }

@@ -51,7 +51,13 @@ struct RestorePlan {
         backupID = backup.id
         if backup.id != newest.id { warnings.append("the newer backup \(newest.id) lacks some data of \(title)") }
         let restored = rows(backup)
-        try add(restored, request, rules)
+        // The backup of another stack's data is no reason to leave this one's own data as it is.
+        let shared = places.filter { view.shows($0) && snapshot.isUp($0.nodeID) }.compactMap { record in
+            rules.sharing(of: record).map { (record: record, reason: $0) }
+        }
+        let own = restored.filter { row in !shared.contains { row.isOf($0.record) } }
+        try add(own.isEmpty ? restored : own, request, rules)
+        warnings += shared.map { "\($0.reason), so it is not restored" }
         warnOfEarlierBackups(in: snapshot)
         let kept = places.filter { record in view.shows(record) && !restored.contains { $0.isOf(record) } }
         warnings += kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
@@ -82,7 +88,12 @@ struct RestorePlan {
 
     /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.
     private mutating func add(_ row: VolumeBackup, _ wanted: OperationRequest, _ rules: OperationRules) throws {
-        guard !operations.contains(where: { $0.backupIDs.values.contains(row.id) }) else { return }
+        let isCovered = { (operation: VolumeOperation) in
+            operation.backupIDs.values.contains(row.id)
+                || operation.backupIDs[row.volume.name] == nil
+                    && operation.volumes.contains { $0.name == row.volume.name }
+        }
+        guard !operations.contains(where: isCovered) else { return }
         let snapshot = rules.view.snapshot
         var request = wanted
         if !snapshot.volumes(named: row.volume.name).contains(where: { row.isOf($0) && $0.isReleased != true }) {

@@ -87,6 +87,17 @@ package struct CSIVolumeOverview {
         }
     }
 
+    /// Refuses a name that both a cluster volume and a volume of a node have. Repeating the command would remove the other one.
+    package func checkRemoval(of name: String, isOnThisNode: Bool) throws(HTTPError) {
+        guard let volume = volume(name), volume.volumeName == name,
+            let host = snapshot.volumes(named: name).first(where: view.shows)?.hostname ?? (isOnThisNode ? "NODE" : nil)
+        else { return }
+        throw HTTPError(
+            .conflict,
+            "\(name) is the name of a cluster volume and of a node's volume. 'clusterctl volume rm \(volume.id)' removes the first, "
+                + "and 'clusterctl volume rm --node \(host) \(name)' the second")
+    }
+
     /// Those that match the filters of `GET /volumes`.
     package func list(for request: HTTPRequest) throws -> [Shown] {
         let filters = try QueryFilters(request, known: ["dangling", "driver", "label", "name"])

@@ -39,13 +39,22 @@ enum ConcernedNodes: Equatable {
             if old != nil, new != nil, old != new { self = .all } else { add(change.id) }
         case FolderProbe.table:
             if let probe = change.after(FolderProbe.self) ?? change.before(FolderProbe.self) { add(probe.nodeID) }
-        case Service.table: if change.changesPortAddresses { self = .all }
+        case Service.table: if change.changesPortAddresses || change.changesNeededVolumes { self = .all }
         default: preconditionFailure("the table \(change.table) has no rule for the agents of a row")
         }
     }
 }
 
 extension Change {
+    /// Whether `VolumeNeeds` may differ, also on nodes that have no task of the service.
+    fileprivate var changesNeededVolumes: Bool {
+        let (old, new) = (before(Service.self)?.spec, after(Service.self)?.spec)
+        let names = [old, new].map { $0?.taskTemplate.containerSpec?.mounts?.compactMap(\.volumeName) ?? [] }
+        // The anonymous volumes of a stopped service become free without the change of a task.
+        return names[0] != names[1]
+            || new == nil && (old?.isStopped == true || old?.replicas == 0 || before(Service.self)?.sleep != nil)
+    }
+
     /// Whether a service opens its ports on other addresses. That changes no task, and only the nodes with tasks have its host ports.
     fileprivate var changesPortAddresses: Bool {
         guard let old = before(Service.self), let new = after(Service.self) else { return false }

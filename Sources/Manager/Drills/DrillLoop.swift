@@ -15,6 +15,8 @@ struct DrillLoop: Sendable {
     let proposer: any Proposer
     let clock: any TimeSource
     let nodes: any DrillNodes
+    /// Nil if this manager cannot run restic.
+    let verifier: BackupVerifier?
 
     /// Runs until the term ends.
     func run() async {
@@ -63,6 +65,20 @@ struct DrillLoop: Sendable {
             let failure = try await nodes.check(request, on: nodeID)
             try await store.update(through: proposer, at: clock.wall) {
                 try DrillPlanner.note(failure, ofService: serviceID, drillID: drillID, in: &$0)
+            }
+        case .readState(let backupID, let drillID):
+            var failure: String?
+            do {
+                guard let verifier, let backup = store.snapshot.get(ClusterBackup.self, backupID) else {
+                    throw Refusal(.notFound, "the leader cannot open the backup \(backupID)")
+                }
+                try await verifier.verifyState(of: backup)
+            } catch {
+                try Task.checkCancellation()
+                failure = "\(error)"
+            }
+            try await store.update(through: proposer, at: clock.wall) { [failure] in
+                try DrillPlanner.noteState(failure, drillID: drillID, in: &$0)
             }
         case .removeVolume(let name, let nodeID): try await nodes.removeVolume(name, on: nodeID)
         }

@@ -3,10 +3,12 @@ internal import Model
 internal import Platform
 internal import Store
 
-/// A request that the leader sends to a node for a drill. It is wanted until the state shows its effect.
+/// Work for a drill, on a node or on the leader. It is wanted until the state shows its effect.
 enum DrillCall: Hashable, Sendable {
     case check(DrillCheckRequest, nodeID: String, drillID: String, serviceID: String)
     case removeVolume(String, nodeID: String)
+    /// Reads the managers' state and the images of a backup.
+    case readState(backupID: String, drillID: String)
 }
 
 /// Takes drills from phase to phase, one at a time. Second stacks do not wait for their turn. Pure.
@@ -53,6 +55,28 @@ enum DrillPlanner {
         try transaction.put(drill)
     }
 
+    /// Stores the result of `DrillCall.readState`.
+    static func noteState(_ failure: String?, drillID: String, in transaction: inout Transaction) throws {
+        guard var drill = transaction.get(Drill.self, drillID) else { return }
+        drill.stateCheck = Drill.Check(failure: failure.map { String($0.prefix(600)) }, at: transaction.now)
+        try transaction.put(drill)
+    }
+
+    /// A recovery needs the state and the images too. Drills of several stacks read those of one backup once.
+    ///
+    /// - Returns: no call once they were read.
+    private static func stateCalls(of drill: Drill, _ snapshot: Snapshot) throws -> [DrillCall] {
+        guard drill.keptName == nil, drill.outcome == nil, drill.phase != .waiting,
+            let backup = drill.backupID.flatMap({ snapshot.get(ClusterBackup.self, $0) })
+        else { return [] }
+        if let failure = drill.stateCheck?.failure {
+            throw Refusal(.invalid, "\(ClusterBackup.subject) of the backup cannot be read: \(failure)")
+        }
+        let wasRead = backup.reading.map { drill.createdAt - $0.time < DrillTimetable.Limits.retry } ?? false
+        return drill.stateCheck != nil || wasRead && snapshot.damage(to: backup) == nil
+            ? [] : [.readState(backupID: backup.id, drillID: drill.id)]
+    }
+
     /// - Throws: the reason for which the drill fails.
     private static func advance(_ drill: inout Drill, in transaction: inout Transaction, isRemoved: Bool) throws
         -> [DrillCall]
@@ -63,6 +87,7 @@ enum DrillPlanner {
             drill.decide(.cancelled, "its node was removed", at: now)
             return []
         }
+        let reading = try stateCalls(of: drill, snapshot)
         switch drill.phase {
         case .waiting:
             drill = try StackCopy.write(for: drill, in: &transaction)
@@ -74,12 +99,14 @@ enum DrillPlanner {
                 drill.phase = .checking(since: now, results: [:])
             }
         case .checking(let since, let results):
-            if let calls = try DrillTrial(drill, snapshot, at: now).openChecks(since: since, results) { return calls }
-            drill.decide(drill.isPartial ? .partial : .ok, at: now)
+            if let calls = try DrillTrial(drill, snapshot, at: now).openChecks(since: since, results) {
+                return calls + reading
+            }
+            if reading.isEmpty { drill.decide(drill.isPartial ? .partial : .ok, at: now) }
         case .removing(let outcome):
             if isRemoved || now - outcome.time > removalLimit { drill.phase = .ended(outcome) }
         case .ended: break
         }
-        return []
+        return reading
     }
 }

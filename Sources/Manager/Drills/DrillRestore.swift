@@ -41,6 +41,8 @@ enum DrillRestore {
             guard operation.phase == .failed else { return operation.phase == .done }
             let names = try backups(of: site, snapshot).map(\.row.volume.shortName).joined(separator: ", ")
             failure = "the restore of \(names) has failed: \(operation.error ?? "")"
+            // Another node would read the same data.
+            if let failure, operation.damagedVolume != nil { throw Refusal(.invalid, failure) }
         }
         if let failure, site.nodeIDs.count >= Limits.nodes { throw Refusal(.invalid, failure) }
         do {

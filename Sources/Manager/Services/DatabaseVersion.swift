@@ -40,6 +40,12 @@ struct DatabaseVersion {
         ]
     }
 
+    /// Whether it is the image of a well-known database server.
+    static func isDatabase(_ image: PinnedImage) -> Bool {
+        let name = String(image.repository.split(byte: "/").last ?? "")
+        return products[name] != nil || postgresExtensions.contains(name) || ["redis", "valkey"].contains(name)
+    }
+
     /// Whether the first two numbers of an image's tags name its major version.
     static func hasSeries(_ image: PinnedImage) -> Bool {
         let product = products[String(image.repository.split(byte: "/").last ?? "")]

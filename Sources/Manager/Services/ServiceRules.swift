@@ -171,7 +171,7 @@ struct ServiceRules: Sendable {
         return spec
     }
 
-    /// The checks of every write, including rollbacks: routes, teams, previews and policies.
+    /// The checks of every write, including rollbacks: routes, teams, data, previews and policies.
     private func checked(_ service: Service, after former: Service?) throws -> Service {
         var result = try limiting(
             routes.checked(service, after: former), after: former?.spec,
@@ -185,6 +185,7 @@ struct ServiceRules: Sendable {
             try view.snapshot.refuseWhileRestoring(stack)
             if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
         }
+        try DataGuard(service: result, former: former, snapshot: view.snapshot).check(for: view)
         try PreviewRules.check(service.spec, view.snapshot)
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
         result.wakeForChange(in: view.snapshot, isNew: former == nil)

@@ -32,59 +32,8 @@ struct VolumeCheck {
         }
     }
 
-    /// Docker's client leaves the old service running when one is renamed in the file, and does not say which services the file has.
-    ///
-    /// - Throws: `Refusal` for a new single replica that would run the same program as another one of its stack, on the same volume.
-    func checkIsNoRenamedCopy() throws(Refusal) {
-        guard let stack = spec.stack, !spec.hasStackNotes, !spec.isOneTimeCommand, let volume = spec.exclusiveVolume,
-            let own = spec.taskTemplate.containerSpec
-        else { return }
-        let target = mounts.first { $0.source == volume }?.target
-        let originals = snapshot.all(Service.self) { other in
-            guard other.id != service.id, other.spec.stack == stack, other.spec.replicas != 0, !other.spec.isJob,
-                let theirs = other.spec.taskTemplate.containerSpec
-            else { return false }
-            return theirs.mounts?.contains { $0.source == volume && $0.target == target && $0.readOnly != true } == true
-                && PinnedImage(theirs.image).familiarName == PinnedImage(own.image).familiarName
-                && theirs.command ?? [] == own.command ?? [] && theirs.args ?? [] == own.args ?? []
-                && Set(theirs.env ?? []) == Set(own.env ?? [])
-        }
-        guard let original = originals.first else { return }
-        throw Refusal(
-            .invalid,
-            "\(spec.name ?? "") and \(original.name ?? "") would run the same program on the volume \(volume), which destroys a "
-                + "database. If the service was renamed, deploy with --prune. Otherwise set the label "
-                + "\(VolumeLabel.allowsOverlap)=true")
-    }
-
-    /// The mounts whose data stays behind or is copied, for the first slot.
-    private var changes: [DataChange] {
-        guard !spec.isGlobal, !spec.isJob, !spec.isOneTimeCommand,
-            mounts != former?.spec.taskTemplate.containerSpec?.mounts
-        else { return [] }
-        return DataChange.all(of: service.example(slot: 1), snapshot)
-    }
-
-    /// Warns of data that the first slot leaves behind, or takes along.
-    var dataWarnings: [String] {
-        let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
-        let task = service.example(slot: 1)
-        let kept = task.dataMounts(nodeID: "", nil).map(\.source) + mounts.compactMap(\.folder)
-        let dropped = task.formerUses(in: snapshot).filter { _, use in
-            before.contains { $0.target == use.target && $0.source?.isEmpty == false && !$0.uses("{{") }
-                && !kept.contains(use.source) && !changes.contains { $0.use == use }
-        }
-        return changes.compactMap(\.warning)
-            + dropped.map {
-                "\($0.use.slot) no longer mounts \($0.use.source), whose data stays on \($0.record.hostname)"
-            }
-    }
-
     /// Checks the mounts of volumes that the service did not have in this form.
     func checkNewMounts() throws {
-        for change in changes where change.outcome == .undecided {
-            try Refusal.naming(.mount(change.use.target)) { throw Refusal(.invalid, change.refusal) }
-        }
         let before = former?.spec.taskTemplate.containerSpec?.mounts ?? []
         for mount in mounts where !before.contains(mount) {
             let earlier = before.filter { $0.volumeName != nil && $0.source == mount.source }
@@ -112,7 +61,7 @@ struct VolumeCheck {
         throw Refusal(
             .invalid,
             "the volume \(volume) exists on \(plain.hostname) with the driver \(plain.volume.driver). Convert it first with "
-                + "'clusterctl volume move --driver martlet \(volume) NODE'")
+                + "'clusterctl volume move --driver martlet \(volume) \(plain.hostname)'")
     }
 
     private func checkExistence(of volume: String) throws(Refusal) {
@@ -149,7 +98,7 @@ struct VolumeCheck {
         let names = Set(mounts.compactMap { $0.uses("{{") ? nil : $0.localVolumeName }).sorted()
         return names.compactMap { note(on: $0, after: after) }
             + [anonymousNote(after: after), overlapNote].compactMap(\.self)
-            + dataWarnings
+            + DataGuard(service: service, former: former, snapshot: snapshot).warnings
     }
 
     private var overlapNote: String? {
@@ -202,23 +151,12 @@ struct VolumeCheck {
             mounts.contains { ($0.type ?? .volume) == .volume && $0.volumeName == nil }
             || !after.volumes(ownedBy: service.example(slot: 1).slotName).isEmpty
         guard hasAny, spec.stack != nil, !spec.isJob, spec.group == nil, !spec.leavesDataBehind else { return nil }
+        // Its named data keeps it there in any case, and the label would give that up too.
+        if spec.isBoundByAnonymousVolumes, spec.taskTemplate.hasLocalVolume { return nil }
         return spec.isBoundByAnonymousVolumes
             ? "the service keeps data in anonymous volumes, so its task stays on its node. Name the volumes in the file if the data "
                 + "matters, or set the label \(PlacementLabels.lostNode)=replace if it does not"
             : "anonymous volumes pass to the next task on the same node, but a task that moves starts with empty ones"
-    }
-
-    /// Warns of a change after which the anonymous volumes of a task no longer keep it on its node.
-    var lostBinding: [String] {
-        let slot = service.example(slot: 1).slotName
-        guard former?.spec.isBoundByAnonymousVolumes == true, !spec.isBoundByAnonymousVolumes, spec.replicas != 0,
-            !spec.leavesDataBehind,
-            let record = snapshot.volumes(ownedBy: slot).first(where: { $0.slots.contains(slot) })
-        else { return [] }
-        return [
-            "the anonymous volumes on \(record.hostname) no longer keep \(slot) there, because the service may now run twice. "
-                + "A task that moves starts with empty ones. Name the volumes in the file if the data matters"
-        ]
     }
 
     private static func list(_ hosts: [String]) -> String {

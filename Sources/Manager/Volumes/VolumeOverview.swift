@@ -159,6 +159,7 @@ struct VolumeOverview {
             return switch operation.kind {
             case .move: "moving to \(target)"
             case .promotion: "promoting \(target)"
+            case .conversion: "converting"
             case .restore, .recovery: "restoring"
             }
         }

@@ -41,6 +41,10 @@ public struct SavedVolume: Codable, Sendable, Equatable {
     public var method: VolumeBackup.Method
     /// True if the size exceeds the item's `sizeLimit`. There is no snapshot then.
     public var isTooLarge: Bool?
+    /// See `VolumeBackup.firstPassID`. It may be only the beginning of the ID.
+    public var firstPassID: String?
+    /// See `VolumeBackup.warning`.
+    public var warning: String?
 
     public init(snapshotID: String, size: Int64, labels: [String: String], method: VolumeBackup.Method) {
         (self.snapshotID, self.size, self.labels, self.method) = (snapshotID, size, labels, method)
@@ -53,6 +57,8 @@ public struct BackupImage: Codable, Sendable, Hashable {
     public var digest: String
     /// Whether the name means this image, and is to do so after a restore.
     public var isNamed: Bool
+    /// For an image that its registry no longer has: the digest under which it was pulled, which may be that of a list of manifests.
+    public var origin: String?
 
     public init(name: String, digest: String, isNamed: Bool) {
         (self.name, self.digest, self.isNamed) = (name, digest, isNamed)
@@ -74,6 +80,10 @@ public struct BackupListing: Codable, Sendable, Equatable {
         public var leftOut: [String]?
         /// `the stack shop` or `the volume data`; nil for a backup of the whole cluster.
         public var only: String?
+        /// Nil unless a part of it is damaged, or may be. `failures` names that part.
+        public var damage: BackupDamage.Extent?
+        /// The warnings of its volumes; nil for none.
+        public var warnings: [String]?
 
         public init(_ backup: ClusterBackup, saved: [VolumeBackup]) {
             (id, createdAt, phase, failures) = (
@@ -81,8 +91,9 @@ public struct BackupListing: Codable, Sendable, Equatable {
             )
             (volumes, size) = (saved.count, saved.compactMap(\.volume.size).reduce(0, &+))
             leftOut = backup.leftOut
-            let volume = backup.volumeID?.cut(byte: "/").after
-            only = backup.stack.map { "the stack \($0)" } ?? volume.map { "the volume \($0)" }
+            only = backup.only
+            let all = saved.compactMap { row in row.warning.map { "\(row.displayName) on \(row.hostname): \($0)" } }
+            warnings = all.isEmpty ? nil : all
         }
 
         /// Whether it has all data that no label excludes.
@@ -97,6 +108,8 @@ public struct BackupListing: Codable, Sendable, Equatable {
             case failures = "Failures"
             case leftOut = "LeftOut"
             case only = "Only"
+            case damage = "Damage"
+            case warnings = "Warnings"
         }
     }
 
@@ -123,6 +136,10 @@ public struct BackupListing: Codable, Sendable, Equatable {
     public var warnings: [String] = []
     /// After the restore of a cluster: the number of volumes that are being restored, or are about to be.
     public var restoring = 0
+    /// While backups are not set up: the number of places of data. Nil if there are none, or the reminder is off.
+    public var unsavedPlaces: Int?
+    /// In the answer to a change of the settings: the workers that cannot open the target.
+    public var targetWarnings: [String]?
 
     public init() {}
 
@@ -133,10 +150,38 @@ public struct BackupListing: Codable, Sendable, Equatable {
         case steps = "Steps"
         case warnings = "Warnings"
         case restoring = "Restoring"
+        case unsavedPlaces = "UnsavedPlaces"
+        case targetWarnings = "TargetWarnings"
     }
 }
 
-/// The body of `POST /swarm/recover`.
+/// One element of the answer to `POST /swarm/backups`: a backup as its target lists it.
+public struct StoredBackup: Codable, Sendable, Equatable {
+    public var id: String
+    /// When its state was saved.
+    public var time: Timestamp
+    /// These two are as in `BackupListing.Entry`. Backups of version 0.4.0 and earlier do not say.
+    public var only: String?
+    public var isComplete: Bool?
+
+    /// Nil for a snapshot that is not the state of a backup.
+    public init?(_ snapshot: StoredSnapshot) {
+        guard let id = snapshot.backupID, snapshot.has(BackupTag.state) else { return nil }
+        self.id = id
+        time = snapshot.time
+        only = snapshot.value(of: BackupTag.only)
+        isComplete = snapshot.value(of: BackupTag.complete).flatMap(Bool.init)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case id = "ID"
+        case time = "Time"
+        case only = "Only"
+        case isComplete = "Complete"
+    }
+}
+
+/// The body of `POST /swarm/recover` and `POST /swarm/backups`.
 public struct RecoveryRequest: Codable, Sendable, Equatable {
     public var target: BackupTarget
     public var passphrase: String

@@ -9,6 +9,27 @@ public struct BackupSettings: Codable, Sendable, Equatable {
         public var defaultCount: Int { [.last: 3, .daily: 7, .weekly: 4, .monthly: 6][self] ?? 0 }
     }
 
+    /// The schedule and the retention of a stack's own backups, which it gets besides those of the cluster.
+    public struct StackPlan: Codable, Sendable, Equatable {
+        /// Nil for none. In an update, an empty text removes the whole plan.
+        public var schedule: String?
+        /// The periods that differ from the cluster's.
+        public var keep: [String: Int]?
+        /// When the schedule was set. The leader writes it.
+        public var since: Timestamp?
+
+        public init(schedule: String? = nil, keep: [String: Int]? = nil) {
+            self.schedule = schedule
+            self.keep = keep
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case schedule = "Schedule"
+            case keep = "Keep"
+            case since = "Since"
+        }
+    }
+
     public static let defaultSchedule = "0 3 * * *"
 
     public var target: BackupTarget?
@@ -26,11 +47,17 @@ public struct BackupSettings: Codable, Sendable, Equatable {
     public var hasWeeklyDrills: Bool?
     /// Whether workers can only add to the target, through the leader. Nil until that was chosen or found to work.
     public var isAppendOnly: Bool?
+    /// By the names of the stacks. Needs `CommandLevel.stackBackups`.
+    public var stacks: [String: StackPlan]?
+    /// Only in an update: whether `status` says that data has no backups while these are not set up.
+    public var hasReminder: Bool?
 
     public init() {}
 
-    /// The number of such periods that keep a backup.
-    public func count(of period: Period) -> Int { keep?[period.rawValue] ?? period.defaultCount }
+    /// The number of such periods that keep a backup of the cluster, or of a stack.
+    public func count(of period: Period, for stack: String? = nil) -> Int {
+        stack.flatMap { stacks?[$0]?.keep?[period.rawValue] } ?? keep?[period.rawValue] ?? period.defaultCount
+    }
 
     enum CodingKeys: String, CodingKey {
         case target = "Target"
@@ -42,6 +69,8 @@ public struct BackupSettings: Codable, Sendable, Equatable {
         case isEnabled = "Enabled"
         case hasWeeklyDrills = "WeeklyDrills"
         case isAppendOnly = "WorkersAppendOnly"
+        case stacks = "Stacks"
+        case hasReminder = "Reminder"
     }
 }
 
@@ -89,6 +118,12 @@ public struct BackupConfiguration: ClusterObject {
     public var scheduledSince: Timestamp
     /// Failed checks outlive their backups, because later ones may share the damaged data.
     public var failedChecks: [FailedCheck] = []
+    /// The last damage to each subject in the present target; nil for none.
+    public var damages: [BackupDamage]?
+    /// Nil while no damage is known that new backups could share.
+    public var repair: BackupDamage.Repair?
+    /// After the restore of a cluster: whether folders that have survived with newer files are kept. They are unless a user chose the backup.
+    public var keepsSurvivors: Bool?
     /// After the restore of a cluster: whether each volume waits for a node with the host name that it had.
     public var restoresToSameHosts = false
     /// After the restore of a cluster: the labels of the former nodes that have not joined again, by host name.
@@ -117,6 +152,9 @@ public enum BackupLabel {
     public static let command = "martlet.backup.command"
     /// On a service: how long that command may run.
     public static let timeout = "martlet.backup.timeout"
+
+    /// On the cluster, `false`: nothing says that its data has no backups.
+    public static let reminder = "martlet.backup.reminder"
 
     /// The message for a label that a new volume must not get. Its labels cannot be corrected later.
     public static func mistake(inVolumeLabels labels: [String: String]) -> String? {

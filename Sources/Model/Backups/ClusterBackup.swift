@@ -34,7 +34,7 @@ public struct ClusterBackup: ClusterObject {
     public var phase = Phase.running
     /// The record of the only volume that was asked for; nil for all volumes.
     public var volumeID: String?
-    /// For the backup before a release: the only stack whose data it saves. Needs `CommandLevel.folders`.
+    /// The only stack whose data it saves. Needs `CommandLevel.folders`.
     public var stack: String?
     /// The IDs of the newest `VolumeBackup` of each volume. Earlier ones stand in for volumes that this backup has not saved.
     public var volumeBackups: [String] = []
@@ -45,6 +45,10 @@ public struct ClusterBackup: ClusterObject {
     public var foreignBackupID: String?
     /// Why old backups could not be removed after it.
     public var removalError: String?
+    /// The images that it was to save. Only the newest backup keeps this list.
+    public var images: [BackupImage]?
+    /// Of its state and images.
+    public var reading: BackupDamage.Reading?
 
     public var name: String? { nil }
 
@@ -52,6 +56,11 @@ public struct ClusterBackup: ClusterObject {
 
     /// Whether it is to save all volumes of the cluster.
     public var isWhole: Bool { volumeID == nil && stack == nil }
+
+    /// `the stack shop` or `the volume data`; nil for a backup of the whole cluster.
+    public var only: String? {
+        stack.map { "the stack \($0)" } ?? volumeID?.cut(byte: "/").after.map { "the volume \($0)" }
+    }
 
     /// The tag of all its snapshots.
     public var tag: String { BackupTag.backup + id }
@@ -70,6 +79,21 @@ public struct VolumeBackup: ClusterObject {
         case command
         /// They were read while the tasks ran.
         case live
+    }
+
+    /// The loss of most of a volume's content after this backup. The backup is kept for it.
+    public struct Loss: Codable, Sendable, Equatable {
+        /// When the next backup noticed it.
+        public var time: Timestamp
+        /// The bytes that were left.
+        public var size: Int64
+        /// Whether a user has saved the volume by name since, which ends the alert.
+        public var isAccepted = false
+
+        public init(noticedAt time: Timestamp, size: Int64) {
+            self.time = time
+            self.size = size
+        }
     }
 
     /// A service that used the volume when it was saved.
@@ -107,6 +131,15 @@ public struct VolumeBackup: ClusterObject {
     public var method: Method
     /// Nil in backups of earlier versions.
     public var uses: [Use]?
+    /// For a backup that was read from a local copy: the snapshot of the first pass. Only that one has the inodes of the volume, so it is
+    /// the parent of the next backup.
+    public var firstPassID: String?
+    /// Why its tasks were paused for longer than usual.
+    public var warning: String?
+    public var reading: BackupDamage.Reading?
+    public var loss: Loss?
+    /// True for the data of a preview, which is not kept after its removal.
+    public var isTemporary: Bool?
 
     public var name: String? { nil }
 
@@ -114,6 +147,7 @@ public struct VolumeBackup: ClusterObject {
         (self.id, backupID, createdAt, updatedAt) = (id, backup.id, backup.createdAt, backup.createdAt)
         (volume, hostname, slots, method) = (record.volume, record.hostname, record.slots, saved.method)
         (volume.size, volume.labels, volume.containers) = (saved.size, saved.labels, nil)
+        warning = saved.warning.map { String($0.prefix(600)) }
         // Only the managers know the labels of a folder.
         if volume.isFolder { volume.labels = record.volume.labels }
     }
@@ -135,6 +169,11 @@ public struct VolumeBackup: ClusterObject {
         case slots = "Slots"
         case method = "Method"
         case uses = "Uses"
+        case firstPassID = "FirstPassID"
+        case warning = "Warning"
+        case reading = "Reading"
+        case loss = "Loss"
+        case isTemporary = "Temporary"
     }
 }
 
@@ -150,6 +189,9 @@ public enum BackupTag {
     /// On the state of a cluster with a `BackupConfiguration.Takeover`: its time follows the first, and the second marks a confirmed one.
     public static let takeover = "takeover="
     public static let confirmed = "confirmed"
+    /// On the state: `ClusterBackup.only` follows the first, and `true` or `false` the second.
+    public static let only = "only="
+    public static let complete = "complete="
 
     /// A tag with a value. restic splits tags at commas and trims white space, so such bytes are percent-encoded.
     public static func make(_ prefix: String, _ value: String) -> String {
@@ -172,6 +214,16 @@ public struct StoredSnapshot: Codable, Sendable, Equatable {
 
     /// Nil for a snapshot that no cluster has made.
     public var backupID: String? { tags?.lazy.compactMap { $0.after(bytes: BackupTag.backup) }.first.map(String.init) }
+
+    /// The value of a tag that `BackupTag.make` has written.
+    public func value(of prefix: String) -> String? {
+        guard var parts = tags?.lazy.compactMap({ $0.after(bytes: prefix) }).first?.split(byte: "%")[...] else {
+            return nil
+        }
+        let first = Array((parts.popFirst() ?? "").utf8)
+        let rest = parts.flatMap { (Digest.bytes(hex: $0.prefix(2).lowercased()) ?? []) + $0.dropFirst(2).utf8 }
+        return String(decoding: first + rest, as: UTF8.self)
+    }
 
     /// Whether it has this tag.
     public func has(_ tag: String) -> Bool { tags?.contains(tag) ?? false }

@@ -81,6 +81,8 @@ public struct Drill: ClusterObject {
     public var sites: [Site] = []
     /// The services of the copy that must become ready.
     public var awaitedServiceIDs: [String] = []
+    /// The reading of the managers' state and the images of its backup; nil until it has ended, or if they were read before.
+    public var stateCheck: Check?
     /// Whether its result can be `partial` at best.
     public var isPartial = false
     /// What it leaves out or replaces, in words.

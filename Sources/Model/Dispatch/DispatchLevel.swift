@@ -3,7 +3,7 @@
 /// An agent announces its level in its `Registration`, and a manager in the `Session`. Those that announce none have level 0.
 public enum DispatchLevel {
     /// This version's level. A release that adds messages raises it by one.
-    public static let current = 1
+    public static let current = 2
     /// An agent reports, moves and saves folders of its host. A manager keeps records of them.
     public static let folders = 1
     /// An agent understands `BackupRepository.isThroughLeader`. A manager serves channels with the purpose `backups`.
@@ -30,6 +30,8 @@ public enum DispatchLevel {
     public static let keptLogs = 1
     /// An agent's proxy understands `ProxyRoute.sleep`, and reports `ProxyReport.usedServices`.
     public static let sleep = 1
+    /// An agent takes `VolumeOrders.needs`, converts a volume in place, and recovers folders that are nested or have survived.
+    public static let dataGuard = 2
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

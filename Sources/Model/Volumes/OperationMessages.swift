@@ -28,7 +28,7 @@ public struct OperationRequest: Codable, Sendable, Equatable {
 /// A `VolumeOperation` as the API shows it.
 public struct OperationSummary: Codable, Sendable, Equatable {
     public var id: String
-    /// `move`, `promotion`, `restore` for a snapshot, or `recovery` for a backup.
+    /// `move`, `conversion`, `promotion`, `restore` for a snapshot, or `recovery` for a backup.
     public var kind: String
     public var volumes: [String]
     /// The slots that stop for it, such as `db.1`.

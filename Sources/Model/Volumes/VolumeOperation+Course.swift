@@ -3,7 +3,9 @@ extension VolumeOperation {
     public struct Course: Sendable {
         /// Where the target gets the data.
         public enum Origin: Sendable {
-            case source, standbyCopy, snapshot, backup
+            case source, standbyCopy, backup
+            /// Data on the node itself.
+            case snapshot
         }
 
         /// The kind's name in the API.
@@ -36,6 +38,11 @@ extension VolumeOperation {
                 name: "restore", origin: .snapshot, phasesWithTasks: [.waiting],
                 phasesWithoutTasks: [.stopping, .finishing], cancellablePhases: [.waiting, .stopping],
                 formerData: .replaced)
+        case .conversion:
+            Course(
+                name: "conversion", origin: .snapshot, phasesWithTasks: [.waiting],
+                phasesWithoutTasks: [.stopping, .finishing], cancellablePhases: [.waiting, .stopping],
+                formerData: .moved)
         case .recovery:
             Course(
                 name: "recovery", origin: .backup, phasesWithTasks: [.waiting, .copying],

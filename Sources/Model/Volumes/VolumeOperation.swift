@@ -14,7 +14,10 @@ public struct VolumeOperation: ClusterObject {
         /// Source and target are the same node.
         case restore(snapshotID: String)
         /// The target restores backups: the ID of a `VolumeBackup` for the name of each volume. It may be the source too.
+        /// A folder has no entry if it comes with the backup of one that contains it.
         case recovery(backups: [String: String])
+        /// The only volume gets the driver `martlet` on its own node. Needs `CommandLevel.stackBackups` and `DispatchLevel.dataGuard`.
+        case conversion(options: [String: String])
     }
 
     /// The phases in their order. `Course` lists those of each kind.
@@ -37,6 +40,10 @@ public struct VolumeOperation: ClusterObject {
     public struct Step: Codable, Sendable, Equatable {
         public var phase: Phase
         public var error: String?
+        /// In a report: see `VolumeOperation.damagedVolume`.
+        public var damagedVolume: String?
+        /// In a report: a message for each folder in which a recovery has found content.
+        public var warnings: [String]?
 
         public init(_ phase: Phase, error: String? = nil) {
             self.phase = phase
@@ -64,11 +71,15 @@ public struct VolumeOperation: ClusterObject {
     public var folderLimit: Int64?
     /// For a recovery: true while a rollback keeps it in the phase `copying`, because its stack has not stopped yet.
     public var isHeld: Bool?
+    /// For the recovery of a cluster: the times of the backups of folders. A folder that has survived with newer files stays as it is.
+    public var survivorsAfter: [String: Timestamp]?
     public var phase = Phase.waiting
     /// Why it has failed.
     public var error: String?
     /// Whether that was an error on the target.
     public var hasTargetFailed = false
+    /// The name of the volume whose backup is damaged, if a recovery has failed for that.
+    public var damagedVolume: String?
     /// The last step of each of the two nodes, by node ID.
     public var steps: [String: Step] = [:]
 

@@ -14,6 +14,8 @@ public struct VolumeOrders: Codable, Sendable, Equatable {
     public var backups: BackupRepository?
     /// Nil if there are none, and for nodes below `DispatchLevel.folders`.
     public var folders: FolderOrders?
+    /// Nil from a leader below `DispatchLevel.dataGuard`, and for such a node.
+    public var needs: VolumeNeeds?
 
     /// A node that sends data.
     public struct Peer: Codable, Sendable, Equatable {
@@ -28,6 +30,16 @@ public struct VolumeOrders: Codable, Sendable, Equatable {
     }
 
     public init(nodeID: String) { self.nodeID = nodeID }
+}
+
+/// The volumes of a node that services need, also while these are stopped or asleep.
+public struct VolumeNeeds: Codable, Sendable, Equatable {
+    /// Those that any service names, or has used before a change of its mounts.
+    public var named: Set<String> = []
+    /// For those that have the present data of a slot: one such slot.
+    public var bound: [String: String] = [:]
+
+    public init() {}
 }
 
 /// What changes too often for the replicated state. Only the leader keeps it, in memory.

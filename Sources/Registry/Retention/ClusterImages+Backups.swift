@@ -31,17 +31,33 @@ extension ClusterImages {
         return failures
     }
 
-    /// Stores the images of such a folder on this node. It needs no cluster.
-    package func importImages(from folder: String) async throws {
+    /// Stores the images of such a folder on this node. It needs no cluster. Each blob is checked against its digest.
+    ///
+    /// - Returns: a message for each image that is damaged or incomplete. The others are stored.
+    package func importImages(from folder: String) async throws -> [String] {
         let source = HeldContent(folder: folder)
+        var failures: [String] = []
         for image in try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
-            guard let digest = ContentDigest(image.digest) else { continue }
-            let name = try ImageReference(image.name)
-            try await ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, _ in source }
-                .hold(digest)
-            guard image.isNamed, try await unpackHeld(name.with(digest: digest)) else { continue }
-            try await engine.images.tag(name.with(digest: digest).description, as: name.withDefaultTag)
+            do { try await store(image, from: source) } catch {
+                try Task.checkCancellation()
+                failures.append("the image \(image.name) is not restored: \(error)")
+            }
         }
         changed()
+        return failures
+    }
+
+    private func store(_ image: BackupImage, from source: HeldContent) async throws {
+        guard let digest = ContentDigest(image.digest) else { return }
+        let name = try ImageReference(image.name)
+        let pinned = name.with(digest: digest)
+        try await ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, _ in source }
+            .hold(digest)
+        guard image.isNamed || image.origin != nil, try await unpackHeld(pinned) else { return }
+        if image.isNamed { try await engine.images.tag(pinned.description, as: name.withDefaultTag) }
+        // Services name it by the digest of its registry.
+        guard let origin = image.origin.flatMap({ ContentDigest($0) }), origin != digest else { return }
+        try await engine.images.remember(
+            try await engine.images.image(named: pinned.description).id, as: name.with(digest: origin))
     }
 }

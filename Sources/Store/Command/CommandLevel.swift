@@ -2,7 +2,7 @@
 /// announces its own; a kind is proposed only once all of them have reached its level, or one that does not know it would stop.
 public enum CommandLevel {
     /// This version's. Raised by whoever adds a kind, and given to that kind.
-    public static let current = 14
+    public static let current = 15
     /// Of the first version whose managers seal their keys when the state says so; another would drop the word of it.
     public static let autolock = 3
     /// Of the first version whose managers hold tokens to the labels in their policies.
@@ -83,6 +83,8 @@ public enum CommandLevel {
     public static let keptLogs = 14
     /// Stacks that sleep when they are idle.
     public static let sleep = 14
+    /// Schedules of backups for single stacks, and conversions of volumes on their own node.
+    public static let stackBackups = 15
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -21,7 +21,7 @@ struct BackupPause: Sendable {
     ) async throws -> Value {
         let late = EngineError(
             .runtime,
-            "the changed files took more than \(Int(Self.limit.seconds)) s to save, for which the tasks were paused. "
+            "the changed files took more than \(Int(Self.limit.seconds)) s, for which the tasks were paused. "
                 + "Use the driver martlet, or the label martlet.backup.command")
         await turn.enter()
         defer { turn.leave() }

@@ -4,9 +4,15 @@ import Platform
 
 /// Translates restic's spelling of a repository into rclone's. All secrets are in variables and files.
 struct Rclone {
+    /// The folder of a repository that has files until their upload is complete. restic ignores it.
+    static let partialFolder = "partial"
+
     /// The repository as an argument of rclone.
     let remote: String
     private let variables: [String: String]
+
+    /// Whether a file appears only when its upload is complete. Other targets need `partialFolder`.
+    var uploadsInOneStep: Bool { remote.hasPrefix(bytes: ":s3:") }
 
     /// - Parameter folder: a private folder, which gets the keys of the target and rclone's log.
     init(_ repository: BackupRepository, in folder: String) throws {
@@ -30,7 +36,8 @@ struct Rclone {
             settings.merge([
                 "S3_PROVIDER": isAWS ? "AWS" : "Other", "S3_ENV_AUTH": "true", "S3_NO_CHECK_BUCKET": "true",
                 "S3_ENDPOINT": isAWS ? nil : "\(place.hasPrefix(bytes: "http://") ? "http" : "https")://\(server)",
-                "S3_REGION": target.credentials?["AWS_DEFAULT_REGION"],
+                // rclone would read each upload back by its version, which R2 and narrow policies at AWS refuse.
+                "S3_NO_HEAD": "true", "S3_REGION": target.credentials?["AWS_DEFAULT_REGION"],
             ]) { $1 }
         case .sftp(let login, let port):
             let (first, second) = login.cut(byte: "@")

@@ -6,6 +6,12 @@ import Platform
 
 /// The target's part in an operation that restores volumes from their backups. Each step can be repeated after a crash.
 struct RecoveryStep: Sendable {
+    /// The backup of a volume cannot be read.
+    struct Damage: Error, CustomStringConvertible {
+        let volume: String
+        let description: String
+    }
+
     let operation: VolumeOperation
     let parts: VolumeParts
 
@@ -28,8 +34,14 @@ struct RecoveryStep: Sendable {
         var before: Int64 = 0
         for volume in operation.volumes {
             guard let snapshotID = snapshots[volume.name] else { continue }
+            if volume.isFolder, try await step(for: volume).keepsSurvivor() { continue }
             let folder = try await emptyFolder(for: volume)
-            try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
+            do {
+                try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
+            } catch let error where error.isDamagedBackup {
+                let advice = "'clusterctl backup ls \(volume.shortName)' lists other backups"
+                throw Damage(volume: volume.name, description: "\(error). \(advice)")
+            }
             if volume.lineage == nil, !volume.isFolder {
                 try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder))
             }
@@ -62,8 +74,19 @@ struct RecoveryStep: Sendable {
     }
 
     /// Makes the restored files the data of the volumes. No container uses these.
-    func install() async throws {
-        for wanted in operation.volumes where wanted.isFolder { try await step(for: wanted).install() }
+    ///
+    /// - Returns: a message for each folder that had content.
+    func install(_ snapshots: [String: String]) async throws -> [String] {
+        var warnings: [String?] = []
+        // Sorted by name, so that a folder comes before those inside it.
+        for wanted in operation.volumes where wanted.isFolder {
+            warnings.append(try await step(for: wanted).installBackup(isFetched: snapshots[wanted.name] != nil))
+        }
+        try await installVolumes()
+        return warnings.compactMap(\.self)
+    }
+
+    private func installVolumes() async throws {
         for wanted in operation.volumes where !wanted.isFolder {
             guard let own = volumes.store.volume(wanted.name) else {
                 try await create(wanted)

@@ -1,3 +1,4 @@
+import Engine
 package import Model
 import Platform
 
@@ -8,19 +9,26 @@ extension Restic {
     /// - Parameter former: the key that the cluster has used so far. Its password stays the same in a new target.
     package func nodeKey(keeping former: BackupRepository.Key?) async throws -> BackupRepository.Key {
         var key = former ?? .init(password: Identifier.randomHex(bytes: 32))
-        if former != nil, let id = try await id(of: key) { return .init(password: key.password, id: id) }
-        do {
-            key.id = try await addUnstretchedKey(key.password)
-            if let id = try await id(of: key) { return .init(password: key.password, id: id) }
-        } catch {
-            // rclone may be missing. A key that restic adds works as well, and is only slower.
-            Logger("backups").info("restic adds the key of the nodes itself", ["error": "\(error)"])
+        key.id = former == nil ? nil : try await id(of: key)
+        if key.id == nil {
+            do { key.id = try await addUnstretchedKey(key.password) } catch {
+                // rclone may be missing. A key that restic adds works as well, and is only slower.
+                Logger("backups").info("restic adds the key of the nodes itself", ["error": "\(error)"])
+                let output = try await attemptWhenUnlocked(
+                    ["key", "add", "--new-password-file=/dev/stdin"], input: Array(key.password.utf8))
+                guard output.status.isSuccess else { throw failure(output) }
+            }
+            guard let id = try await id(of: key) else {
+                throw EngineError(.runtime, "the new key of the nodes does not open \(repository.url)")
+            }
+            key.id = id
         }
-        let output = try await attemptWhenUnlocked(
-            ["key", "add", "--new-password-file=/dev/stdin"], input: Array(key.password.utf8))
-        guard output.status.isSuccess else { throw failure(output) }
-        key.id = try await id(of: key)
         return key
+    }
+
+    /// The keys that encrypt the files of the repository, as JSON.
+    func masterKey() async throws -> [UInt8] {
+        try await run(["cat", "masterkey", "--no-lock"], through: Self.firstAnswer).stdout
     }
 
     /// The ID of the key in the repository that this password opens; nil if it opens none.
@@ -40,8 +48,8 @@ extension Restic {
     /// Writes a `ResticKeyFile` and returns its ID. The file gets its name only when it is complete: restic opens no repository with a
     /// damaged key.
     private func addUnstretchedKey(_ password: String) async throws -> String {
-        let masterKey = try await run(["cat", "masterkey", "--no-lock"]).stdout
-        let file = try ResticKeyFile(masterKey: masterKey, randomPassword: password, created: loop.time.wall)
+        let file = try ResticKeyFile(
+            masterKey: try await masterKey(), randomPassword: password, created: loop.time.wall)
         if repository.target.isFolder {
             try await runOnThread(named: "restic-key") {
                 try Files.replace("\(repository.url)/keys/\(file.id)", with: file.bytes, mode: 0o444)
@@ -53,10 +61,12 @@ extension Restic {
         defer { try? Files.remove(folder) }
         try Files.write(folder + "/upload", file.bytes)
         let rclone = try Rclone(repository, in: folder)
-        let partial = rclone.remote + "/key.partial"
-        for step in [
-            ["copyto", folder + "/upload", partial], ["moveto", partial, "\(rclone.remote)/keys/\(file.id)"],
-        ] {
+        let partial = "\(rclone.remote)/\(Rclone.partialFolder)/\(file.id)"
+        let (upload, path) = (folder + "/upload", "\(rclone.remote)/keys/\(file.id)")
+        let steps =
+            rclone.uploadsInOneStep
+            ? [["copyto", upload, path]] : [["copyto", upload, partial], ["moveto", partial, path]]
+        for step in steps {
             let command = try rclone.command(["--retries=1", "--no-check-dest"] + step)
             // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
             let output = try await withTaskExecutorPreference(loop) {

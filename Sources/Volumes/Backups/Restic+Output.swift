@@ -1,4 +1,6 @@
+import DockerAPI
 import Engine
+import HTTP
 import Model
 import Platform
 
@@ -32,7 +34,24 @@ extension Restic {
             }
     }
 
-    func failure(_ output: ChildProcess.Output) -> EngineError {
+    /// The number of attempts to load a pack that the target does not have, in the words of a folder, SFTP, S3 and the gateway.
+    static func missingPacks(in errors: String) -> Int {
+        errors.lines.count { line in
+            line.hasPrefix(bytes: "Load(<data/")
+                && ["no such file", "does not exist", "(404)"].contains { line.cut(bytes: $0).after != nil }
+        }
+    }
+
+    /// Whether restic has found data missing or changed.
+    static func isDamage(_ errors: String) -> Bool {
+        let signs = [
+            "ciphertext verification failed", "not found in repository", "Unknown blob", "invalid data returned",
+            "file is too short",
+        ]
+        return missingPacks(in: errors) > 0 || signs.contains { errors.cut(bytes: $0).after != nil }
+    }
+
+    func failure(_ output: ChildProcess.Output) -> any Error {
         guard !Self.isWrongPassword(output) else {
             return EngineError(
                 .invalid,
@@ -43,18 +62,16 @@ extension Restic {
             on: repository.url, errors: PrivateURL.hidingCredentials(in: output.stderrText), status: output.status)
     }
 
-    /// An error for which another attempt is useless has the code `invalid`.
-    static func failure(on url: String, errors: String, status: ExitStatus) -> EngineError {
+    /// `isFinal` is true of an error for which another attempt is useless.
+    static func failure(on url: String, errors: String, status: ExitStatus) -> any Error {
         let reason = reason(in: errors) ?? "\(status)"
         func mentions(_ texts: String...) -> Bool { texts.contains { errors.cut(bytes: $0).after != nil } }
         if status == timedOut, !mentions("retrying after") {
             return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
         }
         if mentions("Host key verification failed") { return unknownServerKey(of: url) }
-        if mentions("ciphertext verification failed", "not found in repository") {
-            return EngineError(
-                .invalid,
-                "\(url) is damaged: \(reason). Later backups may reuse the damaged data, so choose a new target")
+        if isDamage(errors) {
+            return HTTPError(.internalServerError, "\(url) is damaged: \(reason)", reason: ErrorReason.damagedBackup)
         }
         let advice = isLocked(errors) ? ". The lock of a host that is down ends after 30 minutes" : ""
         return EngineError(.runtime, "restic has failed on \(url): \(reason)\(advice)")
@@ -80,4 +97,9 @@ extension Restic {
         let parts = fatal == nil || fatal == first ? [first] : [first, fatal ?? ""]
         return parts.map { ($0.after(bytes: "Fatal: ") ?? $0[...]).prefix(240) }.joined(separator: "; ")
     }
+}
+
+extension Error {
+    /// Whether restic has found the target of backups damaged.
+    package var isDamagedBackup: Bool { (self as? HTTPError)?.reason == ErrorReason.damagedBackup.rawValue }
 }

@@ -13,10 +13,13 @@ package struct Restic: Sendable {
         /// Older versions of restic give only the beginning of the ID.
         let snapshotID: String
         let size: Int64
+        /// The number of files whose content was taken from the parent snapshot.
+        let unmodifiedFiles: Int
 
         enum CodingKeys: String, CodingKey {
             case snapshotID = "snapshot_id"
             case size = "total_bytes_processed"
+            case unmodifiedFiles = "files_unmodified"
         }
     }
 
@@ -26,11 +29,13 @@ package struct Restic: Sendable {
     private static let incomplete = ExitStatus.exited(3)
     /// The limit on the first call to a target, which restic would repeat for many minutes. `timeout` keeps restic's messages.
     static let firstAnswerSeconds = 45
-    private static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
+    static let firstAnswer = ["timeout", "\(firstAnswerSeconds)"]
     /// The limit on the wait for the exclusive lock of another process, such as the leader's removal of old backups.
     private static let lockWait: Duration = .seconds(120)
     /// The file in the folder of secrets that takes the messages of ssh. restic loses them if it ends before it has copied them.
     private static let sshLog = "ssh.log"
+    /// The file beside it that takes the messages of a restic that reads a snapshot.
+    private static let readLog = "read.log"
     private static let outputBytes = 4 << 30
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
@@ -55,6 +60,9 @@ package struct Restic: Sendable {
             })
         else { throw failure(creation) }
         try await open()
+        // This writes a lock and deletes it, so it fails with credentials that may only read.
+        let listing = try await attempt(["list", "keys", "--quiet"], through: Self.firstAnswer)
+        guard listing.status.isSuccess || Self.isLocked(listing.stderrText) else { throw failure(listing) }
     }
 
     /// Checks that the repository answers, and that the password opens it.
@@ -80,6 +88,13 @@ package struct Restic: Sendable {
             try await run(["forget", "--quiet", "--"] + snapshotIDs.dropFirst(start).prefix(batch))
         }
         try await run(["prune", "--quiet"])
+    }
+
+    /// Replaces unreadable files of the index, and takes missing packs out of it. The next backup then uploads their data again.
+    package func rebuildIndex() async throws {
+        if try await attemptWhenUnlocked(["rebuild-index", "--quiet"]).status.isSuccess { return }
+        // restic 0.14 gives up at an unreadable index unless it reads the headers of all packs.
+        try await run(["rebuild-index", "--quiet", "--read-all-packs"])
     }
 
     // MARK: Snapshots
@@ -109,12 +124,16 @@ package struct Restic: Sendable {
     }
 
     /// Restores what `save` has read from a folder, into an empty one.
-    package func restore(_ snapshotID: String, into folder: String, meter: Meter? = nil) async throws {
+    ///
+    /// - Parameter salvages: whether restic goes on after missing packs, so that the folder has all other files in spite of the error.
+    package func restore(_ snapshotID: String, into folder: String, salvages: Bool = false, meter: Meter? = nil)
+        async throws
+    {
         // Since restic 0.15.
         let keepsHoles = try await run(["help", "restore"]).stdoutText.cut(bytes: "--sparse").after != nil
-        try await run(
+        try await fetch(
             ["restore", "--quiet", "--no-lock", "--target=."] + (keepsHoles ? ["--sparse"] : []) + ["--", snapshotID],
-            through: Self.mounting(folder, "rw"), meter: meter.map { ("wchar", $0) })
+            through: Self.mounting(folder, "rw"), meter: meter.map { ("wchar", $0) }, stopsEarly: !salvages)
     }
 
     /// The content of one file of a snapshot.
@@ -126,9 +145,21 @@ package struct Restic: Sendable {
     package func verify(_ snapshotID: String) async throws {
         // `dump` ends without an error at a folder that it cannot read, and `ls` reads no files.
         for arguments in [["ls", "--", snapshotID], ["dump", "--", snapshotID, "/"]] {
-            try await run(
+            try await fetch(
                 ["--no-lock", "--no-cache"] + arguments, through: ["sh", "-c", #"exec "$@" >/dev/null"#, "sh"])
         }
+    }
+
+    /// Runs a command that reads a snapshot without a lock. It ends early if packs are missing, for each of which restic would wait a minute.
+    private func fetch(
+        _ arguments: [String], through wrapper: [String], meter: (String, Meter)? = nil, stopsEarly: Bool = true
+    ) async throws {
+        var output = try await attempt(arguments, through: wrapper, meter: meter, stopsAtMissingPacks: stopsEarly)
+        // A removal of old backups may have replaced packs meanwhile. Only a second failure shows damage.
+        if !output.status.isSuccess, stopsEarly, Self.isDamage(output.stderrText) {
+            output = try await attempt(arguments, through: wrapper, meter: meter, stopsAtMissingPacks: true)
+        }
+        guard output.status.isSuccess else { throw failure(output) }
     }
 
     // MARK: The process
@@ -160,9 +191,12 @@ package struct Restic: Sendable {
 
     /// - Parameter meter: with the field of `/proc/PID/io` that it gets.
     private func attempt(
-        _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil
+        _ arguments: [String], through wrapper: [String] = [], input: [UInt8] = [], meter: (String, Meter)? = nil,
+        stopsAtMissingPacks: Bool = false
     ) async throws -> ChildProcess.Output {
         let secrets = Identifier.randomHex(bytes: 8)
+        let log = stopsAtMissingPacks ? "\(host.resticDirectory)/\(secrets)/\(Self.readLog)" : nil
+        let wrapper = (log.map { ["sh", "-c", #"exec "$@" 2>"$0""#, $0] } ?? []) + wrapper
         defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
         let port = repository.isThroughLeader == true ? try await gateway.open(to: repository, loop: loop) : nil
         defer { port?.listener.close() }
@@ -173,28 +207,37 @@ package struct Restic: Sendable {
         }
         // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
         var output = try await withTaskExecutorPreference(loop) { [command] in
-            var measuring: Task<Void, Never>?
-            defer { measuring?.cancel() }
+            var watching: Task<Void, Never>?
+            defer { watching?.cancel() }
             return try await ChildProcess.run(
                 command, input: input, timeout: Program.longestRun, outputLimit: Self.outputBytes, loop: loop
             ) { child in
                 // Cancelled when restic has ended.
-                measuring = meter.map { meter in Task { await measure(meter, of: child.pid) } }
+                if meter != nil || log != nil { watching = Task { await watch(child, meter: meter, log: log) } }
             }
         }
+        if let log { output.stderr += Self.beginning(of: log) }
         if let log = try? Files.readText("\(host.resticDirectory)/\(secrets)/\(Self.sshLog)") {
             output.stderr = log.lines.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
         }
         return output
     }
 
-    private func measure(_ meter: (field: String, take: Meter), of pid: Int32) async {
+    private func watch(_ child: ChildProcess, meter: (field: String, take: Meter)?, log: String?) async {
         while (try? await loop.time.pause(for: Self.meterInterval)) != nil {
-            let text = try? Files.readText("/proc/\(pid)/io")
-            if let bytes = text?.cut(bytes: "\(meter.field): ").after?.words.first.flatMap({ Int64($0) }) {
+            if let log, Self.missingPacks(in: String(decoding: Self.beginning(of: log), as: UTF8.self)) >= 3 {
+                try? child.signal(SIGKILL)
+            }
+            guard let meter, let text = try? Files.readText("/proc/\(child.pid)/io") else { continue }
+            if let bytes = text.cut(bytes: "\(meter.field): ").after?.words.first.flatMap({ Int64($0) }) {
                 meter.take(bytes)
             }
         }
+    }
+
+    private static func beginning(of log: String) -> [UInt8] {
+        guard let file = try? Files.open(log, O_RDONLY) else { return [] }
+        return (try? Files.read(file.rawValue, upTo: 256 << 10)) ?? []
     }
 
     /// The credentials of a target, and the daemon's proxies.
@@ -249,6 +292,9 @@ extension VolumeHost {
     var resticDirectory: String { runDirectory + "/restic" }
     /// restic's cache, and images on their way to or from a backup.
     var backupDirectory: String { dataDirectory + "/backups" }
+
+    /// The copies of changed files during a backup.
+    var frozenDirectory: String { backupDirectory + "/frozen" }
 
     /// Removes the keys of the target that a killed daemon has left.
     func removeLeftoverKeys() {

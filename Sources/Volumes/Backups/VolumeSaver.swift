@@ -1,11 +1,12 @@
 import Engine
 import Model
 import Platform
+import Synchronization
 
 /// Backs up volumes of this node as of one moment.
 ///
 /// A volume of the driver `martlet` is read from a snapshot. A plain one is read while its tasks run. If it has changed meanwhile, the
-/// changed files are read again while they are paused.
+/// changed files are copied while they are paused, and uploaded afterwards (`FrozenTree`).
 struct VolumeSaver: Sendable {
     private struct Part: Sendable {
         let item: VolumeBackupRequest.Item
@@ -13,6 +14,16 @@ struct VolumeSaver: Sendable {
         let folder: String
         var summary: Restic.Summary?
         var method = VolumeBackup.Method.snapshot
+        /// Nil unless its tasks may be paused for it.
+        var changes: ChangedFiles?
+        /// See `SavedVolume.firstPassID` and `SavedVolume.warning`.
+        var firstPassID: String?
+        var warning: String?
+    }
+
+    /// Why the changed files cannot be saved from a local copy.
+    private struct CopyFailure: Error {
+        let reason: String
     }
 
     private enum Limits {
@@ -22,6 +33,8 @@ struct VolumeSaver: Sendable {
 
     /// Names the work folder of a single file.
     private static let purpose = "backup"
+    /// Names the work folder with the `FrozenTree` of a folder.
+    private static let treePurpose = "frozen"
 
     let request: VolumeBackupRequest
     let parts: VolumeParts
@@ -72,21 +85,26 @@ struct VolumeSaver: Sendable {
         for part in all where part.volume.lineage == nil { try await FileSystem(path: part.folder).sync() }
         for place in all.indices where all[place].volume.lineage == nil {
             let part = all[place]
+            if part.item.mayPause {
+                var changes = ChangedFiles(in: part.folder, since: begin, loop: parts.loop)
+                try await changes.listDirectories()
+                all[place].changes = changes
+            }
             all[place].summary = try await save(part, from: part.folder, parent: part.item.parent, isChanging: true)
             all[place].method = part.item.mayPause ? .idle : request.commands.isEmpty ? .live : .command
         }
         do {
-            all = try await settle(all, readSince: begin)
+            all = try await settle(all)
             for place in all.indices {
                 guard let lineage = all[place].volume.lineage else { continue }
                 all[place].summary = try await save(
                     all[place], from: parts.pool.backupSnapshot(of: lineage), parent: all[place].item.parent)
             }
         } catch {
-            await deleteSnapshots(of: all)
+            await cleanUp(after: all)
             throw error
         }
-        await deleteSnapshots(of: all)
+        await cleanUp(after: all)
         return try all.map(result)
     }
 
@@ -111,34 +129,124 @@ struct VolumeSaver: Sendable {
     }
 
     /// Takes the snapshots, and brings the backups of the plain volumes to the same moment.
-    private func settle(_ all: [Part], readSince begin: Timestamp) async throws -> [Part] {
+    private func settle(_ all: [Part]) async throws -> [Part] {
         let snapshots = all.filter { $0.volume.lineage != nil }
         // Two snapshots are not from one moment. One is, and it is taken before the other volumes are found unchanged.
         var needsPause = snapshots.count(where: \.item.mayPause) > 1
         if !needsPause { try await takeSnapshots(of: snapshots) }
-        for part in all where part.method == .idle && !needsPause {
-            needsPause = try await ChangedFiles(in: part.folder, since: begin, loop: parts.loop).exist()
-        }
+        for changes in all.compactMap(\.changes) where !needsPause { needsPause = try await changes.exist() }
         guard needsPause else { return all }
-        return try await parts.pause.during(volumes: all.filter(\.item.mayPause).map(\.volume.name)) {
-            try await takeSnapshots(of: snapshots)
-            var all = all
-            for (place, part) in all.enumerated() where part.method == .idle {
-                try await ChangedFiles(in: part.folder, since: begin, loop: parts.loop).mark()
-                all[place].summary = try await save(part, from: part.folder, parent: part.summary?.snapshotID)
-                all[place].method = .paused
-            }
-            return all
+        do { return try await saveFromCopies(all) } catch let failure as CopyFailure {
+            await deleteTrees(of: all)
+            return try await saveDuringPause(all, because: failure.reason)
         }
     }
 
-    private func save(_ part: Part, from folder: String, parent: String?, isChanging: Bool = false) async throws
-        -> Restic.Summary
+    /// Runs `body` while no container writes to the volumes, after taking the snapshots.
+    private func paused<Value: Sendable>(_ all: [Part], _ body: @escaping @Sendable () async throws -> Value)
+        async throws -> Value
     {
+        try await parts.pause.during(volumes: all.filter(\.item.mayPause).map(\.volume.name)) {
+            try await takeSnapshots(of: all)
+            return try await body()
+        }
+    }
+
+    /// - Throws: `CopyFailure` if `saveDuringPause` may still work.
+    private func saveFromCopies(_ given: [Part]) async throws -> [Part] {
+        var all = given
+        var prepared: [(place: Int, tree: FrozenTree)] = []
+        for (place, part) in all.enumerated() {
+            guard let changes = part.changes else { continue }
+            let (path, isFolder) = (try await treeFolder(of: part), NodeVolume.isFolder(part.item.name))
+            try await HostFolder.delete(path, loop: parts.loop)
+            let now = parts.loop.time.wall
+            try await FileSystem(path: part.folder).sync()
+            let tree = FrozenTree(of: part.folder, at: path + "/_data", after: changes.mark) {
+                isFolder && !FolderContent.isData($0)
+            }
+            prepared.append((place, try await Self.change(tree) { try $0.prepare(syncedAt: now, isCancelled: $1) }))
+        }
+        let trees = try await paused(all) { [prepared] in
+            var trees = prepared
+            for index in trees.indices {
+                trees[index].tree = try await Self.change(trees[index].tree) { try $0.complete(isCancelled: $1) }
+            }
+            return trees
+        }
+        for (place, tree) in trees {
+            let firstPassID = all[place].summary?.snapshotID
+            let summary = try await save(all[place], from: tree.path, parent: firstPassID, ["--ignore-inode"])
+            // restic reads a placeholder that the first pass lacks, and would save zeros for it.
+            guard summary.unmodifiedFiles == tree.placeholders else {
+                throw CopyFailure(reason: "files were moved while they were read")
+            }
+            all[place].summary = summary
+            all[place].firstPassID = firstPassID
+            all[place].method = .paused
+        }
+        return all
+    }
+
+    private func saveDuringPause(_ all: [Part], because reason: String) async throws -> [Part] {
+        let warning =
+            "its tasks were paused during the upload, because the changed files could not be copied: \(reason)"
+        do {
+            return try await paused(all) {
+                var all = all
+                for (place, part) in all.enumerated() where part.changes != nil {
+                    try await part.changes?.renew()
+                    all[place].summary = try await save(part, from: part.folder, parent: part.summary?.snapshotID)
+                    all[place].method = .paused
+                    all[place].warning = warning
+                }
+                return all
+            }
+        } catch let error as EngineError { throw EngineError(error.code, "\(warning). \(error)") }
+    }
+
+    /// Changes a tree on a thread of its own, which ends early if the task is cancelled.
+    private static func change(
+        _ tree: FrozenTree,
+        _ body: @escaping @Sendable (inout FrozenTree, @escaping @Sendable () -> Bool) throws -> Void
+    ) async throws -> FrozenTree {
+        let isCancelled = Atomic(false)
+        do {
+            return try await withTaskCancellationHandler {
+                try await runOnThread(named: "backup-copy") {
+                    var changed = tree
+                    try body(&changed) { isCancelled.load(ordering: .relaxed) }
+                    return changed
+                }
+            } onCancel: {
+                isCancelled.store(true, ordering: .relaxed)
+            }
+        } catch let error where !(error is CancellationError) { throw CopyFailure(reason: "\(error)") }
+    }
+
+    /// The folder for the `FrozenTree` of a part. Reflinks need the file system of the data, but no container may see the tree.
+    private func treeFolder(of part: Part) async throws -> String {
+        if NodeVolume.isFolder(part.item.name), case let folder = try await parts.folders.folder(at: part.item.name),
+            folder.kind == .directory
+        {
+            return folder.workFolder(Self.treePurpose)
+        }
+        return "\(parts.host.frozenDirectory)/\(VolumeParts.lineage(from: part.item.name))"
+    }
+
+    private func deleteTrees(of all: [Part]) async {
+        for part in all where part.changes != nil {
+            try? await HostFolder.delete(try await treeFolder(of: part), loop: parts.loop)
+        }
+    }
+
+    private func save(
+        _ part: Part, from folder: String, parent: String?, _ options: [String] = [], isChanging: Bool = false
+    ) async throws -> Restic.Summary {
         // restic's own choice of a parent could be the first pass of a backup that has failed.
         let leftOut = NodeVolume.isFolder(part.item.name) ? HostFolder.leftOut.map { "--exclude=_data/\($0)" } : []
         return try await restic.save(
-            folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"] + leftOut,
+            folder, tags: part.item.tags, options: [parent.map { "--parent=\($0)" } ?? "--force"] + leftOut + options,
             isChanging: isChanging, meter: meter)
     }
 
@@ -148,9 +256,11 @@ struct VolumeSaver: Sendable {
         }
     }
 
-    private func deleteSnapshots(of all: [Part]) async {
+    /// Deletes the snapshots and the work folders.
+    private func cleanUp(after all: [Part]) async {
         // Unstructured, because a cancelled backup must delete them too.
         await Task {
+            await deleteTrees(of: all)
             for lineage in all.compactMap(\.volume.lineage) {
                 try? await parts.pool.change(lineage) { try await $0.deleteBackupSnapshot() }
             }
@@ -168,38 +278,12 @@ struct VolumeSaver: Sendable {
             throw EngineError(.conflict, "the volume \(part.item.name) was replaced during the backup")
         }
         let labels = part.volume.labels
-        return SavedVolume(
+        var saved = SavedVolume(
             snapshotID: summary.snapshotID, size: summary.size,
             labels: VolumeLabel.reported(labels, with: labels.filter { VolumeLabel.isReserved($0.key) }),
             method: part.method)
-    }
-}
-
-/// The files of a folder that have changed since its file system was synced.
-struct ChangedFiles {
-    /// File systems take times from a clock that is some milliseconds behind, and some keep only seconds.
-    private static let slackSeconds: Int64 = 2
-
-    private let search: [String]
-    private let loop: EventLoop
-
-    init(in folder: String, since sync: Timestamp, loop: EventLoop) {
-        search = [folder, "-newerct", "@\(sync.seconds - Self.slackSeconds)"]
-        self.loop = loop
-    }
-
-    /// True also if the search has failed, as it does when files are deleted meanwhile.
-    func exist() async throws -> Bool {
-        let found = try? await Program.find.run(search + ["-print", "-quit"], loop: loop)
-        try Task.checkCancellation()
-        return found != ""
-    }
-
-    /// Has restic read them again, and notice their next change. A write to a mapped page that is dirty already changes no time of
-    /// its file. So this renews the time of the inode by an empty `chmod`, and writes the pages out.
-    func mark() async throws {
-        try await Program.find.run(
-            search + ["-type", "f", "-exec", "chmod", "u+", "--", "{}", "+", "-exec", "sync", "--", "{}", "+"],
-            loop: loop)
+        saved.firstPassID = part.firstPassID
+        saved.warning = part.warning
+        return saved
     }
 }

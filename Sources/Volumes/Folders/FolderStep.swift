@@ -10,7 +10,19 @@ struct FolderStep: Sendable {
 
     private var path: String { volume.name }
     private var kind: FolderKind { volume.folderKind == .file ? .file : .directory }
-    private var folder: HostFolder { get async throws { try await folders.folder(at: path) } }
+    private var folder: HostFolder {
+        get async throws {
+            var folder = try await folders.folder(at: path)
+            let all = operation.volumes.map(\.name).filter(NodeVolume.isFolder)
+            if let outer = FolderPath.root(of: path, among: all), outer != path {
+                folder.outerWorkDirectory = try await folders.folder(at: outer).workDirectory
+            }
+            return folder
+        }
+    }
+
+    /// Exists once a recovery has chosen to keep the present content.
+    private var keptMark: String { get async throws { try await folder.workFolder(operation.id) + "/kept" } }
 
     /// Whether the data is complete on this node, and may have been installed in part.
     var hasArrived: Bool { folders.store[path]?.arrivedBy == operation.id }
@@ -29,6 +41,41 @@ struct FolderStep: Sendable {
     private func check(_ folder: HostFolder) throws(EngineError) {
         guard operation.course.origin == .source, folder.hasContent else { return }
         throw EngineError(.invalid, "\(path) exists there and is not empty. Rename or remove it first")
+    }
+
+    /// Decides whether a recovery keeps the present content, because it has survived the loss of the cluster and is newer than the backup.
+    /// A folder of less than half the size is probably a fresh checkout of the project.
+    func keepsSurvivor() async throws -> Bool {
+        let (folder, mark) = (try await folder, try await keptMark)
+        guard let savedAt = operation.survivorsAfter?[path], folder.hasContent else { return false }
+        if Files.exists(mark) { return true }
+        let newer = try await Program.find.run(
+            folder.path, "-name", FolderContent.workPrefix + "*", "-prune", "-o", "-type", "f", "-newermt",
+            "@\(savedAt.seconds)", "-print", "-quit", loop: folders.loop)
+        let size = try await runOnThread(named: "volume-size") {
+            Files.isDirectory(folder.path) ? try TreeSize.bytes(of: folder.path) : Int64(try Files.size(folder.path))
+        }
+        guard !newer.isEmpty, size >= (volume.size ?? 0) / 2 else { return false }
+        try Files.createDurableDirectories(mark, mode: 0o700)
+        return true
+    }
+
+    /// Makes a restored folder the folder's content.
+    ///
+    /// - Parameter isFetched: false for a folder whose files come with one that contains it.
+    /// - Returns: a message about the content that was there before; nil if there was none.
+    func installBackup(isFetched: Bool) async throws -> String? {
+        let isKept = Files.exists(try await keptMark)
+        if isKept || !isFetched {
+            await folders.store.change { $0[path] = $0[path] ?? FolderStore.Entry(kind) }
+            folders.containers.volumes.wakeListener()
+            guard isKept else { return nil }
+            return "\(path) has files that are newer than its backup, so it is kept as it is. "
+                + "'clusterctl backup restore \(path)' goes back to the backup"
+        }
+        try await install()
+        let aside = try await folder.asidePath(at: operation.createdAt)
+        return Files.exists(aside) ? "\(path) had content already, which is set aside as \(aside)" : nil
     }
 
     /// Makes the collected data the folder's content.

@@ -20,15 +20,18 @@ struct HostFolder: Sendable {
     /// Nil if nothing is there.
     let kind: FolderKind?
     let loop: EventLoop
+    /// Where its work folders are if an operation also replaces a folder that contains it; nil otherwise.
+    var outerWorkDirectory: String?
 
     private var isFile: Bool { kind == .unchangedFile }
 
     var hasContent: Bool { kind != nil && (try? FolderContent.isEmpty(path)) != true }
 
+    var workDirectory: String { outerWorkDirectory ?? (kind == .mountPoint ? path : Files.parent(of: path)) }
+
     /// A folder for the work of one operation or backup.
-    private func workFolder(_ purpose: String) -> String {
-        "\(kind == .mountPoint ? path : Files.parent(of: path))/\(FolderContent.workPrefix)"
-            + VolumeParts.lineage(from: "\(purpose) \(name)").prefix(12)
+    func workFolder(_ purpose: String) -> String {
+        "\(workDirectory)/\(FolderContent.workPrefix)" + VolumeParts.lineage(from: "\(purpose) \(name)").prefix(12)
     }
 
     // MARK: Reading
@@ -62,6 +65,7 @@ struct HostFolder: Sendable {
         if kind == .mountPoint { return try await FolderContent(of: data, loop: loop).move(to: path) }
         // Fails unless the directory is empty.
         rmdir(path)
+        try Files.createDirectories(Files.parent(of: path))
         try Self.rename(data, to: path)
     }
 

@@ -8,6 +8,8 @@ struct OperationStep: Sendable {
     /// What the target of a move knows of the folders that it has filled. After a restart it compares all files again.
     final class Memory: Sendable {
         let syncedAt = Mutex<[String: Timestamp]>([:])
+        /// See `VolumeOperation.Step.warnings`.
+        let warnings = Mutex<[String]?>(nil)
     }
 
     private enum Limits {
@@ -28,6 +30,7 @@ struct OperationStep: Sendable {
     var meter: Restic.Meter = { _ in }
 
     private var recovery: RecoveryStep { RecoveryStep(operation: operation, parts: parts) }
+    private var conversion: ConversionStep { ConversionStep(operation: operation, parts: parts) }
     private var volumes: ContainerVolumes { parts.volumes }
     private var incoming: String { "\(volumes.incomingDirectory)/\(operation.id)" }
 
@@ -40,10 +43,14 @@ struct OperationStep: Sendable {
         case (.copying, .recovery(let snapshots)):
             guard let backups else { throw EngineError(.conflict, "the target of the backups is not known") }
             try await recovery.fetch(snapshots, with: parts.restic(backups), meter: meter)
-        case (.finishing, .recovery): try await recovery.install()
+        case (.finishing, .recovery(let snapshots)):
+            let warnings = try await recovery.install(snapshots)
+            memory.warnings.withLock { $0 = warnings.isEmpty ? nil : warnings }
+        case (.finishing, .conversion(let options)): try await conversion.run(options)
         case (.copying, _): try await copyWhileTasksRun()
         case (.finishing, .restore(let snapshotID)): try await restore(snapshotID)
         case (.finishing, _): try await takeOver()
+        case (.done, .conversion), (.failed, .conversion): try await conversion.cleanUp()
         case (.done, _), (.failed, _): try await cleanUp()
         case (.waiting, _), (.stopping, _): break
         }

@@ -76,6 +76,7 @@ func isFinal(_ error: any Error) -> Bool {
     switch error {
     case let error as EngineError: [.invalid, .unsupported, .notFound].contains(error.code)
     case let error as Program.Failure: error.kind != .other
+    case is RecoveryStep.Damage: true
     default: (error as? SystemError)?.errno == ENOSPC
     }
 }

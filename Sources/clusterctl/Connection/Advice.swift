@@ -66,7 +66,8 @@ enum Advice {
             return Failure(
                 message, hint: "This daemon or the leader is too old for the command. Upgrade clusterd on all managers."
             )
-        case .wrongUnlockKey, .codeRequired, .unknownToken, .programNotFound, .programNotExecutable, nil:
+        case .wrongUnlockKey, .codeRequired, .unknownToken, .programNotFound, .programNotExecutable, .damagedBackup,
+            nil:
             return Failure(message)
         }
     }

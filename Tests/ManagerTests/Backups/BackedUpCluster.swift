@@ -1,3 +1,4 @@
+import DockerAPI
 import HTTP
 import Model
 import Platform
@@ -21,7 +22,16 @@ final class MemoryStorage: BackupStorage {
         /// The nodes whose ended processes have left a lock.
         var locks: [BackupRepository.Name: Set<String>] = [:]
         var unlocked: [BackupRepository.Name: Set<String>] = [:]
+        /// The snapshots that are damaged, and those that cannot be read for another reason.
         var damaged: Set<String> = []
+        var unreachable: Set<String> = []
+        /// Whether new snapshots of volumes reuse damaged data, and whether a new index ends that.
+        var spreadsDamage = false
+        var isRepairable = false
+        var rebuilds = 0
+        var namesFirstPasses = false
+        /// The bytes of each saved volume.
+        var savedSize: Int64 = 100
         /// The time of new snapshots.
         var now = Timestamp.zero
         /// The bytes that a node counts in a folder, by its path.
@@ -73,9 +83,18 @@ final class MemoryStorage: BackupStorage {
             $0.unlocked[repository.name, default: []].insert(node.id)
         }
     }
-    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) -> [String] { [] }
+    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String, readsAll: Bool) -> [String] { [] }
     func verify(_ snapshotID: String, in repository: BackupRepository) throws {
-        if state.withLock({ $0.damaged.contains(snapshotID) }) { throw Refusal(.invalid, "it is damaged") }
+        if state.withLock({ $0.unreachable.contains(snapshotID) }) { throw Refusal(.invalid, "no answer") }
+        guard state.withLock({ $0.damaged.contains(snapshotID) }) else { return }
+        throw HTTPError(.internalServerError, "a pack is missing", reason: ErrorReason.damagedBackup)
+    }
+
+    func rebuildIndex(of repository: BackupRepository) {
+        state.withLock {
+            $0.rebuilds += 1
+            if $0.isRepairable { $0.spreadsDamage = false }
+        }
     }
 
     func file(_ path: String, in snapshotID: String, of repository: BackupRepository) -> HTTPBody { HTTPBody(path) }
@@ -91,10 +110,14 @@ final class MemoryStorage: BackupStorage {
                     return refusal
                 }
                 // The first pass.
-                _ = state.add(item.tags, to: .volumes)
+                let first = state.add(item.tags, to: .volumes)
                 let id = state.add(item.tags, to: .volumes)
-                return SavedVolume(
-                    snapshotID: String(id.prefix(8)), size: 100, labels: labels[item.name] ?? [:], method: .paused)
+                if state.spreadsDamage { state.damaged.insert(id) }
+                var saved = SavedVolume(
+                    snapshotID: String(id.prefix(8)), size: state.savedSize, labels: labels[item.name] ?? [:],
+                    method: .paused)
+                saved.firstPassID = state.namesFirstPasses ? String(first.prefix(8)) : nil
+                return saved
             }
         }
     }
@@ -171,11 +194,12 @@ struct BackedUpCluster {
             storage: storage, store: world.store, proposer: LocalProposer(world.store), clock: HandClock(world.now))
     }
 
-    /// Backs up all volumes, or only `data`, as a user does a minute later.
-    mutating func run(onlyData: Bool = false) async throws {
+    /// Backs up all volumes, only `data`, or only a stack, as a user does a minute later.
+    mutating func run(onlyData: Bool = false, stack: String? = nil) async throws {
         world.elapsed += .seconds(60)
         try world.commit {
-            try BackupLoop.begin(in: &$0, volumeID: onlyData ? ClusterVolume.id("data", on: "node2") : nil)
+            try BackupLoop.begin(
+                in: &$0, volumeID: onlyData ? ClusterVolume.id("data", on: "node2") : nil, stack: stack)
         }
         await pass(.zero)
     }

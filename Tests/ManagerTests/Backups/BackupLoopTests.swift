@@ -70,7 +70,7 @@ import Testing
         try cluster.world.change(Node.self, "node2") { $0.status = NodeStatus(state: .down) }
         for _ in 0..<4 { try await cluster.run() }
         #expect(cluster.listing.backups.starts(with: complete))
-        #expect(cluster.listing.backups.map(\.volumes) == [1, 1, 1, 0, 0, 0])
+        #expect(cluster.listing.backups.map(\.volumes) == [1, 1, 1, 1, 1, 1, 0, 0, 0])
     }
 
     @Test func backupOfAnExcludedVolumeIsNoPartOfLaterOnes() async throws {
@@ -110,10 +110,10 @@ import Testing
         let (rows, verifier) = (
             cluster.world.snapshot.all(VolumeBackup.self).sorted { $0.createdAt < $1.createdAt }, cluster.verifier
         )
-        cluster.storage.state.withLock { $0.damaged = [rows[1].id] }
+        cluster.storage.state.withLock { $0.unreachable = [rows[1].id] }
         await #expect(throws: Refusal.self) { try await verifier.verify(rows[1]) }
         try await verifier.verify(rows[0])
-        #expect(cluster.listing.warnings == ["'backup verify' has failed for data of node2: it is damaged"])
+        #expect(cluster.listing.warnings == ["'backup verify' has failed for data of node2: no answer"])
         try await verifier.verify(rows[2])
         #expect(cluster.listing.warnings == [])
     }

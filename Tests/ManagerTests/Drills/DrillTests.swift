@@ -185,7 +185,7 @@ import Testing
 
     @Test func teamDoesNotGetTheBackupOfAVolumeThatItMayNotMount() throws {
         var cluster = try shop()
-        try cluster.deploy("shop_spy", [data], labels: check)
+        try cluster.deploy("shop_spy", [data], labels: check) { $0.taskTemplate.containerSpec?.args = ["spy"] }
         try cluster.world.change(Service.self, "shop_spy") {
             $0.volumeLimit = VolumeLimit(team: Team(labels: ["team": "red"]), sources: ["shop_data"])
         }

@@ -18,6 +18,9 @@ struct DrilledCluster {
     var nodesWithFullDisks: Set<String> = []
     /// The answer of each check.
     var checkFailure: String?
+    /// Why the state and the images of a backup cannot be read.
+    var stateFailure: String?
+    var hasDamagedVolumes = false
     /// The drills in which a check has succeeded.
     var checkedDrills: Set<String> = []
     private var count = 0
@@ -163,6 +166,9 @@ struct DrilledCluster {
             let failure = checkFailure
             if failure == nil { checkedDrills.insert(drillID) }
             try world.commit { try DrillPlanner.note(failure, ofService: serviceID, drillID: drillID, in: &$0) }
+        case .readState(_, let drillID):
+            let failure = stateFailure
+            try world.commit { try DrillPlanner.noteState(failure, drillID: drillID, in: &$0) }
         case .removeVolume(let name, let nodeID):
             guard world.machines[nodeID]?.isUp == true else { return }
             disks[nodeID]?.removeAll { $0.name == name }
@@ -196,6 +202,11 @@ struct DrilledCluster {
         switch operation.phase {
         case .waiting, .stopping: return nil
         case .copying:
+            if hasDamagedVolumes {
+                var step = VolumeOperation.Step(.copying, error: "a pack is missing")
+                step.damagedVolume = operation.volumes.first?.name
+                return step
+            }
             let fails = nodesWithFullDisks.contains(operation.targetID) || world.random.chance(failures)
             return .init(.copying, error: fails ? "the disk is full" : nil)
         case .finishing:

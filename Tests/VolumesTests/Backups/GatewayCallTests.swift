@@ -67,7 +67,8 @@ import Testing
         (target.sshKey, target.knownHosts) = ("key", "hosts")
         let folder = try TemporaryDirectory()
         let command = try RcloneServer.command(
-            for: BackupRepository(.volumes, of: target, key: .init(password: "p"), clusterID: "c"), in: folder.path)
+            try Rclone(
+                BackupRepository(.volumes, of: target, key: .init(password: "p"), clusterID: "c"), in: folder.path))
         #expect(command.arguments.last == remote && command.environment?[variable] == value)
         #expect(!command.arguments.contains { $0.contains("secret") })
     }

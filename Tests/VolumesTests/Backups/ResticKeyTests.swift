@@ -1,4 +1,3 @@
-import Engine
 import Model
 import Platform
 import TestSupport
@@ -14,18 +13,8 @@ import Testing
     }
 
     @Test func keyOfNodesOpensTheRepositoryAndOnlyThePassphraseIsStretched() async throws {
-        let folder = try TemporaryDirectory("restic")
-        let loop = try EventLoop(name: "test-restic")
-        defer { loop.stop() }
-        let engine = NodeEngine.Configuration(
-            engineID: "test", dataDirectory: folder.file("data"), runDirectory: folder.file("run"))
-        let repository = BackupRepository(
-            .volumes, of: BackupTarget(url: folder.file("target")), key: .init(password: "passphrase"), clusterID: "c")
-        let owner = Restic(repository: repository, host: VolumeHost(engine) { true }, loop: loop)
-        try await owner.openOrCreate()
-
-        var node = owner
-        node.repository.key = try await owner.nodeKey(keeping: nil)
+        let test = try await TestRepository()
+        let (owner, node, repository) = (test.owner, test.restic, test.owner.repository)
         try await node.save(Array("rows".utf8), as: "file", tags: [])
         #expect(try await owner.read("file", in: "latest") == Array("rows".utf8))
         #expect(try await owner.nodeKey(keeping: node.repository.key) == node.repository.key)
@@ -38,5 +27,6 @@ import Testing
             // restic chooses the cost of a passphrase by the speed of the machine.
             #expect(name.hasPrefix(id) ? cost == 128 : cost > 128)
         }
+        withExtendedLifetime(test) {}
     }
 }

@@ -20,6 +20,8 @@ struct FolderSurvey {
     private(set) var newProbes: [FolderProbe] = []
     /// The first folder that a node has not answered for, and the host name of that node.
     private(set) var awaited: (path: String, hostname: String)?
+    /// The first folder that no node has, and the host name of a node that is down and could have it.
+    private(set) var unasked: (path: String, hostname: String)?
     /// The nodes among which the task is placed, because only they have its folders or files; nil for any.
     private(set) var nodeIDs: Set<String>?
 
@@ -42,6 +44,15 @@ struct FolderSurvey {
                     continue
                 }
                 if node.isActive { found[finding, default: []].insert(node.id) }
+            }
+            let down = snapshot.all(Node.self) { node in
+                node.reportsFolders && node.status.state == .down && !node.status.hasLeft
+                    && ConstraintEnforcer.fits(service, on: node)
+            }
+            if let host = down.first?.description.hostname, service.spec.hasOneSlot,
+                snapshot.volumes(named: path).isEmpty, found[.content] == nil
+            {
+                unasked = unasked ?? (path, host)
             }
             // Replicas create their own folders, unless one has files that they may need.
             let having = found[.content] ?? (service.spec.hasOneSlot ? found[.emptyDirectory] : nil) ?? []

@@ -54,6 +54,9 @@ struct VolumePlacement {
         if let operation { return group.hold(VolumeWait.text(for: operation, snapshot)) }
         switch home {
         case .anywhere:
+            if let (path, host) = survey?.unasked {
+                return group.hold(VolumeWait.text(for: volumes.slot, folder: path, mayBeOn: host))
+            }
             group.nodeIDs = survey?.nodeIDs
             chooseFirstNode(&group, volumes)
         case .undecided(let records): group.hold(VolumeWait.text(for: volumes.slot, among: records))

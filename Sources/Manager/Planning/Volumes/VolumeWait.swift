@@ -64,6 +64,7 @@ enum VolumeWait {
             switch operation.kind {
             case .move: "it is moving to \(target)"
             case .promotion: "its copy on \(target) is being promoted"
+            case .conversion: "it is being converted"
             case .restore, .recovery: "it is being restored"
             }
         return TaskNote("\(prefix)\(list(operation.volumes.map(\.shortName))): \(reason)", .awaitsVolume)
@@ -76,6 +77,13 @@ enum VolumeWait {
         return TaskNote(
             "\(prefix)\(names(records)): \(places). Choose a node with 'clusterctl volume bind \(slot) NODE'",
             .volumeNeedsPerson)
+    }
+
+    /// For a new task whose folder no node that is up has.
+    static func text(for slot: String, folder: String, mayBeOn host: String) -> TaskNote {
+        TaskNote(
+            "\(prefix)\(folder): \(host) is down, and may have that folder. Bring it back, or start with a new folder by "
+                + "'clusterctl volume bind --empty \(slot) NODE'", .volumeNeedsPerson)
     }
 
     /// For a task that shares a new volume with one that has no node yet.

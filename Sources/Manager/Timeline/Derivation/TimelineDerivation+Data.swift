@@ -60,6 +60,7 @@ extension TimelineDerivation {
             switch operation.kind {
             case .move: (.move, "moved from \(source) to \(target)")
             case .promotion: (.move, "switched to its standby copy on \(target)")
+            case .conversion: (.move, "converted to the driver \(VolumeSettings.driver) on \(target)")
             case .restore: (.backup, "restored from a snapshot on \(target)")
             case .recovery: (.backup, "restored from a backup on \(target)")
             }

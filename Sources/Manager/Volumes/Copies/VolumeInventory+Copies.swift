@@ -1,4 +1,5 @@
 internal import Model
+internal import Platform
 internal import Store
 
 /// The parts of a node's report that concern `VolumeCopies` and operations. Each returns false if more is to be written than fits.
@@ -68,10 +69,44 @@ extension VolumeInventory {
                 nodeID == operation.sourceID || nodeID == operation.targetID
             else { continue }
             guard transaction.count < Limits.writes else { return false }
-            operation.steps[nodeID] = .init(
-                step.phase, error: step.error.map { String($0.prefix(Limits.errorCharacters)) })
+            let error = step.error.map { String($0.prefix(Limits.errorCharacters)) }
+            if nodeID == operation.targetID, operation.steps[nodeID]?.phase != step.phase,
+                case .recovery(let backups) = operation.kind
+            {
+                guard try noteRestore(of: backups, step, in: operation, &transaction) else { return false }
+            }
+            // The cleaning up after a failure is a later step, which must not hide the damage.
+            let damaged = error == nil ? nil : step.damagedVolume.map { String($0.prefix(Limits.errorCharacters)) }
+            operation.damagedVolume = operation.damagedVolume ?? damaged
+            operation.steps[nodeID] = .init(step.phase, error: error)
             try transaction.put(operation)
         }
+        return true
+    }
+
+    /// Records what a step of a recovery has found out about its backups and about folders.
+    private func noteRestore(
+        of backups: [String: String], _ step: VolumeOperation.Step, in operation: VolumeOperation,
+        _ transaction: inout Transaction
+    ) throws -> Bool {
+        if let error = step.error, let id = step.damagedVolume.flatMap({ backups[$0] }) {
+            try transaction.noteReading(of: VolumeBackup.self, id, damage: error)
+        } else if step.error == nil, step.phase == .copying, operation.survivorsAfter == nil {
+            for row in backups.values.sorted().compactMap({ transaction.get(VolumeBackup.self, $0) })
+            where transaction.snapshot.damage(to: row) != nil {
+                guard transaction.count < Limits.writes else { return false }
+                try transaction.noteReading(of: VolumeBackup.self, row.id, damage: nil)
+            }
+        }
+        let isOfLostNode = !operation.sourceID.isEmpty && !transaction.snapshot.has(Node.self, operation.sourceID)
+        guard let warnings = step.warnings, isOfLostNode, var configuration = transaction.snapshot.backupConfiguration,
+            configuration.settings.isEnabled != true
+        else { return true }
+        let host = transaction.snapshot.hostname(of: nodeID)
+        let lines = warnings.map { "on \(host), \($0.prefix(Limits.errorCharacters))" }
+        configuration.recoveryWarnings = Array(
+            (lines + (configuration.recoveryWarnings ?? [])).prefix(ClusterRecovery.warningLimit))
+        try transaction.put(configuration)
         return true
     }
 }

@@ -36,7 +36,7 @@ enum OperationPlanner {
         // `Failover` lets a promotion go on.
         case .promotion: return
         case .move: prepare(move: &operation, snapshot)
-        case .restore, .recovery:
+        case .restore, .recovery, .conversion:
             if operation.phase == .waiting || operation.hasCopied && operation.isHeld != true { operation.advance() }
         }
         guard operation.phase == .stopping else { return }

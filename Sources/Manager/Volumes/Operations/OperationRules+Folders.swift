@@ -11,15 +11,19 @@ extension OperationRules {
         }
     }
 
-    /// Refuses to replace the folders of a group if another stack keeps data in them.
-    func checkFolders(of group: VolumeGroup, on node: Node) throws(Refusal) {
-        let stacks = Set(group.services.compactMap(\.spec.stack))
-        if stacks.count > 1 {
-            throw Refusal(
-                .invalid,
-                "the stacks \(stacks.sorted().joined(separator: " and ")) share \(VolumeWait.names(group.records))")
+    /// Why a restore in place would undo the work of another stack, which keeps data in the folder or in one inside it; nil if it would not.
+    /// A folder that contains this one keeps its other files.
+    func sharing(of record: ClusterVolume) -> String? {
+        guard record.volume.isFolder else { return nil }
+        let snapshot = view.snapshot
+        let inside = snapshot.volumes(onNode: record.nodeID).filter {
+            Files.isWithin($0.volume.name, record.volume.name)
         }
-        try checkFolders(group.records.map(\.volume), on: node, besides: group.records)
+        let services = inside.flatMap(\.slots).compactMap(snapshot.service(usingSlot:))
+        let stacks = Set(
+            services.compactMap { service in service.spec.stack.map { view.shows(service) ? $0 : "(hidden)" } })
+        guard stacks.count > 1 else { return nil }
+        return "the stacks \(stacks.sorted().joined(separator: " and ")) share \(record.volume.name)"
     }
 
     /// Refuses a node that cannot work on folders, or on which one of them overlaps a folder that is in use.

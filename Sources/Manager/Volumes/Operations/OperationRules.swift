@@ -50,12 +50,24 @@ struct OperationRules {
                 "the data of the volume \(record.volume.name) is not on its node, but with its driver or share")
         }
         let group = try stoppable(record)
-        let target = try request.target.map { try view.findNode($0) } ?? bestTarget(for: group)
+        let isAlone = request.options != nil && !snapshot.contains(Node.self) { $0.id != record.nodeID && $0.isActive }
+        let target =
+            try (request.target ?? (isAlone ? record.nodeID : nil)).map { try view.findNode($0) }
+            ?? bestTarget(for: group)
         guard target.id != record.nodeID else {
-            throw Refusal(
-                .invalid,
-                "the volume \(record.volume.name) is on \(record.hostname) already"
-                    + (request.options == nil ? "" : ". Only a move to another node converts it"))
+            guard let options = request.options else {
+                throw Refusal(.invalid, "the volume \(record.volume.name) is on \(record.hostname) already")
+            }
+            // Managers that run the version which announces this level have `CommandLevel.stackBackups` too.
+            let earlier = snapshot.all(Node.self) {
+                ($0.id == target.id || $0.currentRole == .manager)
+                    && !$0.reaches(dispatchLevel: DispatchLevel.dataGuard)
+            }
+            if let host = earlier.first?.description.hostname {
+                throw Refusal(.invalid, "\(host) runs an earlier version of clusterd. Upgrade it, or name another node")
+            }
+            try checkConversion(of: record.volume, in: group, on: target, to: options)
+            return operation(.conversion(options: options), [record.volume], from: target.id, to: target.id)
         }
         if let objection = group.objection(to: target, PlacementContext(snapshot)) {
             throw Refusal(.invalid, objection)

@@ -34,6 +34,25 @@ struct VolumeGroup {
         (self.nodeID, self.snapshot) = (nodeID, snapshot)
     }
 
+    /// The group of a record that is restored on another node. If its own node is lost, folders that contain its folders, or lie in them,
+    /// come along: their tasks have shared these files.
+    static func restoring(_ record: ClusterVolume, _ snapshot: Snapshot) -> VolumeGroup {
+        var group = VolumeGroup(of: [record], on: record.nodeID, snapshot)
+        guard !snapshot.isUp(record.nodeID) else { return group }
+        let folders = snapshot.volumes(onNode: record.nodeID).filter {
+            $0.volume.isFolder && $0.volume.mounting == nil && $0.isReleased != true
+                && (!$0.slots.isEmpty || $0.awaitedBackup != nil)
+        }
+        while case let own = group.names.filter(NodeVolume.isFolder),
+            let next = folders.first(where: { other in
+                !own.contains(other.volume.name) && own.contains { FolderPath.overlap($0, other.volume.name) }
+            })
+        {
+            group = VolumeGroup(of: group.records + [next], on: record.nodeID, snapshot)
+        }
+        return group
+    }
+
     /// The group that an operation has to stop, as it is now.
     init(of operation: VolumeOperation, _ snapshot: Snapshot) {
         let records = operation.volumes.compactMap { snapshot.volume($0.name, on: operation.sourceID) }
@@ -65,7 +84,11 @@ struct VolumeGroup {
     }
 
     /// Why the tasks cannot be stopped for an operation; nil if they can.
-    var obstacle: String? {
+    var obstacle: String? { obstacle(to: records) }
+
+    /// The same for an operation that changes only some of the records.
+    func obstacle(to records: [ClusterVolume]) -> String? {
+        let names = records.map(\.volume.name)
         if let record = records.first(where: { $0.state != .present }) {
             return "the volume \(record.volume.shortName) is not on \(record.hostname) at present"
         }
@@ -78,7 +101,7 @@ struct VolumeGroup {
         let others = snapshot.taskSet(onNode: nodeID).filter { task in
             !task.status.state.isTerminal && !own.contains(task.id)
                 && (task.localVolumeNames(nodeID: nodeID, description).contains(where: names.contains)
-                    || mountsFolder(task))
+                    || Self.mountsFolder(task, among: names))
         }
         return others.first.map {
             "the service \($0.serviceName) uses the same volume or a part of \(VolumeWait.names(records)), and its task cannot be "
@@ -92,7 +115,7 @@ struct VolumeGroup {
     }
 
     /// Whether the task mounts a path in one of the folders, even if that does not bind it.
-    private func mountsFolder(_ task: ClusterTask) -> Bool {
+    private static func mountsFolder(_ task: ClusterTask, among names: [String]) -> Bool {
         task.spec.containerSpec?.mounts?.contains { $0.folder.flatMap { FolderPath.root(of: $0, among: names) } != nil }
             == true
     }

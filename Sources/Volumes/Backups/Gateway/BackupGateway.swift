@@ -18,6 +18,7 @@ package final class BackupGateway: Sendable {
 
     private struct State {
         var server: RcloneServer?
+        var check: (repository: BackupRepository, value: UploadCheck)?
         var idle: EventLoop.Timer?
         /// The limit of concurrent uploads for each node ID.
         var uploads: [String: Gate] = [:]
@@ -38,11 +39,23 @@ package final class BackupGateway: Sendable {
         Digest.hex(Digest.sha256("gateway \(repository.key.password)"))
     }
 
-    /// Checks that rclone can read the repository.
+    /// Writes a file, lists it and reads it back as workers do. The file is a pack that no index names, and is deleted afterwards.
     package func check(_ repository: BackupRepository) async throws {
-        guard try await forward(HTTPRequest(.head, "/config"), in: repository).status == .ok else {
-            throw EngineError(.runtime, "rclone on the leader cannot read \(repository.url)")
+        let content = randomBytes(1_024)
+        let name = Digest.hex(Digest.sha256(content))
+        let server = try await server(for: repository)
+        try await server.store(content, as: name, in: "data")
+        let part = try await server.send(HTTPRequest(.get, "/data/\(name)", headers: ["Range": "bytes=24-1023"]))
+            .body.collect(upTo: Limits.fileBytes)
+        let keys = try await server.send(
+            HTTPRequest(.get, "/keys/", headers: ["Accept": "application/vnd.x.restic.rest.v2"])
+        ).body.collect(upTo: Limits.fileBytes)
+        guard part == Array(content[24...]),
+            String(decoding: keys, as: UTF8.self).cut(bytes: repository.key.id ?? "name").after != nil
+        else {
+            throw EngineError(.runtime, "rclone on the leader cannot read \(repository.url): \(server.lastMessage)")
         }
+        try await server.delete(name, in: "data")
     }
 
     /// Ends rclone, which removes its keys. The next request starts it again.
@@ -59,9 +72,11 @@ package final class BackupGateway: Sendable {
             throw HTTPError(.unauthorized, "the node has the key of another target")
         }
         let call = try GatewayCall(request.method, request.target, onlyLocks: onlyLocks)
-        var passed = HTTPRequest(call.method, call.path)
-        for name in ["Accept", "Range"] { passed.headers[name] = request.headers[name] }
-        guard call.method == .post else { return try await forward(passed, in: repository) }
+        guard call.method == .post, let name = call.name else {
+            var passed = HTTPRequest(call.method, call.path)
+            for name in ["Accept", "Range"] { passed.headers[name] = request.headers[name] }
+            return try await forward(passed, in: repository)
+        }
         let turn = state.withLock { state in
             let turn = state.uploads[request.peer.nodeID ?? ""] ?? Gate(width: Self.connections)
             state.uploads[request.peer.nodeID ?? ""] = turn
@@ -71,11 +86,17 @@ package final class BackupGateway: Sendable {
         defer { turn.leave() }
         // rclone takes any error of the target for a missing file, and then overwrites. With the right digest, that changes nothing.
         let content = try await request.body.collect(upTo: Limits.fileBytes)
-        guard try await runOnThread(named: "backup-digest", { Digest.hex(Digest.sha256(content)) }) == call.name else {
-            throw HTTPError(.badRequest, "the name of the file is not the digest of its content")
+        let check = try await uploadCheck(for: repository)
+        let fingerprint = try await runOnThread(named: "backup-check") {
+            do { return try check.verify(content, named: name, in: call.folder) } catch {
+                Logger("backups").warning(
+                    "the upload of a worker is refused", ["file": call.path, "error": "\(error)"])
+                throw HTTPError(.badRequest, "the file is refused: \(error)")
+            }
         }
-        passed.body = HTTPBody(content)
-        return try await forward(passed, in: repository)
+        try await server(for: repository).store(content, as: name, in: call.folder)
+        if let fingerprint { check.note(pack: name, fingerprint: fingerprint) }
+        return HTTPResponse(.ok)
     }
 
     private func forward(_ request: HTTPRequest, in repository: BackupRepository) async throws -> HTTPResponse {
@@ -85,11 +106,32 @@ package final class BackupGateway: Sendable {
             state.withLock { $0.server = nil }
             answer = try await server(for: repository).send(request)
         }
+        // restic takes a pack that is not found for damage.
+        if answer.status == .notFound, request.path.hasPrefix(bytes: "/data/"),
+            try await !server(for: repository).send(HTTPRequest(.head, "/config")).status.isSuccess
+        {
+            throw HTTPError(.badGateway, "the leader cannot reach \(repository.url)")
+        }
         var response = HTTPResponse(answer.status, body: answer.body)
         for name in ["Content-Type", "Content-Range", "Content-Length"] {
             response.headers[name] = answer.headers[name]
         }
         return response
+    }
+
+    private func uploadCheck(for repository: BackupRepository) async throws -> UploadCheck {
+        await starting.enter()
+        defer { starting.leave() }
+        // Other settings for the same repository must not make it forget the packs of a running backup.
+        if let known = state.withLock({ $0.check }), known.repository.url == repository.url,
+            known.repository.key == repository.key
+        {
+            return known.value
+        }
+        let key = try await Restic(repository: repository, host: host, loop: loop).masterKey()
+        let check = UploadCheck(try ResticCipher(masterKey: key))
+        state.withLock { $0.check = (repository, check) }
+        return check
     }
 
     /// The running rclone, or a new one if it has ended or serves other settings.

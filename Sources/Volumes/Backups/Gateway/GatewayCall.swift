@@ -12,6 +12,9 @@ struct GatewayCall: Equatable {
     /// The name of the file, which is the SHA-256 of its content; nil for the configuration and for lists.
     let name: String?
 
+    /// The folder of the repository that it is about.
+    var folder: String { String(path.dropFirst().cut(byte: "/").before) }
+
     /// - Parameter onlyLocks: allows no more than `restic unlock` needs.
     /// - Throws: `HTTPError` 403 for all that would change or remove a backup, and for what is not understood.
     init(_ method: HTTPMethod, _ target: String, onlyLocks: Bool) throws(HTTPError) {

@@ -5,6 +5,8 @@ import Platform
 
 /// Sets the target, the schedule and the retention of the cluster's backups.
 enum BackupConfigure: Command {
+    static let reminder = "Run 'clusterctl backup configure' with --target, or with --reminder off"
+
     static let syntax = Syntax(
         path: ["backup", "configure"], summary: "Set the target, the schedule and the retention of backups",
         options: BackupArguments.target + [
@@ -21,6 +23,13 @@ enum BackupConfigure: Command {
                 "workers", "append|full",
                 "append lets workers only add backups, through the leader. full gives them the credentials (default append, if it works)"
             ),
+            .value(
+                "stack", "STACK",
+                "Apply --schedule and --keep to this stack, which then gets backups of its own too. --schedule off ends that"
+            ),
+            .value(
+                "reminder", "on|off",
+                "Whether 'status' says that data has no backups until they are set up (default on)"),
             .flag("enable", "Turn backups on again, as after a restore of the cluster"),
             .flag(
                 "take-over", "Turn backups on although another cluster uses the target. That cluster stops its backups"),
@@ -33,7 +42,10 @@ enum BackupConfigure: Command {
         examples: [
             .init(
                 "clusterctl backup configure --target s3:https://s3.example.com/shop --credentials s3.env",
-                "Back up each night. It asks for a passphrase")
+                "Back up each night. It asks for a passphrase"),
+            .init(
+                "clusterctl backup configure --stack shop --schedule '*/15 * * * *' --keep last=8,hourly=24",
+                "Also save one stack every 15 minutes"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -48,19 +60,30 @@ enum BackupConfigure: Command {
                     query: arguments.flag("take-over") ? [("takeOver", "1")] : [], method: .post, json: changes)
             }
         }
-        guard let settings = listing.settings else { throw arguments.usage("backups are not set up. Give --target") }
-        let kept = BackupSettings.Period.allCases.filter { settings.count(of: $0) > 0 }.map {
-            "\($0)=\(settings.count(of: $0))"
+        guard let settings = listing.settings else {
+            guard let isOn = changes.hasReminder else { throw arguments.usage("backups are not set up. Give --target") }
+            return session.console.line("backups are not set up, and the reminder is \(isOn ? "on" : "off")")
+        }
+        if let (stack, plan) = changes.stacks?.first, plan.schedule != "", settings.stacks?[stack] == nil {
+            throw Failure("the managers do not know the settings of stacks. Upgrade them first")
+        }
+        let kept = { (stack: String?) in
+            BackupSettings.Period.allCases.map { ($0, settings.count(of: $0, for: stack)) }.filter { $1 > 0 }
+                .map { "\($0)=\($1)" }.joined(separator: ", ")
+        }
+        let plans = (settings.stacks ?? [:]).sorted { $0.key < $1.key }.map { stack, plan in
+            ["stack \(Terminal.harmless(stack))", (plan.schedule.map { "\($0), " } ?? "") + "keep \(kept(stack))"]
         }
         let rows: [[String]] = [
             ["target", settings.target?.url ?? ""],
             ["schedule", "\(settings.schedule ?? "") (\(settings.timeZone ?? ""))"],
-            ["keep", kept.joined(separator: ", ")], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
+            ["keep", kept(nil)], ["volumes", settings.needsLabel == true ? "labelled" : "all"],
             ["bandwidth", settings.target?.bandwidth.map { "\(ByteSize.decimal($0))/s" } ?? "no limit"],
             ["drills", settings.drillText], ["workers", workerText(settings)],
             ["next", listing.nextAt.map { "\($0)" } ?? "none, backups are off"],
         ]
-        session.console.write(FieldList.text(rows))
+        session.console.write(FieldList.text(rows + plans))
+        session.console.warn(of: listing.targetWarnings)
     }
 
     private static func workerText(_ settings: BackupSettings) -> String {
@@ -92,6 +115,16 @@ enum BackupConfigure: Command {
         settings.hasWeeklyDrills = try arguments.choice("drills", of: ["weekly", "off"]).map { $0 == "weekly" }
         settings.isAppendOnly = try arguments.choice("workers", of: ["append", "full"]).map { $0 == "append" }
         settings.isEnabled = enables ? true : arguments.flag("disable") ? false : nil
+        settings.hasReminder = try arguments.choice("reminder", of: ["on", "off"]).map { $0 == "on" }
+        guard let stack = arguments.value("stack") else { return settings }
+        let plan = BackupSettings.StackPlan(
+            schedule: settings.schedule == "off" ? "" : settings.schedule, keep: settings.keep)
+        settings.schedule = nil
+        settings.keep = nil
+        guard settings == BackupSettings(), plan != BackupSettings.StackPlan() else {
+            throw arguments.usage("--stack needs --schedule or --keep, and takes no other option")
+        }
+        settings.stacks = [stack: plan]
         return settings
     }
 }

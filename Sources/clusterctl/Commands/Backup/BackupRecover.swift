@@ -19,6 +19,7 @@ enum BackupRecover: Command {
         ],
         notes: [
             "This node becomes the only manager, and gets all volumes whose tasks it can run. Tasks start when their volumes are back.",
+            "A folder that has survived on its host with newer files is kept, unless you give --backup. Damaged parts are listed, and all others are restored.",
             "The restored cluster makes no backups until 'clusterctl backup configure --enable'.",
         ],
         examples: [

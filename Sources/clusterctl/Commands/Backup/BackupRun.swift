@@ -44,7 +44,7 @@ enum BackupRun: Command {
             }
         }
         progress?.clear()
-        session.console.warn(of: backup.leftOut)
+        session.console.warn(of: (backup.leftOut ?? []) + (backup.warnings ?? []))
         let failures = backup.failures.map { "\n  " + Terminal.harmless($0) }.joined()
         guard backup.phase == .done else { throw Failure("the backup \(backup.id) has failed:\(failures)") }
         guard failures.isEmpty else { throw Failure("the backup \(backup.id) has saved all but these:\(failures)") }

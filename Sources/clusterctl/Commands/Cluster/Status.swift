@@ -76,7 +76,11 @@ enum Status: Command {
             let waking = all.count { $0.problem == nil && $0.redirect == nil && $0.isWaking == true }
             rows.append(["routes", "\(served) of \(all.count) served" + (waking == 0 ? "" : ", \(waking) waking")])
         }
-        if let backups, backups.settings != nil {
+        if let count = backups?.unsavedPlaces {
+            rows.append([
+                "backups", "none, so a dead disk loses \(count.of("place")) of data. \(BackupConfigure.reminder)",
+            ])
+        } else if let backups, backups.settings != nil {
             let last = backups.backups.last { $0.phase == .done && $0.failures.isEmpty && $0.only == nil }.map {
                 "\(Timestamp(seconds: $0.createdAt.seconds))"
             }

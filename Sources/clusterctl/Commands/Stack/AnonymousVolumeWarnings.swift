@@ -27,7 +27,11 @@ enum AnonymousVolumeWarnings {
         }
         guard !singles.isEmpty else { return }
         let volumes = await volumes(session)
-        let names = singles.filter { anonymous(of: $0, among: volumes) != nil }.compactMap(\.name)
+        // The label would also give up the named volumes and folders of a service, which keep it on its node in any case.
+        let names = singles.filter { spec in
+            let own = bound(to: spec, among: volumes)
+            return !own.isEmpty && own.allSatisfy { isAnonymous($0, in: spec) }
+        }.compactMap(\.name)
         guard !names.isEmpty else { return }
         session.console.warn(of: [
             "anonymous volumes keep these services on their nodes: \(names.joined(separator: ", ")). Name the volumes in the file if "
@@ -35,22 +39,43 @@ enum AnonymousVolumeWarnings {
         ])
     }
 
+    /// Names the services with data whose new image has declared a volume at another path, as PostgreSQL 18 does.
+    ///
+    /// - Parameter before: the volumes before the deployment.
+    static func warnOfNewVolumes(_ changes: StackChanges, before: [VolumeSummary], _ session: Session) async {
+        let updated = changes.services.filter { $0.existing != nil && !bound(to: $0.spec, among: before).isEmpty }
+        guard !updated.isEmpty else { return }
+        let volumes = await volumes(session).filter { volume in !before.contains { $0.name == volume.name } }
+        for spec in updated.map(\.spec) where anonymous(of: spec, among: volumes) != nil {
+            session.console.warn(of: [
+                "\(spec.name ?? "") has got a new, empty anonymous volume. If its program now keeps its data there, it has started "
+                    + "without the old data. 'clusterctl data \(spec.stack ?? "")' shows the paths, and 'clusterctl stack rollback "
+                    + "\(spec.stack ?? "")' goes back"
+            ])
+        }
+    }
+
     private static func created(by changes: StackChanges) -> [ServiceSpec] {
         changes.services.filter { $0.existing == nil }.map(\.spec)
     }
 
     /// None if the managers are of an earlier version, or the caller may not list volumes.
-    private static func volumes(_ session: Session) async -> [VolumeSummary] {
+    static func volumes(_ session: Session) async -> [VolumeSummary] {
         (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
     }
 
-    /// An anonymous volume that the first slot of the service is bound to. Its name has 64 hexadecimal digits.
+    /// The volumes and folders that the first slot of the service is bound to.
+    private static func bound(to spec: ServiceSpec, among volumes: [VolumeSummary]) -> [VolumeSummary] {
+        volumes.filter { $0.slots.contains("\((spec.name ?? "").lowercased()).1") }
+    }
+
     private static func anonymous(of spec: ServiceSpec, among volumes: [VolumeSummary]) -> VolumeSummary? {
-        let slot = "\((spec.name ?? "").lowercased()).1"
+        bound(to: spec, among: volumes).first { isAnonymous($0, in: spec) }
+    }
+
+    /// The name of an anonymous volume has 64 hexadecimal digits.
+    private static func isAnonymous(_ volume: VolumeSummary, in spec: ServiceSpec) -> Bool {
         let named = (spec.taskTemplate.containerSpec?.mounts ?? []).compactMap(\.volumeName)
-        return volumes.first {
-            $0.slots.contains(slot) && !named.contains($0.name) && $0.name.utf8.count == 64
-                && $0.name.allSatisfy(\.isHexDigit)
-        }
+        return !named.contains(volume.name) && volume.name.utf8.count == 64 && volume.name.allSatisfy(\.isHexDigit)
     }
 }

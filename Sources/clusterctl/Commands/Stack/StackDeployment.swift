@@ -54,6 +54,8 @@ struct StackDeployment {
             for name in check.changes.leftOver.compactMap(\.name) where !release.prunes {
                 session.console.warn("\(name) is not in the files any more. Use --prune to remove it")
             }
+            let isUpdate = check.changes.services.contains { $0.existing != nil }
+            let volumes = isUpdate ? await AnonymousVolumeWarnings.volumes(session) : []
             if let progress = try await send(release, check.state, session) {
                 let hasChanges = !check.changes.isEmpty || (release.prunes && !check.changes.leftOver.isEmpty)
                 try await ReleaseFollower(arguments, session).follow(
@@ -61,6 +63,7 @@ struct StackDeployment {
             } else {
                 try await rollOut(release, from: check.state, session)
             }
+            await AnonymousVolumeWarnings.warnOfNewVolumes(check.changes, before: volumes, session)
             try await conclude(check, session)
         }
     }
@@ -141,12 +144,25 @@ struct StackDeployment {
 
     private func conclude(_ check: StackCheck, _ session: Session) async throws {
         await AnonymousVolumeWarnings.warnOfBindings(check.changes, session)
+        if check.state.services(of: stack.name).isEmpty { await remindOfBackups(session) }
         let paused = try await stillPaused(check.state.services(of: stack.name), session)
         // Otherwise the wait has reported them.
         if arguments.flag("detach") { try report(paused, session) }
         if check.changes.isEmpty, check.changes.leftOver.isEmpty, paused.isEmpty {
             session.console.line("\(stack.name) is up to date")
         }
+    }
+
+    /// Says at the first deployment of a stack with data that the cluster makes no backups.
+    private func remindOfBackups(_ session: Session) async {
+        let mayHaveData = stack.services.contains { service in
+            service.spec.taskTemplate.containerSpec?.mounts?.contains {
+                $0.readOnly != true && ($0.localVolumeName ?? $0.folder) != nil
+            } == true
+        }
+        guard mayHaveData, (try? await session.backups())?.unsavedPlaces != nil else { return }
+        session.console.line(
+            "Note: \(stack.name) keeps data, and the cluster makes no backups. \(BackupConfigure.reminder)")
     }
 
     /// The services whose update was paused before this deployment, and which it has not resumed.

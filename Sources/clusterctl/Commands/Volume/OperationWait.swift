@@ -72,6 +72,9 @@ extension OperationSummary {
         case "move":
             let bytes = size.map(ByteSize.decimal) ?? "size not counted yet"
             return "move \(subject) (\(bytes)) from \(source) to \(target)" + (slots.isEmpty ? "" : ", with \(tasks)")
+        case "conversion":
+            return "convert \(subject) on \(target)"
+                + (slots.isEmpty ? "" : ". \(tasks) stops while the files are copied")
         case "promotion":
             let age = age.map { ", which is \(DurationText.human(.seconds($0)).firstLowercased) old" } ?? ""
             return "use the copy of \(subject) on \(target)\(age)" + (slots.isEmpty ? "" : ", and start \(tasks) there")
@@ -90,6 +93,7 @@ extension OperationSummary {
             case .waiting: kind == "promotion" ? "waiting for the lease of \(source) to end" : "waiting for its turn"
             case .copying: "copying to \(target), \(bytes)"
             case .stopping: "stopping \(tasks)"
+            case .finishing where kind == "conversion": "copying the files"
             case .finishing: kind == "move" ? "copying the last changes" : "replacing the data"
             case .done, .failed: "cleaning up"
             }
@@ -105,6 +109,9 @@ extension OperationSummary {
         case "move":
             "\(subject) moved to \(target). The old copy on \(source) is set aside. 'clusterctl volume ls --cluster' shows its "
                 + "new name, and 'clusterctl volume rm --node \(source) NAME' removes it"
+        case "conversion":
+            "\(subject) has the driver \(VolumeSettings.driver) now. The plain copy is set aside. 'clusterctl volume ls --cluster' "
+                + "shows its new name, and 'clusterctl volume rm --node \(source) NAME' removes it"
         case "promotion": "\(subject) promoted on \(target)"
         case "recovery":
             "\(subject) restored on \(target)"

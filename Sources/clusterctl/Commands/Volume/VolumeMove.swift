@@ -23,6 +23,7 @@ enum VolumeMove: Command {
         notes: [
             "The data is copied while the tasks run. They stop only for the last changes.",
             "Other volumes of these tasks, and other tasks of these volumes, move too.",
+            "With --driver, NODE may be the volume's own. Its tasks then stop for the whole copy.",
             "The move goes on if this command is interrupted.",
         ], examples: [.init("clusterctl volume move shop_data host3", "Move a database to host3")])
 

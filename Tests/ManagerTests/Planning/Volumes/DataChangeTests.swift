@@ -17,15 +17,15 @@ struct DataChangeTests {
         return test
     }
 
-    private func check(_ test: FolderWorld, _ mounts: [String]) throws -> VolumeCheck {
+    private func check(_ test: FolderWorld, _ mounts: [String]) throws -> DataGuard {
         let former = try #require(test.world.snapshot.get(Service.self, "db"))
         var service = former
         service.spec.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(mounts)
-        return VolumeCheck(service: service, former: former, snapshot: test.world.snapshot)
+        return DataGuard(service: service, former: former, snapshot: test.world.snapshot)
     }
 
     private func change(_ test: inout FolderWorld, to source: String) throws -> ClusterTask {
-        try check(test, ["\(source):/data"]).checkNewMounts()
+        try check(test, ["\(source):/data"]).check()
         try test.world.updateService("db") {
             $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["\(source):/data"])
         }
@@ -51,7 +51,7 @@ struct DataChangeTests {
     @Test(arguments: [("old", "new"), ("/srv/old", "/srv/new"), ("old", "/srv/new")], [true, false])
     func otherChangeIsRefusedUntilAUserHasChosen(sources: (old: String, new: String), copies: Bool) throws {
         var test = try running(with: sources.old)
-        let refusal = #expect(throws: Refusal.self) { try check(test, ["\(sources.new):/data"]).checkNewMounts() }
+        let refusal = #expect(throws: Refusal.self) { try check(test, ["\(sources.new):/data"]).check() }
         for option in ["copy", "empty"] {
             #expect(
                 "\(refusal.map { "\($0)" } ?? "")".contains("volume replace --\(option) \(sources.old) \(sources.new)"))
@@ -67,10 +67,10 @@ struct DataChangeTests {
         var service = try check(test, ["new:/data"]).service
         try test.world.remove("db")
         #expect(throws: Refusal.self) {
-            try VolumeCheck(service: service, former: nil, snapshot: test.world.snapshot).checkNewMounts()
+            try DataGuard(service: service, former: nil, snapshot: test.world.snapshot).check()
         }
         service.spec.labels?[PlacementLabels.lostNode] = "replace"
-        try VolumeCheck(service: service, former: nil, snapshot: test.world.snapshot).checkNewMounts()
+        try DataGuard(service: service, former: nil, snapshot: test.world.snapshot).check()
     }
 
     @Test func formerFolderIsForgottenWhenAUserDeletesIt() throws {
@@ -85,8 +85,27 @@ struct DataChangeTests {
         var test = try running(with: "/srv/db")
         _ = try change(&test, to: "data")
         let back = try check(test, ["/srv/db:/data"])
-        try back.checkNewMounts()
-        #expect(back.dataWarnings.map { $0.contains("/srv/db exists already") } == [true])
-        #expect(try check(test, []).dataWarnings == ["db.1 no longer mounts data, whose data stays on node2"])
+        try back.check()
+        #expect(back.warnings.map { $0.contains("/srv/db exists already") } == [true])
+        #expect(try check(test, []).warnings == ["db.1 no longer mounts data, whose data stays on node2"])
+    }
+
+    @Test func anotherPathInTheContainerGetsAWarning() throws {
+        let warnings = try check(try running(with: "data"), ["data:/var/data"]).warnings
+        #expect(
+            warnings.map { $0.hasPrefix("db.1 has kept its data in data at /data, and now mounts it at /var/data") }
+                == [true])
+    }
+
+    @Test func rollbackToAPlaceThatIsGoneIsRefused() throws {
+        var test = try running(with: "/srv/db")
+        _ = try change(&test, to: "data")
+        test.disks["node2"]?["/srv/db"] = nil
+        try test.settle()
+        let now = test.world.now
+        let refusal = #expect(throws: Refusal.self) {
+            try test.world.apply("db") { try $0.rollBack($1, at: now) }
+        }
+        #expect(refusal?.description.contains("would start without it in /srv/db") == true)
     }
 }

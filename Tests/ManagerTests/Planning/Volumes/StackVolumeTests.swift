@@ -30,7 +30,10 @@ import Testing
         var world = try World(seed: 3, nodes: 3)
         let mounts = [mount("static")]
         for name in ["app", "worker"] {
-            try world.add(name, labels: stack) { $0.taskTemplate.containerSpec?.mounts = mounts }
+            try world.add(name, labels: stack) {
+                $0.taskTemplate.containerSpec?.mounts = mounts
+                $0.taskTemplate.containerSpec?.args = [name]
+            }
         }
         try world.settle()
         try world.deploy("web", volumes: ["static"], replicas: 3, labels: stack)
@@ -43,7 +46,10 @@ import Testing
         var world = try World(seed: 3, nodes: 3)
         let mounts = [mount("static")]
         for (name, replicas) in [("web", UInt64(3)), ("app", 1)] {
-            try world.add(name, replicas: replicas, labels: stack) { $0.taskTemplate.containerSpec?.mounts = mounts }
+            try world.add(name, replicas: replicas, labels: stack) {
+                $0.taskTemplate.containerSpec?.mounts = mounts
+                $0.taskTemplate.containerSpec?.args = [name]
+            }
             for _ in 0..<3 {
                 try world.reconcile()
                 try world.stepAgents()
@@ -126,10 +132,10 @@ import Testing
         var spec = try #require(world.snapshot.get(Service.self, "db")).spec
         spec.name = "renamed"
         let check = { (spec: ServiceSpec) in
-            try VolumeCheck(
+            try DataGuard(
                 service: Service(id: "new", createdAt: world.now, spec: spec), former: nil, snapshot: world.snapshot
             )
-            .checkIsNoRenamedCopy()
+            .check()
         }
         let refusal = #expect(throws: Refusal.self) { try check(spec) }
         #expect(refusal?.description.hasPrefix("renamed and db would run the same program on the volume data") == true)
@@ -214,7 +220,7 @@ import Testing
         let former = try #require(world.snapshot.get(Service.self, "db"))
         var scaled = former
         scaled.spec.mode = .replicated(replicas)
-        #expect(VolumeCheck(service: scaled, former: former, snapshot: world.snapshot).lostBinding.count == warnings)
+        #expect(DataGuard(service: scaled, former: former, snapshot: world.snapshot).warnings.count == warnings)
     }
 
     @Test func anAnonymousVolumeThatItsTaskHasLeftIsListedAsMoved() throws {

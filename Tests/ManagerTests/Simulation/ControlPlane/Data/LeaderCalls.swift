@@ -88,7 +88,8 @@ struct LeaderCalls: BackupStorage, DrillNodes, @unchecked Sendable {
     func checkGateway(to repository: BackupRepository) {}
 
     func removeStaleLocks(in repository: BackupRepository, on node: Node) {}
-    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String) -> [String] { [] }
+    func save(_ images: [BackupImage], to repository: BackupRepository, tag: String, readsAll: Bool) -> [String] { [] }
+    func rebuildIndex(of repository: BackupRepository) {}
     func verify(_ snapshotID: String, in repository: BackupRepository) {}
     func file(_ path: String, in snapshotID: String, of repository: BackupRepository) -> HTTPBody { HTTPBody(path) }
 }
