@@ -51,6 +51,7 @@ extension ContainerRoutes {
             throw EngineError(.conflict, "cannot start a paused container, try unpause instead")
         }
         if record.isAlive || record.isRestarting { return HTTPResponse(.notModified) }
+        try Self.refuseEndedTask(record)
         do {
             try await engine.start(record.id)
         } catch let error as EngineError where error.code == .conflict {
@@ -95,9 +96,24 @@ extension ContainerRoutes {
     }
 
     private func restart(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let (id, grace, signal) = (try await find(request).id, try Self.grace(request), try Self.stopSignal(request))
-        try await engine.restart(id, grace: grace, signal: signal)
+        let (record, grace, signal) = (try await find(request), try Self.grace(request), try Self.stopSignal(request))
+        try Self.refuseEndedTask(record)
+        try await engine.restart(record.id, grace: grace, signal: signal)
         return HTTPResponse(.noContent)
+    }
+
+    /// The managers give the slot of an ended task to its successor, which writes to the same volumes and folders.
+    private static func refuseEndedTask(_ record: ContainerRecord) throws(EngineError) {
+        guard !record.isStandalone, !record.isAlive, !record.isRestarting else { return }
+        let written = record.specification.mounts.first { mount in
+            let isFolder = mount.type == "bind" && !FolderPath.isSystem(FolderPath.normalized(mount.source ?? ""))
+            return !mount.isReadOnly && (mount.volumeName != nil || isFolder)
+        }
+        guard let written else { return }
+        throw EngineError(
+            .conflict,
+            "\(record.name) is a task that has ended. It would write to \(written.target) beside its successor, which destroys a "
+                + "database. Start its service instead")
     }
 
     private func rename(_ request: HTTPRequest) async throws -> HTTPResponse {
