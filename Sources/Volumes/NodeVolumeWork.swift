@@ -73,9 +73,13 @@ public actor NodeVolumeWork {
             volumes: engine.containers.containerVolumes, pool: drivers.martlet.pool, leases: drivers.martlet.leases,
             rsync: Rsync(runDirectory: drivers.host.runDirectory, loop: drivers.loop),
             containers: engine.containers, host: drivers.host, loop: drivers.loop)
+        parts.volumes.needs = .unknown
     }
 
     // MARK: The cluster
+
+    /// Called when the node finds that it is in no cluster, so that no service needs its volumes.
+    public nonisolated func standAlone() { parts.volumes.needs = .known(VolumeNeeds()) }
 
     /// Called when the node takes up its part in a cluster.
     public func connect(_ links: Links) {
@@ -88,7 +92,7 @@ public actor NodeVolumeWork {
     public func leave() async {
         await take(VolumeOrders(nodeID: ""))
         (links, orders) = (nil, nil)
-        parts.volumes.needs = .known(VolumeNeeds())
+        standAlone()
         parts.gatewayPort.connect(nil)
         for lineage in parts.leases.lineages { parts.leases.lift(lineage) }
     }

@@ -45,7 +45,7 @@ struct StoredCluster: Sendable {
         let state: Backup
         do {
             state = try await ThreadFeed.run(
-                named: "restore", over: HTTPBody(try await restic.read(BackupTag.state, in: chosen.id))
+                named: "restore", over: HTTPBody(try await readState(in: chosen.id))
             ) {
                 try BackupReader.read(ManagerRole.schema, from: $0)
             }
@@ -53,27 +53,39 @@ struct StoredCluster: Sendable {
             throw HTTPError(
                 .badRequest, "\(error). Nothing was changed. Choose another backup with --backup:\(choices)")
         }
-        let snapshot = stored.last { $0.has(BackupTag.images) && $0.backupID == id }
-        let warnings = if let snapshot { try await fetchImages(snapshot.id, into: images) } else { [String]() }
-        return (state, ClusterRecovery(of: id, request, warnings: warnings))
+        guard let snapshot = stored.last(where: { $0.has(BackupTag.images) && $0.backupID == id }) else {
+            return (state, ClusterRecovery(of: id, request))
+        }
+        let (warnings, damage) = try await fetchImages(snapshot.id, into: images)
+        return (state, ClusterRecovery(of: id, request, warnings: warnings, damage: damage))
     }
 
-    /// Stores the images that can be read, and returns a message for each other one.
-    private func fetchImages(_ snapshotID: String, into images: ClusterImages) async throws -> [String] {
+    /// One unreadable file of the index would hide all backups, and no leader is there to rebuild it.
+    private func readState(in snapshotID: String) async throws -> [UInt8] {
+        let restic = volumes.restic(repository)
+        do { return try await restic.read(BackupTag.state, in: snapshotID) } catch let error where error.isDamagedBackup
+        {
+            try await restic.rebuildIndex()
+            return try await restic.read(BackupTag.state, in: snapshotID)
+        }
+    }
+
+    /// Stores the images that can be read.
+    ///
+    /// - Returns: a message for each other one, and restic's message if the target is damaged.
+    private func fetchImages(_ snapshotID: String, into images: ClusterImages) async throws -> (
+        [String], damage: String?
+    ) {
         let folder = volumes.backupDirectory + "/images"
         try Files.remove(folder)
         try Files.createDirectories(folder, mode: 0o700)
         defer { try? Files.remove(folder) }
-        var damage: [String] = []
-        do { try await volumes.restic(repository).restore(snapshotID, into: folder, salvages: true) } catch let error
-            where error.isDamagedBackup
-        {
-            damage = ["not all images could be read. Build, load or push the missing ones again. \(error)"]
-        }
-        do { return damage + (try await images.importImages(from: folder)) } catch {
-            // The list of the images is damaged too.
-            if damage.isEmpty { throw error }
-            return damage
+        var damage: String?
+        do {
+            try await volumes.restic(repository).restore(snapshotID, into: folder, salvages: true)
+        } catch let error where error.isDamagedBackup { damage = "\(error)" }
+        do { return (try await images.importImages(from: folder), damage) } catch  where damage != nil {
+            return (["no image is restored, because their list is damaged"], damage)
         }
     }
 }

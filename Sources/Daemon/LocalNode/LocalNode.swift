@@ -123,6 +123,7 @@ actor LocalNode {
                 ["node": error.identity.identity.nodeID, "next": "clusterctl unlock"])
         }
         guard let identity = known else {
+            volumes?.standAlone()
             do { try ManagerFolder.removeUnclaimed(in: configuration.dataDirectory) } catch {
                 log.warning("cannot remove what is left of a former cluster", ["reason": "\(error)"])
             }

@@ -6,7 +6,7 @@ package enum ServiceNeeds: Sendable {
     case known(VolumeNeeds)
     /// The leader runs an earlier version, so the labels of a volume decide.
     case guessed
-    /// The node is in a cluster, and has not heard from a leader since the daemon started.
+    /// The node has not heard from a leader since the daemon started, as when it is locked or cut off.
     case unknown
 
     /// Whether a command that does not name the volume must leave it.

@@ -121,7 +121,16 @@ struct BackupRoutes: VolumeRecordRoutes {
         guard let path = request.query["path"].flatMap(backup.relativePath) else {
             throw Refusal(.invalid, "give the path of a file, without '..'")
         }
-        let body = try await loop().storage.file(path, in: backup.id, of: try api.snapshot.backupRepository(.volumes))
+        // A backup has a single file as the only entry of a folder.
+        let file = try await loop().storage.file(
+            backup.volume.folderKind == .file ? "file" : path, in: backup.id,
+            of: try api.snapshot.backupRepository(.volumes))
+        let body = HTTPBody.stream(length: file.length) { [api] writer in
+            do { try await file.copy(to: writer) } catch let error where error.isDamagedBackup {
+                try await api.update { try $0.noteReading(of: VolumeBackup.self, backup.id, damage: "\(error)") }
+                throw error
+            }
+        }
         var headers: HTTPHeaders = ["Content-Type": "application/octet-stream"]
         headers[RouteRights.auditedObjectHeader] = PercentCoding.encodePath("\(backup.volume.name)/\(path)")
         return HTTPResponse(.ok, headers: headers, body: body)

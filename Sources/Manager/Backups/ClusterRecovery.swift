@@ -10,12 +10,16 @@ public struct ClusterRecovery: Sendable {
     private let backupID: String
     private let request: RecoveryRequest
     private let warnings: [String]
+    private let damage: String?
 
-    /// - Parameter warnings: about the parts of the backup that could not be read.
-    public init(of backupID: String, _ request: RecoveryRequest, warnings: [String] = []) {
+    /// - Parameters:
+    ///   - warnings: about the images that could not be restored.
+    ///   - damage: restic's message if the target is the cause of that.
+    public init(of backupID: String, _ request: RecoveryRequest, warnings: [String] = [], damage: String? = nil) {
         self.backupID = backupID
         self.request = request
         self.warnings = warnings
+        self.damage = damage
     }
 
     /// Writes the changes.
@@ -30,6 +34,9 @@ public struct ClusterRecovery: Sendable {
             var transaction = Transaction(store.snapshot, at: now)
             try recovery?.noteGaps(in: &transaction)
             try turnBackupsOff(in: &transaction, restored: recovery?.backupID)
+            if let recovery, let damage = recovery.damage {
+                try transaction.noteReading(of: ClusterBackup.self, recovery.backupID, damage: damage)
+            }
             try endReleasesWithData(in: &transaction)
             if let recovery { try recovery.forgetNodes(in: &transaction) } else { transaction.forgetVolumeOperations() }
             do {

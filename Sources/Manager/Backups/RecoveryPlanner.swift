@@ -71,6 +71,7 @@ struct RecoveryPlanner {
             return .wait("\(last.error ?? ""). \(command) with --backup restores another one")
         }
         if let last = own.last, last.phase == .failed, trial.now - last.updatedAt < Limits.retry {
+            if last.damagedVolume != nil { return .underWay }
             return .wait("\(last.error ?? ""). It is tried again in a minute")
         }
         let backups = group.records.compactMap { $0.awaitedBackup.flatMap { snapshot.get(VolumeBackup.self, $0) } }

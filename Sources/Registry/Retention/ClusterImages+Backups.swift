@@ -40,7 +40,7 @@ extension ClusterImages {
         for image in try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
             do { try await store(image, from: source) } catch {
                 try Task.checkCancellation()
-                failures.append("the image \(image.name) is not restored: \(error)")
+                failures.append("the image \(image.name) is not restored: \(error). Build, load or push it again")
             }
         }
         changed()

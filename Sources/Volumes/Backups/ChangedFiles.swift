@@ -18,6 +18,9 @@ struct ChangedFiles {
         /// Whether a file has changed after this mark.
         func precedes(_ status: stat) -> Bool { Int64(status.st_ctim.tv_sec) >= second }
 
+        /// Whether a directory may have been renamed after this mark, even if it is back at its path. That changes its inode and not its list.
+        func precedes(renameOf status: stat) -> Bool { precedes(status) && Int64(status.st_mtim.tv_sec) < second }
+
         /// Identifies a directory at its path below the folder.
         static func key(ofDirectory inode: ino_t, at path: [[UInt8]]) -> [UInt8] {
             Array("\(inode) ".utf8) + path.joined(separator: [UInt8(ascii: "/")])

@@ -36,12 +36,16 @@ struct FrozenTree: Sendable {
     private(set) var placeholders = 0
     /// Says which names at the top of `source` are no data.
     private let isLeftOut: @Sendable (String) -> Bool
-    private let firstPass: ChangedFiles.Mark
+    private var firstPass: ChangedFiles.Mark
     private var preparation = ChangedFiles.Mark(since: .zero)
     private var isPaused = false
     private var isCancelled: @Sendable () -> Bool = { false }
     /// The first copy of each file with several names, by its inode and whether it is a placeholder.
     private var links: [[UInt64]: [FileTree.Name]] = [:]
+    /// For each file with several names: whether these were kept from `prepare`, and whether they are placeholders.
+    private var treatments: [ino_t: Set<[Bool]>] = [:]
+    /// The files that are copied whatever their times say, because their names would otherwise end up on different inodes.
+    private var splitFiles: Set<ino_t> = []
     /// The files that have changed since the first pass.
     private var changed: [[FileTree.Name]] = []
     /// The bytes that `complete` will probably write.
@@ -71,6 +75,8 @@ struct FrozenTree: Sendable {
     mutating func complete(isCancelled: @escaping @Sendable () -> Bool) throws {
         isPaused = true
         try walk(isCancelled)
+        splitFiles = Set(treatments.filter { $0.value.count > 1 }.keys)
+        if !splitFiles.isEmpty { try walk(isCancelled) }
         // A write to a mapped page that is dirty already changes no time. With a new time, the next first pass reads the file again.
         let tree = try FileTree(source)
         for names in changed {
@@ -86,6 +92,8 @@ struct FrozenTree: Sendable {
     private mutating func walk(_ isCancelled: @escaping @Sendable () -> Bool) throws {
         self.isCancelled = isCancelled
         links = [:]
+        changed = []
+        placeholders = 0
         let from = try Files.open(source, O_RDONLY | O_DIRECTORY)
         let to = try Files.open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW)
         try update(Level(source: from.rawValue, copy: to.rawValue, path: [], isSaved: true, isPrepared: isPaused))
@@ -118,12 +126,15 @@ struct FrozenTree: Sendable {
         if type == S_IFDIR {
             try update(directory: entry.rawValue, status, named: name, in: level, exists: exists)
         } else {
-            let isPlaceholder = level.isSaved && firstPass.precedes(status) == false
-            let isSettled = isPlaceholder || preparation.precedes(status) == false
+            let isSplit = splitFiles.contains(status.st_ino)
+            let isPlaceholder = level.isSaved && !isSplit && !firstPass.precedes(status)
+            let isSettled = isPlaceholder || !isSplit && !preparation.precedes(status)
+            let isKept = exists && level.isPrepared && isSettled
             if isPaused, type == S_IFREG {
                 if isPlaceholder { placeholders += 1 } else { changed.append(level.path + [name]) }
+                if status.st_nlink > 1 { treatments[status.st_ino, default: []].insert([isKept, isPlaceholder]) }
             }
-            guard !(exists && level.isPrepared && isSettled) else { return }
+            guard !isKept else { return }
             if exists { try removeTree(in: level.copy, name) }
             if type == S_IFREG {
                 try add(file: entry.rawValue, status, named: name, in: level, isPlaceholder, isSettled || isPaused)
@@ -139,7 +150,10 @@ struct FrozenTree: Sendable {
     ) throws {
         let path = parent.path + [name]
         let key = ChangedFiles.Mark.key(ofDirectory: status.st_ino, at: path.map(FileTree.bytes))
-        let isPrepared = exists && parent.isPrepared && preparation.directories.contains(key)
+        let isPrepared =
+            exists && parent.isPrepared && preparation.directories.contains(key)
+            && !preparation.precedes(renameOf: status)
+        if firstPass.precedes(renameOf: status) { firstPass.directories.remove(key) }
         if !isPaused { preparation.directories.insert(key) }
         if !isPrepared {
             if exists { try removeTree(in: parent.copy, name) }

@@ -59,7 +59,8 @@ struct Rclone {
 
     /// A command that gives up early, because its callers repeat failed requests or have another way.
     func command(_ arguments: [String]) throws -> ChildProcess.Command {
-        var command = try Program.rclone.command(["--low-level-retries=2", "--contimeout=15s"] + arguments)
+        var command = try Program.rclone.command(
+            ["--low-level-retries=2", "--contimeout=15s", "--timeout=60s"] + arguments)
         command.environment?.merge(variables) { $1 }
         command.deathSignal = SIGTERM
         return command

@@ -39,8 +39,7 @@ struct RecoveryStep: Sendable {
             do {
                 try await restic.restore(snapshotID, into: folder) { [before] in meter(before + $0) }
             } catch let error where error.isDamagedBackup {
-                let advice = "'clusterctl backup ls \(volume.shortName)' lists other backups"
-                throw Damage(volume: volume.name, description: "\(error). \(advice)")
+                throw Damage(volume: volume.name, description: "\(error)")
             }
             if volume.lineage == nil, !volume.isFolder {
                 try Files.write(incoming(volume) + ".inode", try Self.inode(of: folder))

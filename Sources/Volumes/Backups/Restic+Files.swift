@@ -46,7 +46,9 @@ extension Restic {
     private func dump(_ path: String, in snapshotID: String, to writer: HTTPBodyWriter) async throws {
         let secrets = Identifier.randomHex(bytes: 8)
         defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
-        let command = try command(["dump", "--no-lock", "--", snapshotID, path], secretsIn: secrets)
+        let command = try command(
+            ["dump", "--no-lock", "--", snapshotID, path], through: Self.logging(to: readLog(in: secrets)),
+            secretsIn: secrets)
         // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
         let (child, output) = try await withTaskExecutorPreference(loop) {
             try ChildProcess.spawnConnected(command, loop: loop)
@@ -57,6 +59,8 @@ extension Restic {
         }
         while case let bytes = try await output.read(upTo: Self.piece), !bytes.isEmpty { try await writer.write(bytes) }
         let status = await child.wait()
-        guard status.isSuccess else { throw Self.failure(on: repository.url, errors: "", status: status) }
+        guard !status.isSuccess else { return }
+        let errors = String(decoding: Self.beginning(of: readLog(in: secrets)), as: UTF8.self)
+        throw Self.failure(on: repository.url, errors: PrivateURL.hidingCredentials(in: errors), status: status)
     }
 }

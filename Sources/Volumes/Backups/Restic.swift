@@ -34,8 +34,6 @@ package struct Restic: Sendable {
     private static let lockWait: Duration = .seconds(120)
     /// The file in the folder of secrets that takes the messages of ssh. restic loses them if it ends before it has copied them.
     private static let sshLog = "ssh.log"
-    /// The file beside it that takes the messages of a restic that reads a snapshot.
-    private static let readLog = "read.log"
     private static let outputBytes = 4 << 30
     private static let meterInterval: Duration = .milliseconds(500)
     private static let proxyVariables = ["http_proxy", "https_proxy", "no_proxy"].flatMap { [$0, $0.uppercased()] }
@@ -44,6 +42,8 @@ package struct Restic: Sendable {
     let host: VolumeHost
     let loop: EventLoop
     var gateway = GatewayPort()
+    /// False reads the index from the target, as a new host would. The cache can hide damage there.
+    var usesCache = true
 
     // MARK: Repositories
 
@@ -92,9 +92,9 @@ package struct Restic: Sendable {
 
     /// Replaces unreadable files of the index, and takes missing packs out of it. The next backup then uploads their data again.
     package func rebuildIndex() async throws {
-        if try await attemptWhenUnlocked(["rebuild-index", "--quiet"]).status.isSuccess { return }
+        if try await attemptWhenUnlocked(["rebuild-index", "--quiet", "--no-cache"]).status.isSuccess { return }
         // restic 0.14 gives up at an unreadable index unless it reads the headers of all packs.
-        try await run(["rebuild-index", "--quiet", "--read-all-packs"])
+        try await run(["rebuild-index", "--quiet", "--no-cache", "--read-all-packs"])
     }
 
     // MARK: Snapshots
@@ -195,16 +195,12 @@ package struct Restic: Sendable {
         stopsAtMissingPacks: Bool = false
     ) async throws -> ChildProcess.Output {
         let secrets = Identifier.randomHex(bytes: 8)
-        let log = stopsAtMissingPacks ? "\(host.resticDirectory)/\(secrets)/\(Self.readLog)" : nil
-        let wrapper = (log.map { ["sh", "-c", #"exec "$@" 2>"$0""#, $0] } ?? []) + wrapper
+        let log = stopsAtMissingPacks ? readLog(in: secrets) : nil
+        let wrapper = (log.map(Self.logging) ?? []) + wrapper
         defer { try? Files.remove("\(host.resticDirectory)/\(secrets)") }
         let port = repository.isThroughLeader == true ? try await gateway.open(to: repository, loop: loop) : nil
         defer { port?.listener.close() }
-        var command = try self.command(arguments, secretsIn: secrets, at: port?.url)
-        if let program = wrapper.first {
-            command.arguments = ["--", program] + wrapper.dropFirst() + [command.executable] + command.arguments
-            command.executable = "/usr/bin/env"
-        }
+        let command = try self.command(arguments, through: wrapper, secretsIn: secrets, at: port?.url)
         // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
         var output = try await withTaskExecutorPreference(loop) { [command] in
             var watching: Task<Void, Never>?
@@ -218,7 +214,7 @@ package struct Restic: Sendable {
         }
         if let log { output.stderr += Self.beginning(of: log) }
         if let log = try? Files.readText("\(host.resticDirectory)/\(secrets)/\(Self.sshLog)") {
-            output.stderr = log.lines.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
+            output.stderr = log.lines.filter { !$0.isEmpty }.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
         }
         return output
     }
@@ -235,7 +231,13 @@ package struct Restic: Sendable {
         }
     }
 
-    private static func beginning(of log: String) -> [UInt8] {
+    /// The file in a folder of secrets that takes the messages of a restic that reads a snapshot.
+    func readLog(in secrets: String) -> String { "\(host.resticDirectory)/\(secrets)/read.log" }
+
+    /// A command that sends the messages of the program after it to a file.
+    static func logging(to log: String) -> [String] { ["sh", "-c", #"exec "$@" 2>"$0""#, log] }
+
+    static func beginning(of log: String) -> [UInt8] {
         guard let file = try? Files.open(log, O_RDONLY) else { return [] }
         return (try? Files.read(file.rawValue, upTo: 256 << 10)) ?? []
     }
@@ -248,9 +250,12 @@ package struct Restic: Sendable {
     }
 
     /// - Parameters:
+    ///   - wrapper: a command that runs restic.
     ///   - secrets: the name of a new folder in the working directory, for the files of the target.
     ///   - gatewayURL: replaces the address of the repository.
-    func command(_ arguments: [String], secretsIn secrets: String, at gatewayURL: String? = nil) throws
+    func command(
+        _ arguments: [String], through wrapper: [String] = [], secretsIn secrets: String, at gatewayURL: String? = nil
+    ) throws
         -> ChildProcess.Command
     {
         let (target, work, cache) = (repository.target, host.resticDirectory, host.backupDirectory + "/cache")
@@ -262,6 +267,7 @@ package struct Restic: Sendable {
             return "\(secrets)/\(name)"
         }
         var options = target.bandwidth.map { ["--limit-upload=\($0 >> 10)"] } ?? []
+        if !usesCache { options.append("--no-cache") }
         if target.rootCertificate != nil { options.append("--cacert=\(try file("ca", target.rootCertificate))") }
         if gatewayURL != nil {
             options.append("--option=rest.connections=\(BackupGateway.connections)")
@@ -283,6 +289,10 @@ package struct Restic: Sendable {
         command.environment?.merge(variables) { $1 }
         // restic removes its lock on this signal.
         (command.workingDirectory, command.deathSignal) = (work, SIGINT)
+        if let program = wrapper.first {
+            command.arguments = ["--", program] + wrapper.dropFirst() + [command.executable] + command.arguments
+            command.executable = "/usr/bin/env"
+        }
         return command
     }
 }

@@ -179,7 +179,7 @@ struct VolumeSaver: Sendable {
             let summary = try await save(all[place], from: tree.path, parent: firstPassID, ["--ignore-inode"])
             // restic reads a placeholder that the first pass lacks, and would save zeros for it.
             guard summary.unmodifiedFiles == tree.placeholders else {
-                throw CopyFailure(reason: "files were moved while they were read")
+                throw CopyFailure(reason: "restic did not take the expected files from its first pass")
             }
             all[place].summary = summary
             all[place].firstPassID = firstPassID

@@ -42,7 +42,9 @@ struct OperationStep: Sendable {
         switch (operation.phase, operation.kind) {
         case (.copying, .recovery(let snapshots)):
             guard let backups else { throw EngineError(.conflict, "the target of the backups is not known") }
-            try await recovery.fetch(snapshots, with: parts.restic(backups), meter: meter)
+            var restic = parts.restic(backups)
+            restic.usesCache = operation.volumes.first?.drillID == nil
+            try await recovery.fetch(snapshots, with: restic, meter: meter)
         case (.finishing, .recovery(let snapshots)):
             let warnings = try await recovery.install(snapshots)
             memory.warnings.withLock { $0 = warnings.isEmpty ? nil : warnings }

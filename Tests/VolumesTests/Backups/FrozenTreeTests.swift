@@ -34,6 +34,7 @@ import Testing
                 """
                 mkdir -p \(seed)/live/{a,b,c,still} \(seed)/restored; cd \(seed)/live; echo one >log; echo >gone; echo >c/file
                 echo first >a/same; echo other >b/same; touch -d @1000 ?/same; head -c 1M /dev/urandom >still/large; ln still/large still/twin
+                echo linked >still/one; ln still/one b/two
                 """)
         }
         // The files count as unchanged once their times are older than the slack of `ChangedFiles.Mark`.
@@ -50,8 +51,13 @@ import Testing
         let live = test.folder.file("\(seed)/live")
         var changes = ChangedFiles(in: live, since: test.loop.time.wall, loop: test.loop)
         try await changes.listDirectories()
+        // The first pass sees two directories in each other's place, whose files have the same names, sizes and times.
+        let swap = "cd \(seed)/live; mv a x; mv b a; mv x b"
+        if seed == 1 { try await test.shell(swap) }
         let first = try await test.restic.save(live, tags: [], options: ["--force"])
-        try await change()
+        if seed == 1 { try await test.shell(swap) }
+        if seed == 2 { try await test.shell("cd 2/live; mv b x; mkdir b; cp -p x/same b") }
+        if seed > 2 { try await change() }
         var tree = FrozenTree(of: live, at: test.folder.file("\(seed)/tree"), after: changes.mark) { _ in false }
         try tree.prepare(syncedAt: test.loop.time.wall) { false }
         try await change()

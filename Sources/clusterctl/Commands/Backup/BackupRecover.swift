@@ -53,7 +53,11 @@ enum BackupRecover: Command {
                 \(join.command(.manager))
 
             """)
-        session.console.warn(of: try await waitForVolumes(in: session).warnings)
+        let listing = try await waitForVolumes(in: session)
+        session.console.warn(of: listing.warnings)
+        if listing.backups.last(where: { $0.phase == .done })?.damage == .damaged {
+            throw Failure("the backup is damaged, and all but the parts above are restored")
+        }
     }
 
     /// Returns when each volume is back, or waits for a node or a decision.
