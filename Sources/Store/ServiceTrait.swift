@@ -22,8 +22,12 @@ public enum ServiceTrait: String, CaseIterable, Sendable {
 
     /// The names of its volumes and the paths of its writable folders, before placeholders are filled in.
     static func mountKeys(of service: Service) -> [String] {
-        Set((service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { $0.volumeName ?? $0.writableFolder })
-            .sorted()
+        Set(
+            (service.spec.taskTemplate.containerSpec?.mounts ?? []).flatMap {
+                [$0.volumeName, $0.writableFolder, $0.boundFolder]
+            }.compactMap(\.self)
+        )
+        .sorted()
     }
 
     /// The image with its digest, and whether a stack builds it.

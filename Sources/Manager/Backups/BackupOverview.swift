@@ -117,7 +117,7 @@ struct BackupOverview {
                 let record = snapshot.volumes(named: row.volume.name).first(where: {
                     row.isOf($0) && $0.isReleased != true
                 }),
-                snapshot.backups(of: record).last?.volume.size ?? 0 < size / 2,
+                record.updatedAt <= row.loss?.time ?? now || record.volume.size ?? 0 < size / 2,
                 let backup = snapshot.backups.last(where: { $0.phase == .done && $0.volumeBackups.contains(row.id) })
             else { return nil }
             return "\(row.displayName) on \(record.hostname) has shrunk from \(ByteSize.decimal(size)) to "

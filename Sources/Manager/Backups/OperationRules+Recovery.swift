@@ -16,6 +16,7 @@ extension OperationRules {
         let chosen = try request.target.map { try view.findNode($0) }
         let usual = home.flatMap { snapshot.isUp($0.nodeID) ? snapshot.get(Node.self, $0.nodeID) : nil }
         if let name = request.name { return try copy(backup, named: name, on: chosen ?? usual) }
+        if home?.state ?? .expected == .expected { try refuseWhileStarting(backup.slots) }
         if let node = chosen ?? usual, let record = named.first(where: { $0.nodeID == node.id }) {
             return try replace(record, on: node, by: backup)
         }
@@ -34,6 +35,20 @@ extension OperationRules {
             )
         }
         return try relocation(of: group, to: try chosen ?? bestTarget(for: group), from: backups)
+    }
+
+    /// A task that has just lost its binding is about to create the volume, on a node that is not known yet.
+    private func refuseWhileStarting(_ slots: [String]) throws(Refusal) {
+        for slot in slots {
+            let tasks = view.snapshot.service(usingSlot: slot).map { view.snapshot.tasks(ofService: $0.id) } ?? []
+            let newest = tasks.filter { $0.slotName == slot && $0.desiredState <= .running }.max {
+                $0.createdAt < $1.createdAt
+            }
+            guard let newest else { continue }
+            let isStarting = newest.status.state < .running && now - newest.updatedAt < .seconds(30)
+            guard isStarting || newest.nodeID.map({ view.snapshot.has(Node.self, $0) }) == false else { continue }
+            throw Refusal(.invalid, "\(slot) is starting without this data. Run the command again in a few seconds")
+        }
     }
 
     /// Restores a group on another node.

@@ -111,8 +111,9 @@ extension Transaction {
         let isPreview = row.uses?.contains { $0.stack.flatMap { get(StackSettings.self, $0)?.preview } != nil }
         row.isTemporary = isPreview == true ? true : nil
         let earlier = snapshot.backups(before: row)
+        let isNamed = backup.volumeID?.hasSuffix("/" + row.volume.name) == true
         for var old in earlier
-        where old.loss?.isAccepted == false && backup.volumeID?.hasSuffix("/" + row.volume.name) == true {
+        where old.loss?.isAccepted == false && (isNamed || row.volume.size ?? 0 >= (old.volume.size ?? 0) / 2) {
             old.loss?.isAccepted = true
             try put(old)
         }

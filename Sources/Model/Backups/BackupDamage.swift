@@ -13,7 +13,7 @@ public struct BackupDamage: Codable, Sendable, Equatable {
     /// The steps by which the leader repairs a target.
     public enum Repair: String, Codable, Sendable {
         case needsIndex = "needs-index"
-        /// Backups read all files anew and are read back, until one of the whole cluster has passed.
+        /// Each backup reads all files again and is verified, until a backup of the whole cluster has passed.
         case needsBackup = "needs-backup"
     }
 

@@ -47,7 +47,7 @@ public struct ClusterBackup: ClusterObject {
     public var removalError: String?
     /// The images that it was to save. Only the newest backup keeps this list.
     public var images: [BackupImage]?
-    /// Of its state and images.
+    /// The result of the last check of its state and images.
     public var reading: BackupDamage.Reading?
 
     public var name: String? { nil }
@@ -87,7 +87,7 @@ public struct VolumeBackup: ClusterObject {
         public var time: Timestamp
         /// The bytes that were left.
         public var size: Int64
-        /// Whether a user has saved the volume by name since, which ends the alert.
+        /// Whether a user has saved the volume by name since, or it has got its size back. That ends the alert.
         public var isAccepted = false
 
         public init(noticedAt time: Timestamp, size: Int64) {

@@ -49,4 +49,12 @@ extension Mount {
 
     /// The same, but nil also if it is read-only.
     public var writableFolder: String? { readOnly == true ? nil : folder }
+
+    /// The folder that a volume with the option `o=bind` stands for; nil for other mounts.
+    public var boundFolder: String? {
+        guard let options = volumeOptions?.driverConfig?.options, let device = options["device"],
+            options["o"]?.split(byte: ",").contains(where: { $0 == "bind" || $0 == "rbind" }) == true
+        else { return nil }
+        return FolderPath.normalized(device)
+    }
 }

@@ -22,7 +22,7 @@ struct FrozenTree: Sendable {
         let path: [FileTree.Name]
         /// Whether it and its parents were at this path before the first pass. Files keep their times when a parent is renamed.
         let isSaved: Bool
-        /// The same for `prepare`.
+        /// Whether it and its parents were at this path before `prepare` ran.
         let isPrepared: Bool
     }
 

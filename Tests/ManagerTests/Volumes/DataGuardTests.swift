@@ -53,7 +53,9 @@ struct DataGuardTests {
     @Test(arguments: [
         (Second(), true), (Second(image: "postgis/postgis:17-3.5"), true), (Second(stack: "shop"), true),
         (Second(stack: nil), true), (Second(arguments: ["postgres", "-c", "fsync=on"]), true),
-        (Second(arguments: ["sh", "-c", "pg_dump"]), false), (Second(image: "files:1", mount: "/srv/db:/srv"), false),
+        (Second(arguments: ["sh", "-c", "umask 077 && exec docker-entrypoint.sh postgres"]), true),
+        (Second(arguments: ["sh", "-c", "pg_dump -U postgres"]), false),
+        (Second(stack: "shop", image: "wal-g:3"), false), (Second(image: "files:1", mount: "/srv/db:/srv"), false),
         (Second(mount: "/srv/db:/var/lib/postgresql/data:ro"), false), (Second(node: "node3"), false),
         (Second(mount: "/srv/db/other:/var/lib/postgresql/data"), false),
         (Second(labels: [VolumeLabel.allowsOverlap: "true"]), false),
@@ -73,6 +75,28 @@ struct DataGuardTests {
         var test = try running(app, kind: kind)
         #expect(((try? add("other_db", app, to: &test)) == nil) == isRefused)
         try add("other_worker", Second(image: "wiki:2", arguments: ["worker"], mount: "/srv/db:/data"), to: &test)
+    }
+
+    @Test(arguments: [
+        (Second(image: "redis:7", mount: "/srv/db:/data"), false),
+        (Second(mount: "data:/var/lib/postgresql/data"), true),
+    ]) func secondServerIsRefusedBeforeANodeHasReportedTheFolder(first: Second, isBound: Bool) throws {
+        var world = try World(seed: 3, nodes: 2)
+        func add(_ stack: String) throws {
+            var mount = FolderWorld.mounts([first.mount])[0]
+            if isBound {
+                mount.source = "\(stack)_data"
+                mount.volumeOptions = .init()
+                mount.volumeOptions?.driverConfig = .init(
+                    name: "local", options: ["o": "bind", "type": "none", "device": "/srv/db/"])
+            }
+            try world.add("\(stack)_db", labels: [StackLabel.name: stack]) {
+                $0.taskTemplate.containerSpec = ContainerSpec(image: first.image)
+                $0.taskTemplate.containerSpec?.mounts = [mount]
+            }
+        }
+        try add("shop")
+        #expect(#expect(throws: Refusal.self) { try add("other") }?.description.contains("the folder /srv/db,") == true)
     }
 
     @Test func stoppedDatabaseCountsAndServicesThatShareAlreadyCanBeUpdated() throws {

@@ -9,9 +9,9 @@ import TestSupport
 final class TestRepository {
     let folder: TemporaryDirectory
     let loop: EventLoop
-    /// With the passphrase.
+    /// The client that has the passphrase.
     let owner: Restic
-    /// With the key of the nodes, which saves half a second in each call.
+    /// The client that has the key of the nodes, which saves half a second in each call.
     private(set) var restic: Restic
 
     init() async throws {

@@ -105,10 +105,7 @@ struct DataGuard {
     /// Why a mount does not keep all that is written to it; nil if it does.
     private func weakness(of mount: Mount) -> String? {
         guard mount.readOnly != true else { return nil }
-        let options = mount.volumeOptions?.driverConfig?.options ?? [:]
-        if let name = mount.volumeName, let device = options["device"], !spec.isGlobal,
-            options["o"]?.split(byte: ",").contains(where: { $0 == "bind" || $0 == "rbind" }) == true
-        {
+        if let name = mount.volumeName, let device = mount.boundFolder, !spec.isGlobal {
             return
                 "the volume \(name) stands for \(device) of whichever node runs \(spec.name ?? ""). It is not moved or backed up, "
                 + "so a task on another node starts without the data. Mount the folder itself: \(device):\(mount.target)"

@@ -1,4 +1,3 @@
-internal import APIClient
 internal import Model
 internal import Platform
 internal import Store
@@ -8,12 +7,6 @@ internal import Store
 ///
 /// Only a change that creates the conflict is refused: services that share a place already go on, and can be updated.
 enum SecondWriter {
-    /// Where the official images of databases keep their files.
-    private static let dataPaths = [
-        "/var/lib/postgresql", "/var/lib/mysql", "/data/db", "/bitnami/postgresql", "/bitnami/mariadb",
-    ]
-    private static let servers: Set = ["postgres", "mysqld", "mariadbd", "mongod", "redis-server", "valkey-server"]
-
     /// - Throws: `Refusal` that names the mount.
     static func check(_ service: Service, after former: Service?, _ view: AccessView) throws {
         let spec = service.spec
@@ -22,7 +15,7 @@ enum SecondWriter {
         var before = former
         if former?.spec.replicas != 0 { before?.spec.mode = spec.mode }
         for mount in written(by: spec) {
-            guard let source = mount.volumeName ?? mount.writableFolder, !mount.uses("{{") else { continue }
+            guard let source = source(of: mount), !mount.uses("{{") else { continue }
             let rival = view.snapshot.services(mounting: source).first { other in
                 other.id != service.id && collides(service, with: other, on: source, view.snapshot)
                     && before.map { collides($0, with: other, on: source, view.snapshot) } != true
@@ -39,6 +32,10 @@ enum SecondWriter {
         !spec.isJob && !spec.isOneTimeCommand && !spec.allowsSharedVolumes && spec.group == nil && spec.drillID == nil
     }
 
+    private static func source(of mount: Mount) -> String? {
+        mount.boundFolder ?? mount.volumeName ?? mount.writableFolder
+    }
+
     private static func written(by spec: ServiceSpec) -> [Mount] {
         (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }
     }
@@ -48,14 +45,18 @@ enum SecondWriter {
         -> Bool
     {
         let (own, theirs) = (service.spec, other.spec)
-        let isOnSource = { (mount: Mount) in mount.volumeName ?? mount.writableFolder == source }
+        let isOnSource = { (mount: Mount) in Self.source(of: mount) == source }
         guard runsForGood(own), runsForGood(theirs), let mount = written(by: own).first(where: isOnSource),
             let rival = written(by: theirs).first(where: {
                 isOnSource($0) && $0.volumeOptions?.subpath ?? "" == mount.volumeOptions?.subpath ?? ""
             })
         else { return false }
-        let areServers = isDatabaseServer(own, on: mount) && isDatabaseServer(theirs, on: rival)
-        let isSameProgram = program(of: own) == program(of: theirs)
+        let (ours, its) = (ServiceProgram(own), ServiceProgram(theirs))
+        // An unknown image at the path of a database is mostly a tool for its backups.
+        let areServers =
+            ours.isServer(writingTo: mount.target) && its.isServer(writingTo: rival.target)
+            && (ours.image == its.image || ours.isDatabase && its.isDatabase)
+        let isSameProgram = ours == its
         let isRival: Bool
         if own.stack == nil && theirs.stack == nil {
             isRival = areServers
@@ -65,12 +66,12 @@ enum SecondWriter {
             let isRenamed = !own.hasStackNotes && isSameProgram && own.replicas == 1 && variables[0] == variables[1]
             isRival =
                 own.replicas != 0 && theirs.replicas != 0
-                && (areServers && isDataPath(mount.target) && isDataPath(rival.target)
+                && (areServers && ours.keepsDatabase(at: mount.target) && its.keepsDatabase(at: rival.target)
                     || isRenamed && mount.target == rival.target)
         } else {
             // Stacks share a named volume on purpose, unless one is the other under a second name.
             isRival =
-                areServers || isSameProgram && (NodeVolume.isFolder(source) || shortName(own) == shortName(theirs))
+                areServers || isSameProgram && (NodeVolume.isFolder(source) || own.nameInStack == theirs.nameInStack)
         }
         return isRival && meet(service, other, at: mount, source, snapshot)
     }
@@ -80,12 +81,15 @@ enum SecondWriter {
         _ service: Service, _ other: Service, at mount: Mount, _ source: String, _ snapshot: Snapshot
     ) -> Bool {
         let records = snapshot.volumes(named: source).filter { $0.isReleased != true }
-        if records.contains(where: { $0.volume.folderKind == .shared }) || mount.mounting != nil {
-            return isDataPath(mount.target) || service.spec.stack == other.spec.stack
+        let keepsDatabase = ServiceProgram(service.spec).keepsDatabase(at: mount.target)
+        if records.contains(where: { $0.volume.folderKind == .shared })
+            || mount.mounting != nil && mount.boundFolder == nil
+        {
+            return keepsDatabase || service.spec.stack == other.spec.stack
         }
         // Before a node has looked, the path may be a socket or a file of settings.
-        let isData = records.contains { $0.volume.folderKind?.isData == true }
-        guard !NodeVolume.isFolder(source) || isData || isDataPath(mount.target) && !snapshot.isKnownAsNoData(source)
+        let isData = mount.boundFolder != nil || records.contains { $0.volume.folderKind?.isData == true }
+        guard !NodeVolume.isFolder(source) || isData || keepsDatabase && !snapshot.isKnownAsNoData(source)
         else { return false }
         let homes = records.filter { $0.slots.contains { snapshot.service(ofSlot: $0)?.id == other.id } }.map(\.nodeID)
         return snapshot.contains(Node.self) { node in
@@ -96,33 +100,10 @@ enum SecondWriter {
 
     /// Whether two replicas of a database could run on one node.
     private static func hasRivalReplicas(_ spec: ServiceSpec, on mount: Mount) -> Bool {
-        runsForGood(spec) && spec.replicas ?? 0 > 1 && spec.taskTemplate.placement?.maxReplicas != 1
-            && written(by: spec).contains(mount) && isDataPath(mount.target) && isDatabaseServer(spec, on: mount)
-    }
-
-    /// The image without its tag, and the command.
-    private static func program(of spec: ServiceSpec) -> [String] {
-        let container = spec.taskTemplate.containerSpec
-        // The name of an image that a stack builds has that of the stack in it.
-        let isBuilt = spec.labels?[PinnedImage.builtLabel] != nil
-        let image = PinnedImage(spec.pinnedImage.familiarName).repository
-        return [isBuilt && image.cut(bytes: spec.stack ?? "").after != nil ? shortName(spec) : image]
-            + (container?.command ?? []) + (container?.args ?? [])
-    }
-
-    private static func shortName(_ spec: ServiceSpec) -> String {
-        String(spec.stack.flatMap { spec.name?.after(bytes: $0 + "_") } ?? (spec.name ?? "")[...])
-    }
-
-    private static func isDataPath(_ target: String) -> Bool { dataPaths.contains { Files.isWithin(target, $0) } }
-
-    /// Whether it starts a server, by its command, or by its image or the mount's path if the command is the image's own.
-    private static func isDatabaseServer(_ spec: ServiceSpec, on mount: Mount) -> Bool {
-        let words = program(of: spec).dropFirst()
-        guard let first = words.first, !first.hasPrefix(bytes: "-") else {
-            return isDataPath(mount.target) || DatabaseVersion.isDatabase(spec.pinnedImage)
-        }
-        return words.prefix(2).contains { servers.contains(String($0.split(byte: "/").last ?? "")) }
+        let program = ServiceProgram(spec)
+        return runsForGood(spec) && spec.replicas ?? 0 > 1 && spec.taskTemplate.placement?.maxReplicas != 1
+            && written(by: spec).contains(mount) && program.keepsDatabase(at: mount.target)
+            && program.isServer(writingTo: mount.target)
     }
 
     private static func refusal(of spec: ServiceSpec, beside other: Service, on source: String, _ view: AccessView)
@@ -131,11 +112,11 @@ enum SecondWriter {
         let place = "the \(NodeVolume.isFolder(source) ? "folder" : "volume") \(source)"
         let isShown = view.shows(other)
         var meant = "Give it a place of its own"
-        if let stack = other.spec.stack, isShown {
+        if let stack = other.spec.stack, isShown, spec.stack != nil {
             meant =
                 stack == spec.stack
-                ? "If the service was renamed, deploy with --prune"
-                : "If this is the stack \(stack), deploy it under that name: 'clusterctl stack deploy \(stack)'"
+                ? "If the service was renamed, deploy with --prune. Otherwise give it a place of its own"
+                : "If this is the stack \(stack), deploy it under that name: 'clusterctl stack deploy \(stack)'. A second copy needs a place of its own"
         }
         return
             "\(spec.name ?? "") and \(isShown ? other.name ?? "" : "another service") would run the same program on \(place), which "

@@ -86,7 +86,7 @@ struct VolumeGroup {
     /// Why the tasks cannot be stopped for an operation; nil if they can.
     var obstacle: String? { obstacle(to: records) }
 
-    /// The same for an operation that changes only some of the records.
+    /// Why the tasks cannot be stopped for an operation that changes only these records; nil if they can.
     func obstacle(to records: [ClusterVolume]) -> String? {
         let names = records.map(\.volume.name)
         if let record = records.first(where: { $0.state != .present }) {

@@ -33,7 +33,7 @@ enum NodeRemove: Command {
         }
     }
 
-    /// By the names of the volumes.
+    /// The newest backup of each volume, by volume name.
     private static func newestBackups(of volumes: [VolumeSummary], _ session: Session) async -> [String: VolumeBackup] {
         guard !volumes.isEmpty, let rows = try? await session.volumeBackups(named: nil, in: nil) else { return [:] }
         let own = rows.map(\.value).filter { row in
@@ -68,7 +68,10 @@ enum NodeRemove: Command {
             }
             return false
         }
-        guard try await session.agrees(to: "Restore the backups on other nodes first?") else { return false }
+        guard try await session.agrees(to: "Restore the backups on other nodes first?") else {
+            guard try await session.agrees(to: "Give this data up?") else { throw Failure("nothing was changed") }
+            return false
+        }
         var request = OperationRequest()
         request.allowsEmpty = true
         // A restore takes the other volumes of its tasks along.
