@@ -7,12 +7,12 @@ import Testing
 @Suite struct SettingTableTests {
     private static let sources = Files.parent(of: Files.parent(of: Files.parent(of: #filePath))) + "/Sources"
 
-    /// Labels of nodes, volumes, secrets and configs, and the beginnings of labels. No service gets anything from them.
+    /// Labels of the cluster, nodes, volumes, secrets and configs, and the beginnings of labels. No service gets anything from them.
     private static let otherLabels: Set = [
         "martlet.", "martlet.allow", "martlet.deny", "martlet.scale.", "martlet.volume.", "martlet.volume.owner",
         "martlet.volume.target", "martlet.volume.set-aside", "martlet.drill", "martlet.shared", "martlet.ssh",
         "martlet.availability-after-reboot", "martlet.drain.stop-all", "martlet.version", "martlet.version-of",
-        "martlet.volume.unfinished-clone", "martlet.site", "martlet.invalid",
+        "martlet.volume.unfinished-clone", "martlet.site", "martlet.invalid", "martlet.backup.reminder",
     ]
 
     private func texts(below path: String) throws -> [String] {

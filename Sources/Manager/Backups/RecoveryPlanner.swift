@@ -103,6 +103,8 @@ struct RecoveryPlanner {
                 return open.count { $0.targetID == node.id } < Limits.operationsOfNode ? .begin(operation) : .underWay
             } catch { reason = reason ?? "\(error)" }
         }
-        return .wait(reason ?? "it waits for a node \(first.hostname) to join. \(command) takes another")
+        let waiting = "waits for a node \(first.hostname) to join"
+        guard let reason else { return .wait("it \(waiting). \(command) takes another") }
+        return .wait(nodes.contains { $0.description.hostname == first.hostname } ? reason : "\(reason). It \(waiting)")
     }
 }

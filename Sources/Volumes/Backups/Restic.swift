@@ -204,19 +204,34 @@ package struct Restic: Sendable {
         // The death signal comes when the spawning thread ends, and that of the loop lives as long as the daemon.
         var output = try await withTaskExecutorPreference(loop) { [command] in
             var watching: Task<Void, Never>?
-            defer { watching?.cancel() }
-            return try await ChildProcess.run(
+            var outage: Task<any Error, any Error>?
+            defer {
+                watching?.cancel()
+                outage?.cancel()
+            }
+            let output = try await ChildProcess.run(
                 command, input: input, timeout: Program.longestRun, outputLimit: Self.outputBytes, loop: loop
             ) { child in
                 // Cancelled when restic has ended.
                 if meter != nil || log != nil { watching = Task { await watch(child, meter: meter, log: log) } }
+                if port != nil { outage = Task { try await killAtOutage(child) } }
             }
+            outage?.cancel()
+            if !output.status.isSuccess, let error = try? await outage?.value { throw error }
+            return output
         }
         if let log { output.stderr += Self.beginning(of: log) }
         if let log = try? Files.readText("\(host.resticDirectory)/\(secrets)/\(Self.sshLog)") {
             output.stderr = log.lines.filter { !$0.isEmpty }.flatMap { "ssh: \($0)\n".utf8 } + output.stderr
         }
         return output
+    }
+
+    /// - Returns: the reason for which the leader cannot reach the target.
+    private func killAtOutage(_ child: ChildProcess) async throws -> any Error {
+        let error = try await GatewayPort.outage(on: loop.time) { try await gateway.check(repository, loop: loop) }
+        try? child.signal(SIGKILL)
+        return error
     }
 
     private func watch(_ child: ChildProcess, meter: (field: String, take: Meter)?, log: String?) async {

@@ -197,6 +197,7 @@ struct ClusterSurveyTests {
         var cluster = try WatchedWorld()
         for (name, nodeID) in [("shop_db", "node1"), ("shop_backup", "node2")] {
             try cluster.world.add(name, replicas: replicas, labels: [StackLabel.name: "shop"]) {
+                $0.taskTemplate.containerSpec?.args = [name]
                 $0.taskTemplate.containerSpec?.mounts = [Mount(type: .volume, source: "shop_data", target: "/data")]
             }
             #expect(cluster.list().isEmpty)

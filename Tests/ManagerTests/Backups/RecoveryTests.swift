@@ -72,6 +72,19 @@ import Testing
         #expect(cluster.world.nodes("db") == ["new-node2"])
     }
 
+    @Test func volumeThatNoNodeCanTakeNamesTheHostItWaitsFor() async throws {
+        var cluster = try BackedUpCluster()
+        try cluster.world.deploy("app", volumes: ["files"], on: "node.hostname==node3")
+        try cluster.world.report([NodeVolume(name: "files")], from: "node3")
+        try await cluster.recover(on: "node2")
+        try cluster.finishOperation()
+        let warning = try #require(cluster.listing.warnings.last)
+        #expect(warning.contains("app.1 cannot run on node2") && warning.hasSuffix("It waits for a node node3 to join"))
+        try cluster.join("node3")
+        try cluster.finishOperation()
+        #expect(cluster.world.nodes("app") == ["new-node3"])
+    }
+
     @Test func taskOfAGlobalServiceWaitsForTheVolumeOfItsHost() async throws {
         var cluster = try BackedUpCluster(labels: [BackupLabel.include: "false"])
         try cluster.world.deploy("agent", volumes: ["spool"]) { $0.mode = .global }

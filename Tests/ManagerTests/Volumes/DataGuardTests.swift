@@ -54,6 +54,9 @@ struct DataGuardTests {
         (Second(), true), (Second(image: "postgis/postgis:17-3.5"), true), (Second(stack: "shop"), true),
         (Second(stack: nil), true), (Second(arguments: ["postgres", "-c", "fsync=on"]), true),
         (Second(arguments: ["sh", "-c", "umask 077 && exec docker-entrypoint.sh postgres"]), true),
+        (Second(arguments: ["sh", "-c", "exec gosu postgres postgres"]), true),
+        (Second(arguments: ["sh", "-c", "pg_ctl start; sleep infinity"]), true),
+        (Second(arguments: ["gosu", "postgres", "pg_dump", "postgres"]), false),
         (Second(arguments: ["sh", "-c", "pg_dump -U postgres"]), false),
         (Second(stack: "shop", image: "wal-g:3"), false), (Second(image: "files:1", mount: "/srv/db:/srv"), false),
         (Second(mount: "/srv/db:/var/lib/postgresql/data:ro"), false), (Second(node: "node3"), false),
@@ -66,7 +69,8 @@ struct DataGuardTests {
         #expect(
             message?.hasPrefix("second and shop_db would run the same program on the folder /srv/db") ?? false
                 == isRefused)
-        #expect(message == nil || second.stack == "shop" || message?.contains("'clusterctl stack deploy shop'") == true)
+        let isOtherStack = second.stack != nil && second.stack != "shop"
+        #expect((message?.contains("'clusterctl stack deploy shop'") == true) == (isRefused && isOtherStack))
     }
 
     @Test(arguments: [(FolderKind.directory, true), (.unchangedFile, false), (.system, false), (.shared, false)])

@@ -6,9 +6,14 @@ internal import Platform
 struct ServiceProgram: Equatable {
     /// Where images of databases keep their files. No other program uses these paths.
     private static let dataPaths = ["/var/lib/postgresql", "/var/lib/mysql", "/data/db"]
-    /// The same for paths that other programs use too.
+    /// Paths that images of databases share with other programs.
     private static let commonDataPaths = ["/data", "/config", "/bitnami"]
-    private static let servers: Set = ["postgres", "mysqld", "mariadbd", "mongod", "redis-server", "valkey-server"]
+    private static let servers: Set = [
+        "postgres", "pg_ctl", "pg_ctlcluster", "mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe", "mongod",
+        "redis-server", "valkey-server",
+    ]
+    /// Programs that take the name of a user, and run the words after it as a command.
+    private static let userSwitches: Set = ["gosu", "su-exec", "setuidgid"]
 
     /// The image without its tag. That of an image which a stack builds and names is the service's name in the stack.
     let image: String
@@ -38,11 +43,12 @@ struct ServiceProgram: Equatable {
         }
         // A script of a shell names the server in the place of a command, unlike `pg_dump -U postgres`.
         return words.joined(separator: " ").lines.contains { line in
-            let all = line.words
-            return zip([""] + all, all).contains { before, word in
-                Self.servers.contains(String(word.split(byte: "/").last ?? ""))
+            let all = ["", ""] + line.words.map { String($0.split(byte: "/").last ?? "") }
+            return all.indices.dropFirst(2).contains { index in
+                let before = all[index - 1]
+                return Self.servers.contains(all[index])
                     && (["", "-c", "-ec", "exec", "&&"].contains(before) || before.hasSuffix(";")
-                        || before.hasSuffix(".sh"))
+                        || before.hasSuffix(".sh") || Self.userSwitches.contains(all[index - 2]))
             }
         }
     }

@@ -10,6 +10,9 @@ final class GatewayPort: Sendable {
     typealias Dial = @Sendable () async throws -> any ByteStream
 
     private static let firstAnswerSeconds = 60
+    private static let checkInterval: Duration = .seconds(30)
+    /// An election or a restart of the target's server takes less time than these.
+    private static let failedChecks = 4
 
     private let dial = Mutex<Dial?>(nil)
 
@@ -21,6 +24,47 @@ final class GatewayPort: Sendable {
     /// - Returns: the listener, and the repository's address for restic.
     func open(to repository: BackupRepository, loop: EventLoop) async throws -> (listener: SocketListener, url: String)
     {
+        let dial = try await check(repository, loop: loop)
+        let listener = try SocketListener(on: .ipv4(.loopback, 0), loop: loop) { local in
+            // Ends when restic or the leader closes the connection.
+            Task {
+                defer { local.close() }
+                guard let leader = try? await dial() else { return }
+                await withDiscardingTaskGroup { group in
+                    for (source, sink) in [(local, leader), (leader, local)] as [(any ByteStream, any ByteStream)] {
+                        group.addTask {
+                            _ = await source.pump(to: sink)
+                            sink.close()
+                        }
+                    }
+                }
+            }
+        }
+        let password = BackupGateway.password(for: repository)
+        return (listener, RcloneServer.url(port: listener.address.port ?? 0, password: password))
+    }
+
+    /// Waits until several checks in a row have failed, and returns the last error. restic would repeat each file ten times before it ends.
+    static func outage(on time: any TimeSource, check: () async throws -> Void) async throws -> any Error {
+        var failures = 0
+        while true {
+            try await time.sleep(for: checkInterval)
+            do {
+                try await check()
+                failures = 0
+            } catch {
+                try Task.checkCancellation()
+                failures += 1
+                if failures == failedChecks { return error }
+            }
+        }
+    }
+
+    /// Has the leader read the configuration of the repository.
+    ///
+    /// - Returns: the way to the leader.
+    @discardableResult
+    func check(_ repository: BackupRepository, loop: EventLoop) async throws -> Dial {
         guard let dial = dial.withLock({ $0 }) else { throw EngineError(.conflict, "this node is in no cluster") }
         let password = BackupGateway.password(for: repository)
         let client = HTTPClient(host: "gateway", name: "the leader", loop: loop, connect: dial)
@@ -37,21 +81,6 @@ final class GatewayPort: Sendable {
                 [.notImplemented, .badRequest].contains(answer.status) ? .invalid : .runtime,
                 "the leading manager cannot open \(repository.url): \(reason)")
         }
-        let listener = try SocketListener(on: .ipv4(.loopback, 0), loop: loop) { local in
-            // Ends when restic or the leader closes the connection.
-            Task {
-                defer { local.close() }
-                guard let leader = try? await dial() else { return }
-                await withDiscardingTaskGroup { group in
-                    for (source, sink) in [(local, leader), (leader, local)] as [(any ByteStream, any ByteStream)] {
-                        group.addTask {
-                            _ = await source.pump(to: sink)
-                            sink.close()
-                        }
-                    }
-                }
-            }
-        }
-        return (listener, RcloneServer.url(port: listener.address.port ?? 0, password: password))
+        return dial
     }
 }
