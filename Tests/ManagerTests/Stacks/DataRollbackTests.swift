@@ -46,6 +46,17 @@ import Testing
         return "accepted"
     }
 
+    @Test(arguments: [true, false])
+    func dataOfARemovedServiceIsSavedIfTheReleaseHasTheService(hasService: Bool) async throws {
+        var cluster = try await cluster(backsUp: false)
+        try cluster.world.remove("shop_db")
+        let spec = try ReleaseCluster.spec("services: {\(hasService ? "db" : "web"): {image: bb}}")
+        let release = try #require(cluster.world.snapshot.releases(of: "shop").last)
+        try cluster.world.commit { try $0.put(ReleaseContent(of: release, spec: try JSON.encode(spec))) }
+        let places = StackPlaces(of: "shop", BackupSelection(cluster.world.snapshot))
+        #expect(places.backupGroups.joined().contains { $0.volume.name == "tables" } == hasService)
+    }
+
     @Test func backupBeforeAReleaseHasAllDataOfItsStackAndIsKeptWithTheRelease() async throws {
         var cluster = try await cluster()
         let backup = try #require(cluster.world.snapshot.backups.last)

@@ -1,5 +1,7 @@
+internal import Compose
 internal import Model
 internal import Platform
+internal import Stacks
 internal import Store
 
 /// The volumes and folders that the services of a stack write to, and how each can be saved before a release. Pure.
@@ -12,10 +14,24 @@ struct StackPlaces {
     init(of stack: String, _ selection: BackupSelection) {
         self.stack = stack
         self.selection = selection
+        let returning = Self.returningSlots(of: stack, selection.snapshot)
         records = selection.snapshot.all(ClusterVolume.self) { record in
-            selection.coverage(of: record) != .noData
-                && selection.services.uses(of: record).contains { $0.service.spec.stack == stack && $0.mayWrite }
+            guard selection.coverage(of: record) != .noData else { return false }
+            return record.slotsAndOwner.contains(where: returning.contains)
+                || selection.services.uses(of: record).contains { $0.service.spec.stack == stack && $0.mayWrite }
         }
+    }
+
+    /// The bound slots of services that were removed by hand, and that the stack's newest release has. It starts them on their data.
+    private static func returningSlots(of stack: String, _ snapshot: Snapshot) -> Set<String> {
+        let slots = snapshot.all(ClusterVolume.self).flatMap(\.slotsAndOwner).filter {
+            $0.hasPrefix(bytes: stack + "_") && snapshot.service(ofSlot: $0) == nil
+        }
+        guard !slots.isEmpty, let release = snapshot.releases(of: stack).last,
+            let spec = try? snapshot.spec(of: release)
+        else { return [] }
+        return Set(
+            slots.filter { slot in spec.stack.services.contains { slot.hasPrefix(bytes: ($0.spec.name ?? "") + ".") } })
     }
 
     /// The groups that a backup of the stack saves. It has the volumes with snapshots too, because the cluster may be recovered from it.
