@@ -184,9 +184,15 @@ public final class Manager: Sendable {
             await ClusterSurvey.Reports(
                 members: members.members(), failover: (dispatcher.failover, clock.monotonic),
                 proxies: dispatcher.proxyStatus, usage: dispatcher.usage.figures,
-                probes: prober?.results ?? ProbeResults(), logs: logs.matches, now: clock.monotonic)
+                probes: prober?.results ?? ProbeResults(), logs: logs.matches,
+                brokenPaths: dispatcher.brokenPaths, excluded: dispatcher.excludedMachines, now: clock.monotonic)
         }
         return (alerts, [{ await prober?.run() }, logs.run])
+    }
+
+    /// Raises an alert about a machine that runs with the identity of a node. Returns false on a manager that does not lead.
+    public func note(_ machine: ExcludedMachine) async -> Bool {
+        await dispatcher?.note(machine) != nil
     }
 
     /// Stops planning and sends the agents away; no task is touched.

@@ -58,6 +58,8 @@ public actor NodeProxy {
     /// The last complete table; at first, the one that an earlier daemon has saved.
     private var table: ProxyTable?
     private var site: String?
+    /// The IDs of the tasks that this node cannot reach.
+    private var avoided: Set<String> = []
     private var isFromLeader = false
     private var isSaved = true
     /// Whether the last round found a problem.
@@ -137,6 +139,13 @@ public actor NodeProxy {
         wakes.wake()
     }
 
+    /// Sends no requests to these tasks from now on, while their routes have others.
+    public func avoid(tasks taskIDs: Set<String>) {
+        guard taskIDs != avoided else { return }
+        avoided = taskIDs
+        wakes.wake()
+    }
+
     /// Runs until it is cancelled. HAProxy goes on.
     public func run() async {
         defer {
@@ -174,7 +183,7 @@ public actor NodeProxy {
                 if driver.process != nil || Files.exists(places.directory) { try await stop(&driver) }
             } else {
                 let api = driver.api
-                let hasChanged = try await driver.serve(table) { await sample($0, of: $1, api) }
+                let hasChanged = try await driver.serve(table.avoiding(avoided)) { await sample($0, of: $1, api) }
                 if table.hasSleep, use.needsSample(for: table), let layout = driver.layout {
                     await sample(layout, of: driver.worker, api)
                 }

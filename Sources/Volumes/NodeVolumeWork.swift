@@ -152,6 +152,33 @@ public actor NodeVolumeWork {
         }
     }
 
+    /// Whether no other node can have gone on with the data that a container mounts: it has no standby copy and no lease, lies on no
+    /// share, and is part of no operation. What the container only reads does not count.
+    public func isOnlyHere(dataOf container: ContainerSpecification) async -> Bool {
+        let busy = Set((orders?.operations ?? []).filter { !$0.phase.isOver }.flatMap(\.volumes).map(\.name))
+        for mount in container.mounts where !mount.isReadOnly {
+            guard let source = mount.source, mount.type == "volume" || mount.type == "bind" else { continue }
+            guard !busy.contains(where: { $0 == source || NodeVolume.isFolder($0) && FolderPath.overlap($0, source) })
+            else { return false }
+            if mount.type == "bind" {
+                guard await parts.folders.isLocal(source) else { return false }
+                continue
+            }
+            guard let volume = parts.volumes.store.volume(source), parts.volumes.holds[source] == nil,
+                volume.settings.copies == 1, !volume.settings.failsOver
+            else { return false }
+            if NodeVolume.mounting(driver: volume.driver, options: volume.options) == nil { continue }
+            // Of the volumes with options, only those in memory and those that stand for a folder are on this host.
+            let isFolder = volume.options["o"]?.split(byte: ",").contains("bind") == true
+            guard volume.driver == "local" else { return false }
+            if volume.options["type"] == "tmpfs" { continue }
+            guard isFolder, let folder = volume.options["device"], await parts.folders.isLocal(folder) else {
+                return false
+            }
+        }
+        return true
+    }
+
     // MARK: Backups
 
     /// restic on this node, for the leader's own work.

@@ -6,8 +6,8 @@ import Overlay
 import Platform
 import Volumes
 
-// `clusterd resolver` is the node's name server, `clusterd relay` serves published ports on IPv6, and `clusterd lease-guard`
-// enforces the leases of volumes. The daemon starts them as processes that outlive it.
+// `clusterd resolver` is the node's name server, `clusterd relay` serves published ports on IPv6, `clusterd lease-guard` enforces
+// the leases of volumes, and `clusterd floating-guard` gives up the floating address. The daemon starts them as processes that outlive it.
 let arguments: [String]
 do { arguments = try ProgramArguments.read() } catch {
     try? Files.write(STDERR_FILENO, Array("clusterd: \(error)\n".utf8))
@@ -20,6 +20,8 @@ case LeaseGuard.command:
     exitProcess(LeaseGuard.run(time: SystemTime()))
 case RelayProcess.command where arguments.count == 2:
     exitProcess(await RelayProcess.run(socket: arguments[1]))
+case FloatingGuard.command where arguments.count == 2:
+    exitProcess(FloatingGuard.run(file: arguments[1]))
 case "cleanup":
     exitProcess(await CleanupCommand.run(arguments: Array(arguments.dropFirst())))
 case "--help", "-h", "help":

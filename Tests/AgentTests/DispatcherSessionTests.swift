@@ -68,7 +68,7 @@ struct DispatcherSessionTests {
         manager.say(.assignmentChanges(AssignmentChanges(sequence: 2, removedTasks: [task.id])))
         try await eventually { await worker.tasks().isEmpty }
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 
@@ -96,7 +96,7 @@ struct DispatcherSessionTests {
         for managers in [[one, two], [two, one], [], [two]] { manager.say(.managers(managers)) }
         try await eventually { told.withLock { $0 } == [[one, two], [two]] }
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 
@@ -129,7 +129,7 @@ struct DispatcherSessionTests {
         try await eventually { manager.registrations.map(\.description.hostname) == ["before", "after"] }
         #expect(changes.withLock { $0.count } == 1, "over the same connection")
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 
@@ -165,7 +165,7 @@ struct DispatcherSessionTests {
         await worker.stopAll()
         try await eventually { await worker.tasks().isEmpty }
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 
@@ -235,7 +235,7 @@ struct DispatcherSessionTests {
         #expect(manager.registrations.count == 2)
         #expect(networking.applied.withLock { $0 } == [4, 6, 0, 4], "the whole state counts")
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 
@@ -276,7 +276,7 @@ struct DispatcherSessionTests {
         let running = Task { await session.run() }
         try await eventually { Set(asked.first.withLock { $0 }) == ["m1", "m2", "m3"] }
         running.cancel()
-        await running.value
+        _ = await running.value
         await node.close()
     }
 

@@ -47,6 +47,7 @@ extension DispatcherSession {
         _ reason: Ending, needing feature: DispatchFeatures, within limit: Duration, until isDone: () async -> Bool
     ) async -> Bool {
         ending = reason
+        await worker.stopRestarting()
         changes.wake()
         _ = try? await time.poll(every: Self.pollInterval, within: limit) {
             await isDone() || (isConnected && !features.contains(feature))

@@ -24,22 +24,32 @@ public actor DispatcherSession {
         case redirected
         /// The node has another address.
         case moved
+        /// Another machine, at this address, is running as the node.
+        case copy(of: String)
     }
 
     let worker: Worker
     nonisolated var time: any TimeSource { worker.loop.time }
-    private let volumes: (any NodeVolumes)?
-    private let proxy: NodeProxy?
+    let volumes: (any NodeVolumes)?
+    let proxy: NodeProxy?
     private let floating: FloatingHolder?
     private let onSites: @Sendable (SiteMap) async -> Void
     private let connector: any DispatcherConnector
-    private let registration: @Sendable () async -> Registration
+    let registration: @Sendable () async -> Registration
     private let log = Logger("agent.session")
     private let jitter: @Sendable () -> Double
     /// How long a manager may take to answer a registration.
     private static let registrationTimeout = Duration.seconds(5)
     private let onManagers: @Sendable ([ManagerEndpoint]) async -> Void
     private let onRenewal: @Sendable () -> Void
+    private let onCopy: @Sendable (String) -> Void
+    private let machineMarks: @Sendable () -> [String]
+    /// The ID of the last session.
+    private var sessionID: String?
+    /// The IDs of the nodes that do not answer this node's probes.
+    var silentNodes: [String] = []
+    /// Wakes the loop that reports them.
+    var pathChanges = Signal()
     private let onConnection: @Sendable (Signal) async -> Void
 
     private var known: ManagerList
@@ -63,7 +73,7 @@ public actor DispatcherSession {
     /// Why the session is about to end; nil while it is not.
     var ending: Ending?
     /// Statuses have been taken from the worker and may not have been sent yet.
-    private(set) var isReporting = false
+    var isReporting = false
     private let logs: LogSubscriptions
     /// Connections that are open for managers' requests about containers.
     private var containerCalls = 0
@@ -79,6 +89,8 @@ public actor DispatcherSession {
     ///   - onSites: told the map of the sites, before the networks that need it.
     ///   - onManagers: told all managers whenever they are others than before, so that the node finds them after a restart.
     ///   - onRenewal: told that a manager wants the node to ask for a certificate.
+    ///   - onCopy: told the address of another machine that is running as this node.
+    ///   - machineMarks: see `MachineMarks`. Without any, the node starts no task before it has reached a manager.
     ///   - onConnection: given a signal for each connection, to wake when the registration is to be sent again.
     ///   - jitter: a factor for pauses, so that nodes do not speak together.
     ///   - registration: what the node says of itself; asked anew for every connection, statuses left to the session.
@@ -87,7 +99,8 @@ public actor DispatcherSession {
         volumes: (any NodeVolumes)? = nil, proxy: NodeProxy? = nil, floating: FloatingHolder? = nil,
         onSites: @escaping @Sendable (SiteMap) async -> Void = { _ in },
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void = { _ in },
-        onRenewal: @escaping @Sendable () -> Void = {},
+        onRenewal: @escaping @Sendable () -> Void = {}, onCopy: @escaping @Sendable (String) -> Void = { _ in },
+        machineMarks: @escaping @Sendable () -> [String] = { [] },
         onConnection: @escaping @Sendable (Signal) async -> Void = { _ in },
         jitter: @escaping @Sendable () -> Double = { Double.random(in: 1.0...1.1) },
         registration: @escaping @Sendable () async -> Registration
@@ -102,15 +115,23 @@ public actor DispatcherSession {
         known = ManagerList(managers)
         self.onManagers = onManagers
         self.onRenewal = onRenewal
+        self.onCopy = onCopy
+        self.machineMarks = machineMarks
         self.onConnection = onConnection
         self.registration = registration
         self.jitter = jitter
     }
 
-    /// Runs until the task is cancelled, or the cluster says that it has removed the node.
-    public func run() async {
+    /// Why `run` has returned.
+    public enum Outcome: Sendable { case cancelled, removed, copy }
+
+    /// Runs until the task is cancelled, or the cluster says that this machine is none of its nodes.
+    @discardableResult
+    public func run() async -> Outcome {
         defer { connector.close() }
+        async let _: Void = worker.restartTasksWhileAlone(on: machineMarks(), volumes?.work)
         var attempt = 0
+        var outcome = Outcome.cancelled
         while !Task.isCancelled {
             do {
                 let connection = try await connector.connect(
@@ -120,6 +141,12 @@ public actor DispatcherSession {
             } catch let refusal as RefusedRegistration {
                 log.error("this node was removed from the cluster", ["reason": refusal.reason])
                 await worker.stopAll()
+                outcome = .removed
+                break
+            } catch End.copy(let original) {
+                await worker.stopAll()
+                onCopy(original)
+                outcome = .copy
                 break
             } catch {
                 // Nothing failed: the node stops or leaves.
@@ -127,6 +154,7 @@ public actor DispatcherSession {
                 log.info("not connected to a manager", ["error": String(describing: error)])
                 if isConnected, !Self.isRedirect(error) { known.tryFirstLast() }
             }
+            await worker.endContact(wasRegistered: isConnected)
             isConnected = false
             await logs.endAll()
             let delay =
@@ -138,6 +166,7 @@ public actor DispatcherSession {
         }
         isConnected = false
         await logs.endAll()
+        return outcome
     }
 
     /// Registers anew from the node's new address. A connection from a former one is of no use.
@@ -148,7 +177,8 @@ public actor DispatcherSession {
         (self.changes, self.moves) = (changes, moves)
         await onConnection(changes)
         var message = await describe()
-        message.statuses = await worker.statuses()
+        message.statuses = await worker.beginContact()
+        message.formerSession = sessionID
         let held = await worker.networkState
         message.endpoints = held.endpointDigests
         message.volumes = await volumes?.report()
@@ -161,12 +191,22 @@ public actor DispatcherSession {
         let session = try await register(connection)
         onRegistered()
         isConnected = true
+        sessionID = session.id
+        await worker.noteRegistration(on: machineMarks())
         self.connection = connection
         features = session.features ?? []
         if message.isStopping == true { confirmStop() }
         heartbeatPeriod = .nanoseconds(max(50_000_000, session.heartbeatPeriodNanoseconds))
         await remember(session.managers)
         log.info("connected to a manager", ["session": session.id])
+        try await converse(over: connection, in: session, changes, moves, proxyReports, floatingChanges)
+    }
+
+    /// Runs the loops of a session, until the first of them ends.
+    private func converse(
+        over connection: any DispatcherConnection, in session: Session, _ changes: Signal, _ moves: Signal,
+        _ proxyReports: ProxyReporter?, _ floatingChanges: Signal?
+    ) async throws {
         let reporter = (features.contains(.volumes) ? volumes : nil).map {
             VolumeReporter(volumes: $0, connection: connection, time: time)
         }
@@ -190,6 +230,9 @@ public actor DispatcherSession {
                         try await self.checkAnswers()
                     }
                 }
+            }
+            if session.level ?? 0 >= DispatchLevel.pathProbes {
+                group.addTask { try await self.reportPaths(connection) }
             }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in
@@ -229,6 +272,7 @@ public actor DispatcherSession {
                 known.noteRedirect()
                 throw End.redirected
             case .refused(let reason): throw RefusedRegistration(reason: reason)
+            case .copy(let original): throw End.copy(of: Terminal.harmless(original))
             case .managers(let endpoints): await remember(endpoints)
             default: continue
             }
@@ -277,6 +321,9 @@ public actor DispatcherSession {
         case .logMore(let id, let bytes): await logs.allow(bytes, of: id)
         // The connector has acted on it.
         case .standBy: break
+        // Only the answer to a registration.
+        case .copy: break
+        case .challenge(let number): try await connection.send(.present(number))
         case .renewCertificate: onRenewal()
         case .callContainers: serveContainerCalls(connection)
         case .serviceImages(let images): worker.images?.keep(images)
@@ -358,62 +405,6 @@ public actor DispatcherSession {
             // The manager may shorten the period with its next answer.
             try await time.pause(for: silence < limit ? min(limit - silence, heartbeatPeriod) : step)
         }
-    }
-
-    /// Sends what changes as it changes; after a message that held much, waits for the more that is likely to come.
-    private func report(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws {
-        let changes = Signal()
-        await worker.report(to: changes)
-        changes.wake()
-        for await _ in changes.wakes {
-            let count = try await sendStatuses(connection, reporter)
-            guard count > 0 else { continue }
-            if count == DispatchLimits.statusesPerMessage { changes.wake() }
-            try await time.pause(for: min(DispatchLimits.statusInterval, DispatchLimits.statusPause * count))
-        }
-        throw CancellationError()
-    }
-
-    /// Sends the statuses that have changed, and returns their number.
-    private func sendStatuses(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws -> Int {
-        isReporting = true
-        defer { isReporting = false }
-        let statuses = await worker.takeChangedStatuses(atMost: DispatchLimits.statusesPerMessage)
-        guard !statuses.isEmpty else { return 0 }
-        do {
-            // The managers bind a task to its anonymous volumes before they let it start.
-            if await worker.mayHaveNewVolumes(statuses) { try await reporter?.send() }
-            try await connection.send(.taskStatuses(statuses))
-        } catch {
-            await worker.putBack(statuses)
-            throw error
-        }
-        return statuses.count
-    }
-
-    /// Says what the node is whenever that has changed.
-    private func registerAgain(_ connection: any DispatcherConnection, _ changes: Signal) async throws {
-        for await _ in changes.wakes {
-            try await connection.send(.register(await describe()))
-        }
-        throw CancellationError()
-    }
-
-    /// The node's description of itself, without its tasks.
-    private func describe() async -> Registration {
-        var message = await registration()
-        var features = message.features ?? .current
-        if worker.images == nil { features.remove(.images) }
-        if volumes == nil { features.remove(.volumes) }
-        if volumes?.work == nil { features.remove(.volumeOrders) }
-        let programs = volumes?.work?.abilities ?? []
-        if programs.contains(.btrfs) { features.insert(.btrfs) }
-        if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
-        message.features = features
-        message.level = DispatchLevel.current
-        message.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
-        ending?.add(to: &message)
-        return message
     }
 }
 

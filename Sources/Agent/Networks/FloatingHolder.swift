@@ -99,9 +99,11 @@ public actor FloatingHolder {
 
     private func apply(_ order: FloatingOrder) async {
         do {
-            try await runOnThread(named: "floating") { [address] in
+            try await runOnThread(named: "floating") { [address, loop] in
                 let isRouted = order.command != nil
-                if let wanted = order.address, order.holds { return try address.hold(wanted, isRouted: isRouted) }
+                if let wanted = order.address, order.holds {
+                    return try address.hold(wanted, isRouted: isRouted, on: loop)
+                }
                 try address.release()
                 if let wanted = order.address { try address.check(wanted, isRouted: isRouted) }
             }

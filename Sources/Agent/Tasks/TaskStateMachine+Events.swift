@@ -38,6 +38,8 @@ extension TaskStateMachine {
         case rested
         /// More or less of the task's secrets and configs is here now.
         case supplied(Supply)
+        /// No manager answers, and the task's `restartDelay` has passed.
+        case restart
     }
 
     /// How much of the secrets and configs that a task needs is here.
@@ -56,6 +58,8 @@ extension TaskStateMachine {
         case prepare
         /// Start the container.
         case start
+        /// Make the sandbox again, and start the container that has ended.
+        case restart
         /// Run the commands that follow the start.
         case prime
         /// Say `.health` of a container without a health check, by the ports of its routes and its answers there.

@@ -6,7 +6,8 @@ import Platform
 /// The life of one task on its node: events in, actions out. Nothing here touches a container.
 ///
 /// Level-triggered: after every event the next step follows from what is wanted (the assignment), what is (the state and
-/// the container) and what is under way, at most one thing at a time. The reported state never goes back.
+/// the container) and what is under way, at most one thing at a time. The reported state never goes back, except
+/// where the node restarts a task without a manager.
 struct TaskStateMachine: Sendable, Equatable {
     /// Work that was begun and has not been answered.
     enum Work: String, Sendable, Equatable { case prepare, start, stop, release, remove }
@@ -38,6 +39,7 @@ struct TaskStateMachine: Sendable, Equatable {
     private var isResting = false
     /// An end that was seen while a start was still to be answered.
     private var pendingExit: ContainerExit?
+    private(set) var restarts = OwnRestarts()
     private let containerID: String
 
     /// A task as the managers assign it first.
@@ -60,6 +62,7 @@ struct TaskStateMachine: Sendable, Equatable {
         self.status = status
         holdsSandbox = !status.state.isTerminal && status.state >= .preparing
         isRunning = container?.isAlive == true
+        restarts.hasRun = isRunning
         // A container has its record before its files, so one that has never started is created again. The engine has marked it as
         // exited if its files were too few to mount them.
         let isUnused = container?.state == .created || container?.state == .exited && container?.startedAt == nil
@@ -109,6 +112,7 @@ struct TaskStateMachine: Sendable, Equatable {
             if status.state < .ready { actions += become(.ready, "prepared", at: now) }
         case .started(let pid, let isChecked, let exposedPorts):
             underWay = nil
+            restarts.hasRun = true
             note(exposedPorts)
             if let exit = pendingExit {
                 pendingExit = nil
@@ -162,8 +166,26 @@ struct TaskStateMachine: Sendable, Equatable {
             isResting = false
         case .supplied(let supply):
             self.supply = supply
+        case .restart:
+            if restartDelay != nil, supply == .complete { return restart(at: now) }
         }
         return actions + step(at: now)
+    }
+
+    /// The pause after which the node may restart the ended task without a manager; nil if it may not.
+    var restartDelay: Duration? { isAssigned && underWay == nil ? restarts.delay(of: task, after: status) : nil }
+
+    /// Starts the container again. This is the only step by which the state goes back.
+    private mutating func restart(at now: Timestamp) -> [Action] {
+        var restarts = restarts
+        restarts.add(after: status, at: now)
+        let supply = supply
+        self = TaskStateMachine(task, containerID: containerID, supply: supply)
+        self.restarts = restarts
+        status = TaskStatus(timestamp: now, state: .ready)
+        holdsSandbox = true
+        underWay = .start
+        return become(.starting, "starting", at: now) + [.restart]
     }
 
     /// A route may leave its port to the image. It cannot if there are many, so that the first few are enough for its message.
@@ -190,7 +212,7 @@ struct TaskStateMachine: Sendable, Equatable {
     /// The first process runs; the managers hear it once nothing more is awaited.
     private mutating func nowStarted(_ pid: Int32?, at now: Timestamp) -> [Action] {
         if isPriming { return become(.starting, "running the commands of post_start", pid: pid, at: now) + [.prime] }
-        return isChecked ? awaitHealth(pid: pid, at: now) : become(.running, "started", pid: pid, at: now)
+        return isChecked ? awaitHealth(pid: pid, at: now) : become(.running, restarts.message, pid: pid, at: now)
     }
 
     /// Reports an unhealthy container. If it served requests, it gets no more of them before it is stopped.
@@ -198,7 +220,7 @@ struct TaskStateMachine: Sendable, Equatable {
         guard isRunning, !isUnhealthy else { return [] }
         switch health {
         case .starting: return status.awaitsHealth ? awaitHealth(at: now) : []
-        case .healthy: return isPriming ? [] : become(.running, "started", at: now)
+        case .healthy: return isPriming ? [] : become(.running, restarts.message, at: now)
         case .unhealthy:
             isUnhealthy = true
             guard status.state == .running else { return [] }
@@ -231,8 +253,10 @@ struct TaskStateMachine: Sendable, Equatable {
     /// Whether the managers want it to run, or to be ready to.
     var isWanted: Bool { isAssigned && task.desiredState < .shutdown }
 
-    /// Whether the task has ended, or has been reported as unhealthy.
-    var hasStoppedServing: Bool { status.state.isTerminal || status.isUnhealthy == true }
+    /// Whether the task has ended, has been reported as unhealthy, or is being restarted.
+    var hasStoppedServing: Bool {
+        status.state.isTerminal || status.isUnhealthy == true || restarts.count > 0 && status.state < .running
+    }
 
     /// The next step, if nothing is under way.
     private mutating func step(at now: Timestamp) -> [Action] {
@@ -241,7 +265,9 @@ struct TaskStateMachine: Sendable, Equatable {
             return isWanted && primingFailure == nil && (!isUnhealthy || isDraining) ? [] : begin(.stop)
         }
         if !isAssigned { return begin(.remove) }
-        if status.state.isTerminal { return holdsSandbox ? begin(.release) : [] }
+        // Its members stay in the sandbox until the managers answer, and a restart has to find them there.
+        let keepsSandbox = isWanted && task.neededMembers != nil
+        if status.state.isTerminal { return holdsSandbox && !keepsSandbox ? begin(.release) : [] }
         if task.desiredState >= .shutdown { return become(.shutdown, "shutdown", at: now) + step(at: now) }
         switch status.state {
         case .new, .pending, .assigned:

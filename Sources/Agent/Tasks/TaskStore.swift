@@ -98,6 +98,20 @@ final class TaskStore {
         try drop.run([.text(taskID)])
     }
 
+    /// The `MachineMarks` of the machine that last had a session. Throws if none were saved.
+    func machineMarks() throws -> [String] {
+        try database.prepare("SELECT mark FROM machine ORDER BY mark").rows { $0.text(0) }
+    }
+
+    /// Writes nothing if they are the same: the disk may be full.
+    func save(machineMarks marks: [String]) throws {
+        guard marks.sorted() != (try? machineMarks()) ?? [] else { return }
+        try database.transaction {
+            try database.execute("CREATE TABLE IF NOT EXISTS machine (mark TEXT NOT NULL); DELETE FROM machine")
+            for mark in marks { try database.prepare("INSERT INTO machine (mark) VALUES (?)").run([.text(mark)]) }
+        }
+    }
+
     /// The state that was saved last, put together from the last whole one and the changes since.
     func networkState() throws -> NetworkState? {
         let bytes = try database.prepare("SELECT state FROM networks").firstRow { $0.blob(0) }

@@ -19,8 +19,10 @@ extension Worker {
     }
 
     /// Stops the traffic to a task of this node that has ended or is unhealthy. The managers do the same, unless the node is cut off.
+    /// A task that the node has restarted gets it again.
     func withdrawIfFailed(_ taskID: String) {
-        guard let machine = machines[taskID], machine.hasStoppedServing, !isWithdrawalPending,
+        guard let machine = machines[taskID], machine.hasStoppedServing || machine.restarts.count > 0,
+            !isWithdrawalPending,
             networkState.networks.contains(where: { $0.endpoints.contains { $0.isReady && $0.taskID == taskID } })
         else { return }
         isWithdrawalPending = true

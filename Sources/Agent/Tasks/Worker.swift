@@ -5,7 +5,7 @@ public import Model
 public import Platform
 
 /// Brings the node's tasks to where the managers want them, by what they last said: it needs no manager to go on.
-/// It restarts nothing: a task that has ended is the managers' to replace.
+/// The managers replace a task that has ended. Only while none answers does the node restart it (`Worker+Alone.swift`).
 public actor Worker {
     /// Tasks whose sandbox and container are being made at the same time.
     private static let preparationsAtOnce = 8
@@ -32,6 +32,7 @@ public actor Worker {
     var joinedContainers: [String: OverlaySandbox] = [:]
     let connections = Gate(width: 1)
     private var files = HeldFiles()
+    var contact: ManagerContact
     var networkState = NetworkState()
     /// Revision of the network state that the node's kernel and names hold; nil if the last one could not be applied.
     var appliedNetworks: UInt64?
@@ -68,6 +69,7 @@ public actor Worker {
         self.images = images
         self.beforeRemoval = beforeRemoval
         self.loop = loop
+        contact = ManagerContact(lostAt: loop.time.monotonic)
         store = try TaskStore.open(path)
     }
 
@@ -220,6 +222,7 @@ public actor Worker {
     func handle(_ event: TaskStateMachine.Event, of taskID: String) {
         let actions = machines[taskID]?.handle(event, now: loop.time.wall) ?? []
         run(actions, of: taskID)
+        if !contact.isOpen, machines[taskID]?.status.state.isTerminal == true { contact.changes.wake() }
         // Nothing is downloaded for a task that is to go.
         if machines[taskID]?.isWanted != true { fetches[taskID]?.cancel() }
     }
@@ -236,6 +239,11 @@ public actor Worker {
                 log.debug("task changed", ["task": taskID, "state": machine.status.state.rawValue])
             case .prepare: begin(taskID) { worker in try await worker.prepare(task) }
             case .start: begin(taskID) { worker in try await worker.start(task) }
+            case .restart:
+                begin(taskID) { worker in
+                    if task.mainTask == nil { _ = try await worker.networking.attach(task) }
+                    return try await worker.start(task)
+                }
             case .prime: prime(task)
             // Ends when the task runs or has ended.
             case .awaitPorts: Task { await awaitPorts(of: taskID) }
@@ -317,6 +325,7 @@ public actor Worker {
     }
 
     private func start(_ task: ClusterTask) async throws -> TaskStateMachine.Event {
+        try await awaitPredecessors(of: task)
         let event = try await containers.start(task, files: files.files(of: task))
         if task.spec.attachment == nil { watch(task.id) }
         return event

@@ -1,3 +1,4 @@
+public import Engine
 public import Model
 public import Platform
 public import Volumes
@@ -12,6 +13,9 @@ public protocol VolumeWork: Sendable {
     func take(_ orders: VolumeOrders) async
     /// Extends leases, counted from the moment when the node asked for them.
     func take(leases lineages: [String], from start: Duration) async
+    /// Whether no other node can have gone on with the data that a container mounts.
+    func isOnlyHere(dataOf container: ContainerSpecification) async -> Bool
+
     /// The progress of transfers, and the ages of the standby copies.
     func activity() async -> VolumeActivity
     /// Wakes the listener from now on, at least once a second while `activity` or `needsLeases` may change.

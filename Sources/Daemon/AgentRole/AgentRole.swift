@@ -48,11 +48,12 @@ actor AgentRole {
     ///   - managers: those that the node knows as one of them; none on a worker.
     ///   - onManagers: told who the managers are whenever that changes.
     ///   - onRenewal: told that the node is to ask for a certificate now.
+    ///   - onCopy: told the address of another machine that is running as this node.
     static func open(
         _ identity: NodeIdentity, links: ClusterLinks, sites: SiteTunnels, _ environment: MembershipEnvironment,
         managers: @escaping @Sendable () -> [ManagerEndpoint],
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void,
-        onRenewal: @escaping @Sendable () -> Void
+        onRenewal: @escaping @Sendable () -> Void, onCopy: @escaping @Sendable (String) -> Void
     ) async throws -> AgentRole {
         let configuration = environment.configuration
         let engine = environment.agent.engine
@@ -99,7 +100,7 @@ actor AgentRole {
                 try? await network.followPaths()
             },
             onManagers: onManagers,
-            onRenewal: onRenewal,
+            onRenewal: onRenewal, onCopy: onCopy, machineMarks: MachineMarks.current,
             onConnection: { changes in
                 await network.report(to: changes)
                 await sites.report(to: changes)
@@ -167,13 +168,21 @@ actor AgentRole {
         // Held in `tasks` and ended by `stop`: they live as long as the membership, which no scope encloses.
         tasks = [
             Task { [weak self] in
-                await session.run()
-                if !Task.isCancelled { await self?.removeTasksAndNetworks() }
+                if await session.run() == .removed { await self?.removeTasksAndNetworks() }
             },
             // The same holds for these.
             Task { await resolver.supervise() }, Task { await disk.run() }, Task { await proxy.run() },
             Task { [agent, worker] in await agent.usage.run(worker, proxy) },
             Task { [agent, worker] in await agent.logs.run(worker, proxy) },
+            Task { [network, time] in
+                let loop = ControlLoop(to: "report broken paths", on: time)
+                await network.reportPaths(to: loop.signal)
+                await loop.run {
+                    await proxy.avoid(tasks: await network.unreachableTasks)
+                    await session.report(silentNodes: await network.silentNodes)
+                    return nil
+                }
+            },
             Task { [network, whereabouts, time] in
                 await ControlLoop(to: "follow the paths to other sites", on: time, wokenBy: whereabouts.pathChanges).run
                 {
@@ -186,7 +195,7 @@ actor AgentRole {
     }
 
     /// The cluster has removed this node: nothing of its tasks and networks stays. It knows who it was until it leaves.
-    private func removeTasksAndNetworks() {
+    func removeTasksAndNetworks() {
         guard removal == nil else { return }
         for task in tasks { task.cancel() }
         // Goes on to its end whoever is cancelled; `leave` waits for it.
@@ -232,6 +241,16 @@ actor AgentRole {
         removal == nil
             ? search.advice
             : "this node was removed from the cluster. Run 'clusterctl join' to join again, or 'clusterctl leave --force'"
+    }
+
+    /// What waits for a manager on a node that has none, because secrets and keys are not on its disk; nil if nothing does.
+    func waitingWork() async -> String? {
+        guard removal == nil, await !session.isConnected else { return nil }
+        var waiting = await worker.servicesWaitingForFiles.map { "\($0) (secrets or configs)" }
+        if await proxy.routes == nil, await worker.tasks().contains(where: { $0.routing != nil }) {
+            waiting.append("the routes")
+        }
+        return waiting.isEmpty ? nil : "Waiting for a manager: \(waiting.joined(separator: ", "))"
     }
 
     /// The managers as the session last heard of them.

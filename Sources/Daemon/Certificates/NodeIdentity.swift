@@ -25,6 +25,8 @@ public struct NodeIdentity: Codable, Sendable, Equatable {
     public var dataPathPort: UInt16
     /// On which interface of this host each of its addresses was seen last; nil if that was never noted.
     var interfaces: [String: String]?
+    /// See `NodePlace.absentInterfaces`; nil if there are none.
+    var absentInterfaces: [String: String]?
     /// The daemon's address flags when they were last noted; nil if they never were.
     var addressFlags: String?
     /// The `--listen-addr` of `init` or `join`; nil for that of the daemon.
@@ -109,13 +111,15 @@ extension NodeIdentity {
             )
         }
         return NodePlace(
-            advertise: advertise, dataPath: dataPath, interfaces: interfaces ?? [:], flags: addressFlags)
+            advertise: advertise, dataPath: dataPath, interfaces: interfaces ?? [:],
+            absentInterfaces: absentInterfaces ?? [:], flags: addressFlags)
     }
 
     mutating func move(to place: NodePlace) {
         advertiseAddress = "\(place.advertise)"
         dataPathAddress = "\(place.dataPath)"
         interfaces = place.interfaces.isEmpty ? nil : place.interfaces
+        absentInterfaces = place.absentInterfaces.isEmpty ? nil : place.absentInterfaces
         addressFlags = place.flags
         for index in managers.indices where managers[index].nodeID == nodeID {
             managers[index].address = advertiseAddress

@@ -37,11 +37,25 @@ struct ClusterLinks: Sendable {
         onReached: () -> Void = {}
     ) async throws -> Channel {
         let paths = own?.whereabouts.paths ?? SitePaths()
-        return try await Channel.connect(
-            to: try own?.address(insteadOf: address, of: nodeID) ?? paths.address(for: Self.parse(address)),
-            purpose: purpose,
-            authentication: authentication, expecting: nodeID, loop: loop, timeout: Limits.connect, patience: patience,
-            onReached: onReached)
+        let announced = try Self.parse(address)
+        let usual = own?.address(insteadOf: address, of: nodeID) ?? paths.address(for: announced)
+        do {
+            return try await connect(purpose, to: usual, nodeID, patience, onReached)
+        } catch is SystemError
+            where usual.ipv4Host.map(SiteAddress.contains) == true && announced.ipv4Host?.isPublic == true
+        {
+            // The tunnel may lead to a key that the host has no more, as after a restore. The channel is encrypted without it.
+            return try await connect(purpose, to: announced, nodeID, patience, onReached)
+        }
+    }
+
+    private func connect(
+        _ purpose: ChannelPurpose, to address: SocketAddress, _ nodeID: String?, _ patience: Duration?,
+        _ onReached: () -> Void
+    ) async throws -> Channel {
+        try await Channel.connect(
+            to: address, purpose: purpose, authentication: authentication, expecting: nodeID, loop: loop,
+            timeout: Limits.connect, patience: patience, onReached: onReached)
     }
 
     /// A client of the API of a manager.

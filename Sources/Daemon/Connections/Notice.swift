@@ -9,6 +9,8 @@ enum Notice: Codable, Sendable, Equatable {
     case leaving
     /// Asks from which address the connection comes. For nodes that have a `SiteEnd`.
     case origin
+    /// The sender is an `ExcludedMachine`. Only a leader of this version, or of a later one, excludes a copy. Others close the channel.
+    case excluded
 }
 
 /// The answer to a notice.

@@ -11,6 +11,8 @@ struct NoticeHost: Sendable {
     let managers: @Sendable () async -> [ManagerEndpoint]
     /// Notes that a node leaves; nil on a worker, which cannot.
     var leave: (@Sendable (_ nodeID: String) async throws -> NoticeAnswer)?
+    /// Notes an excluded machine, and returns whether this node leads; nil on a worker.
+    var exclude: (@Sendable (_ nodeID: String, _ address: String) async -> Bool)?
 
     enum Limits {
         /// For the notice after the handshake, and for its answer.
@@ -37,6 +39,9 @@ struct NoticeHost: Sendable {
             // A worker could send all others to addresses where nobody answers.
             if peer.role == .manager { whereabouts.note(told) }
             return .managers(await managers())
+        case .excluded:
+            let isNoted = await exclude?(peer.nodeID, channel.origin?.unmapped.hostText ?? "") == true
+            return isNoted ? .noted : .refused("another manager leads")
         case .leaving:
             guard let leave else { return .refused("this node is a worker") }
             do { return try await leave(peer.nodeID) } catch {
@@ -82,7 +87,14 @@ extension ClusterLinks {
 
     /// Tells the leader that this node leaves.
     func announceLeaving(to leader: ManagerEndpoint) async throws {
-        switch try await ask(.leaving, at: leader.address, expecting: leader.nodeID) {
+        try await tell(.leaving, at: leader.address, expecting: leader.nodeID)
+    }
+
+    /// Tells the manager at an address that this machine is excluded. Throws unless it leads.
+    func announceExclusion(at address: String) async throws { try await tell(.excluded, at: address) }
+
+    private func tell(_ notice: Notice, at address: String, expecting nodeID: String? = nil) async throws {
+        switch try await ask(notice, at: address, expecting: nodeID) {
         case .noted: return
         case .refused(let reason): throw ChannelError.refused(Terminal.harmless(reason))
         case .managers, .origin: throw ChannelError.malformed("the answer to a notice")

@@ -40,17 +40,19 @@ final class RaftLink: Sendable {
     private let member: NodeID
     private let links: ClusterLinks
     private let onRefusal: @Sendable () -> Void
+    private let onRemoval: @Sendable (String) -> Void
     private let queue: AsyncStream<[UInt8]>.Continuation
     private let state = Mutex(State())
     private let log = Logger("raft-links")
 
-    /// A link that works until `close`. `onRefusal` is told that a channel ended and that nobody listens any more.
+    /// A link that works until `close`. `onRefusal` is told that a channel ended and that nobody listens any more, and
+    /// `onRemoval` an address whose manager takes this one for removed from the cluster.
     static func open(
         _ links: ClusterLinks, to member: NodeID, at address: String, or others: @escaping @Sendable () -> [String],
-        onRefusal: @escaping @Sendable () -> Void
+        onRefusal: @escaping @Sendable () -> Void, onRemoval: @escaping @Sendable (String) -> Void = { _ in }
     ) -> RaftLink {
         let (stream, queue) = AsyncStream.makeStream(of: [UInt8].self, bufferingPolicy: .bufferingOldest(Limits.queue))
-        let link = RaftLink(links, to: member, at: address, or: others, queue, onRefusal)
+        let link = RaftLink(links, to: member, at: address, or: others, queue, onRefusal, onRemoval)
         // Lives until `close` ends its queue.
         Task(executorPreference: links.loop) { await link.work(off: stream) }
         return link
@@ -58,10 +60,12 @@ final class RaftLink: Sendable {
 
     private init(
         _ links: ClusterLinks, to member: NodeID, at address: String, or others: @escaping @Sendable () -> [String],
-        _ queue: AsyncStream<[UInt8]>.Continuation, _ onRefusal: @escaping @Sendable () -> Void
+        _ queue: AsyncStream<[UInt8]>.Continuation, _ onRefusal: @escaping @Sendable () -> Void,
+        _ onRemoval: @escaping @Sendable (String) -> Void
     ) {
         self.others = others
         self.onRefusal = onRefusal
+        self.onRemoval = onRemoval
         self.links = links
         self.member = member
         self.address = address
@@ -196,7 +200,11 @@ final class RaftLink: Sendable {
     }
 
     private func connect(to address: String) async throws -> Channel {
-        let channel = try await links.open(.raft, to: address)
+        let channel: Channel
+        do { channel = try await links.open(.raft, to: address) } catch ChannelError.refused(ManagerRole.removed) {
+            onRemoval(address)
+            throw ChannelError.refused(ManagerRole.removed)
+        }
         guard NodeID(of: channel.peer) == member else {
             throw ChannelError.wrongPeer(expected: "member \(member)", found: "\(channel.peer)")
         }

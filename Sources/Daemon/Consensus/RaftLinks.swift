@@ -20,6 +20,10 @@ final class RaftLinks: Transport, Sendable {
     /// Told of members at whose address nobody listens any more.
     private let whenRefused = Mutex<(@Sendable (NodeID) -> Void)?>(nil)
 
+    /// Told that a member has refused this one, because the cluster has removed it.
+    private let whenRemoved = Mutex<(@Sendable (NodeID, String) -> Void)?>(nil)
+    private let isSilenced = Atomic(false)
+
     init(links: ClusterLinks, known: [ManagerEndpoint], whereabouts: Whereabouts = Whereabouts()) {
         self.links = links
         self.known = known
@@ -28,6 +32,15 @@ final class RaftLinks: Transport, Sendable {
 
     /// Has `body` told of members at whose address nobody listens any more, though there was a channel to them.
     func onRefusal(_ body: @escaping @Sendable (NodeID) -> Void) { whenRefused.withLock { $0 = body } }
+
+    /// Calls `body` with a member and its address each time that this one is refused there as removed from the cluster.
+    func onRemoval(_ body: @escaping @Sendable (NodeID, String) -> Void) { whenRemoved.withLock { $0 = body } }
+
+    /// Sends nothing from now on, so that this member neither votes nor leads.
+    func silence() {
+        isSilenced.store(true, ordering: .relaxed)
+        close()
+    }
 
     func send(_ message: Message, to peer: NodeID, address: String?) {
         link(to: peer, address: address)?.send(message.encoded())
@@ -61,7 +74,7 @@ final class RaftLinks: Transport, Sendable {
 
     private func link(to peer: NodeID, address: String?) -> RaftLink? {
         state.withLock { state in
-            guard
+            guard !isSilenced.load(ordering: .relaxed),
                 let address = address ?? state[peer]?.address ?? known(peer) ?? whereabouts.addresses(of: peer).first
             else { return nil }
             if let link = state[peer], link.address == address { return link }
@@ -69,6 +82,8 @@ final class RaftLinks: Transport, Sendable {
             let others = { @Sendable [whereabouts] in whereabouts.addresses(of: peer) }
             let link = RaftLink.open(links, to: peer, at: address, or: others) { [weak self] in
                 self?.whenRefused.withLock { $0 }?(peer)
+            } onRemoval: { [weak self] address in
+                self?.whenRemoved.withLock { $0 }?(peer, address)
             }
             state[peer] = link
             return link

@@ -29,11 +29,18 @@ struct RaftMembers: MemberGroup {
             })
         {
             let isLeader = member.id == status.leader
-            statuses[node.id] = ManagerStatus(
-                leader: isLeader ? true : nil,
-                reachability: isLeader || status.reachable.contains(member.id) ? .reachable : .unreachable,
-                address: member.address,
-                differs: status.differing.contains(member.id) || status.isTied ? true : nil)
+            let isOutdated = status.outdated.contains(member.id)
+            let isReachable = status.reachable.contains(member.id) && !isOutdated
+            var shown = ManagerStatus(
+                leader: isLeader ? true : nil, reachability: isLeader || isReachable ? .reachable : .unreachable,
+                address: member.address, differs: status.differing.contains(member.id) || status.isTied ? true : nil)
+            shown.isOutdated = isOutdated ? true : nil
+            if isReachable, status.lagging.contains(member.id) {
+                shown.lag = status.followers.first { $0.id == member.id }.map {
+                    status.commitIndex - min($0.match, status.commitIndex)
+                }
+            }
+            statuses[node.id] = shown
         }
         return statuses
     }
@@ -63,12 +70,13 @@ struct RaftMembers: MemberGroup {
             let owner = nodes.lazy.compactMap { node in
                 member.id.incarnation(of: node.id).map { (node.id, $0) }
             }.first
+            let isOutdated = status.outdated.contains(member.id)
             return GroupMember(
                 place: member.id.value, nodeID: owner?.0, incarnation: owner?.1 ?? 0, address: member.address,
                 isVoter: status.configuration.isVoter(member.id),
-                isReachable: member.id == raft.id || status.reachable.contains(member.id),
+                isReachable: member.id == raft.id || status.reachable.contains(member.id) && !isOutdated,
                 hasAnswered: member.id == raft.id || status.followers.contains { $0.id == member.id && $0.match > 0 },
-                isLeader: member.id == raft.id && status.role == .leader)
+                isLeader: member.id == raft.id && status.role == .leader, isOutdated: isOutdated)
         }
     }
 

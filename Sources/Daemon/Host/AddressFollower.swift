@@ -9,6 +9,8 @@ struct NodePlace: Sendable, Equatable {
     var dataPath: IPv4Address
     /// On which interface each of these addresses was seen last.
     var interfaces: [String: String] = [:]
+    /// The interfaces that are gone, by the address that stands in for theirs until they come back.
+    var absentInterfaces: [String: String] = [:]
     /// The daemon's address flags at that time; nil if they were not noted.
     var flags: String?
 }
@@ -18,6 +20,7 @@ struct NodePlace: Sendable, Equatable {
 /// What the daemon's flags say counts once they change, and stays. Other addresses are kept for as long as the host has them. Once
 /// one is gone, the present one of the same interface takes its place: a DHCP server gave another, or the machine was restored
 /// elsewhere. Where the interface is gone too, as that of a VPN may be for a while, there is more time for it to come back.
+/// A public address never stands in for a private one then, because overlay packets would cross the internet in clear text.
 struct AddressFollower: Sendable {
     enum Limits {
         /// An interface may lose its address for a moment when it is renewed.
@@ -29,8 +32,8 @@ struct AddressFollower: Sendable {
     private let dataPath: IPv4Address?
     /// Since when addresses are missing.
     private var missing: [IPv4Address: Duration] = [:]
-    /// Interfaces that are gone, by the address that stands in for theirs until they come back.
-    private var absent: [IPv4Address: String] = [:]
+    /// See `NodePlace.absentInterfaces`.
+    private var absent: [String: String] = [:]
     private var isFirstLook = true
 
     /// - Parameters:
@@ -58,6 +61,7 @@ struct AddressFollower: Sendable {
         isWaiting = false
         guard case .ipv4(let former, let port) = place.advertise, !SiteAddress.contains(former) else { return place }
         var next = place
+        absent = place.absentInterfaces
         next.flags = flags
         // Whoever let the node join may have said something else than the flags.
         let areNews = place.flags.map { $0 != flags } ?? !host.has(former)
@@ -83,6 +87,7 @@ struct AddressFollower: Sendable {
         for address in [next.advertise.ipv4Host, next.dataPath].compactMap({ $0 }) {
             next.interfaces["\(address)"] = host.interface(of: address) ?? place.interfaces["\(address)"]
         }
+        next.absentInterfaces = absent.filter { next.interfaces[$0.key] != nil }
         return next
     }
 
@@ -90,8 +95,7 @@ struct AddressFollower: Sendable {
     private mutating func successor(
         of address: IPv4Address, _ host: HostAddresses, _ place: NodePlace, _ managers: [SocketAddress], _ now: Duration
     ) -> IPv4Address? {
-        if let home = absent[address], let other = host.interfaces.first(where: { $0.name == home })?.address {
-            absent[address] = nil
+        if let home = absent["\(address)"], let other = host.interfaces.first(where: { $0.name == home })?.address {
             return other
         }
         guard !host.has(address) else {
@@ -106,8 +110,10 @@ struct AddressFollower: Sendable {
         {
             return isFirstLook || now - since >= Limits.renewal ? other : nil
         }
-        guard now - since >= Limits.absence, let other = host.main(towards: managers) else { return nil }
-        absent[other] = place.interfaces["\(address)"]
+        guard now - since >= Limits.absence, let other = host.main(towards: managers),
+            address.isPublic || !other.isPublic
+        else { return nil }
+        absent["\(other)"] = place.interfaces["\(address)"]
         return other
     }
 }
@@ -119,7 +125,8 @@ extension NodePlace {
         let isTranslated = dataPath.isPublic && interfaces["\(dataPath)"] == nil
         guard !host.has(dataPath), !isTranslated, !SiteAddress.contains(dataPath) else { return nil }
         return
-            "this host does not have the address \(dataPath), so its containers cannot reach those on other nodes. Set "
+            "this host does not have the address \(dataPath), so its containers cannot reach those on other nodes. "
+            + (interfaces["\(dataPath)"].map { "Bring \($0) up again, or set " } ?? "Set ")
             + "--data-path-addr or --advertise-addr of clusterd to an address that it has"
     }
 }

@@ -90,22 +90,33 @@ struct ManagerFolder: Sendable {
     private static func vote(in folder: String) -> String { "\(folder)/raft/vote" }
 
     /// Forgets the replicated state and the log of a node durably, those of former lives too. The life that it has as a manager now
-    /// is kept.
+    /// is kept, and so is the last folder that was outdated, under another name.
     static func removeFormer(of identity: NodeIdentity, in dataDirectory: String) throws {
         guard identity.role == .manager else { return try removeAll(of: identity, in: dataDirectory) }
-        try remove(of: identity, in: dataDirectory, besides: ManagerFolder(of: identity, in: dataDirectory).path)
+        let present = ManagerFolder(of: identity, in: dataDirectory).path
+        let aside = "\(dataDirectory)/\(prefix)\(identity.nodeID)-outdated"
+        for path in try paths(of: identity, in: dataDirectory)
+        where path != present && path != aside && Files.exists("\(path)/raft/\(FolderMark.outdated.name)") {
+            if Files.exists(aside) { try Files.remove(aside) }
+            try Files.rename(path, to: aside)
+        }
+        try remove(of: identity, in: dataDirectory, besides: [present, aside])
     }
 
     /// The same for all of its lives.
     static func removeAll(of identity: NodeIdentity, in dataDirectory: String) throws {
         try Files.unlinkDurably(marker(in: dataDirectory))
-        try remove(of: identity, in: dataDirectory, besides: nil)
+        try remove(of: identity, in: dataDirectory, besides: [])
     }
 
-    private static func remove(of identity: NodeIdentity, in dataDirectory: String, besides kept: String?) throws {
+    private static func paths(of identity: NodeIdentity, in dataDirectory: String) throws -> [String] {
         let first = prefix + identity.nodeID
-        let names = try Files.list(dataDirectory).filter { $0 == first || $0.hasPrefix(first + "-") }
-        for path in names.map({ "\(dataDirectory)/\($0)" }) where path != kept {
+        return try Files.list(dataDirectory).filter { $0 == first || $0.hasPrefix(first + "-") }
+            .map { "\(dataDirectory)/\($0)" }
+    }
+
+    private static func remove(of identity: NodeIdentity, in dataDirectory: String, besides kept: [String]) throws {
+        for path in try paths(of: identity, in: dataDirectory) where !kept.contains(path) {
             try Files.remove(path)
             // Otherwise it is back after a power failure, without the identity that it goes with.
             try Files.syncDirectory(dataDirectory)

@@ -30,7 +30,8 @@ extension ManagerRole {
         }
     }
 
-    private nonisolated static let removed = "the node was removed from the cluster"
+    /// The refusal of a removed node. Managers compare it, and all releases send these words.
+    nonisolated static let removed = "the node was removed from the cluster"
     private nonisolated static let demoted = "the node is no longer a manager"
 
     /// Another manager's messages, on Raft's own thread.

@@ -22,7 +22,8 @@ extension ManagerRole {
             leave: { [weak self] nodeID in
                 guard let self else { return .refused("this manager is stopping") }
                 return try await self.note(leaving: nodeID)
-            })
+            },
+            exclude: { [manager] in await manager.note(ExcludedMachine(nodeID: $0, address: $1)) })
     }
 
     private func note(leaving nodeID: String) async throws -> NoticeAnswer {

@@ -1,18 +1,9 @@
-import Channels
 import Model
 import Overlay
 import Platform
 
-/// A joining node's key for the tunnels between sites, and its search for nodes in its own network.
+/// A joining node's key for the tunnels between sites, and its first place among the sites.
 struct JoiningSite: Sendable {
-    private enum Limits {
-        /// The nodes of each network that are asked, and those of all.
-        static let ofNetwork = 3
-        static let neighbours = 64
-        /// A neighbour answers at once, and an address of another network not at all.
-        static let answer: Duration = .milliseconds(1500)
-    }
-
     /// What the node tells the managers.
     let end: SiteEnd
     private let record: SiteRecord
@@ -58,38 +49,14 @@ struct JoiningSite: Sendable {
             let port = try identity.location().advertise.port ?? 0
             identity.move(to: NodePlace(advertise: .ipv4(own.clusterHost, port), dataPath: own.dataPath))
             record.network = own.end.network
-            let links = ClusterLinks(try identity.openCredentials(), loop: loop)
-            if own.end.network == own.nodeID, let found = await Self.neighbour(of: own, in: map, port: port, links) {
-                (record.network, record.localAddress) = found
+            let search = NeighbourSearch(try identity.openCredentials(), loop: loop)
+            let others = map.members.filter { $0.nodeID != own.nodeID }.map { NeighbourSearch.Contact($0, port: port) }
+            if own.end.network == own.nodeID, let found = await search.neighbour(among: others) {
+                (record.network, record.localAddress) = (found.network, found.localAddress)
             }
         } else {
             record.localAddress = nil
         }
         try await runOnThread(named: "site-key") { [record, path] in try record.write(to: path) }
-    }
-
-    /// Asks nodes of the other networks at their private addresses. One that sees a private address of this host is a neighbour.
-    private static func neighbour(
-        of own: SiteMap.Member, in map: SiteMap, port: UInt16, _ links: ClusterLinks
-    ) async -> (network: String?, localAddress: IPv4Address?)? {
-        var counts: [String?: Int] = [:]
-        let asked = map.members.filter { member in
-            guard member.nodeID != own.nodeID, (member.end.localAddress ?? member.clusterHost).isPrivate else {
-                return false
-            }
-            counts[member.end.network, default: 0] += 1
-            return counts[member.end.network, default: 0] <= Limits.ofNetwork
-        }
-        let host = HostAddresses.current
-        let answers = await Array(asked.prefix(Limits.neighbours)).mapSideBySide(limit: Limits.neighbours) { member in
-            let address = "\(member.end.localAddress ?? member.clusterHost):\(port)"
-            let origin = try await withTimeLimit(Limits.answer, on: links.loop.time, orThrow: ChannelError.timedOut) {
-                try await links.origin(seenAt: address, by: member.nodeID)
-            }
-            return (network: member.end.network, localAddress: origin.ipv4Host)
-        }
-        return answers.lazy.compactMap { try? $0.get() }.first {
-            $0.localAddress.map { $0.isPrivate && host.has($0) } == true
-        }
     }
 }

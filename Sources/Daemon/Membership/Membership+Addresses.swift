@@ -35,6 +35,10 @@ extension Membership {
     func followAddressWhileRunning() async throws {
         guard !isOver else { return }
         await sites.refresh()
+        if case let addresses = HostAddresses.current.interfaces.map(\.address), addresses != lastAddresses {
+            lastAddresses = addresses
+            siteSignal.wake()
+        }
         guard try followAddress() else { return }
         await agent?.announce()
         // Nodes that only know the former address would look for this manager in vain.
@@ -56,6 +60,7 @@ extension Membership {
                 "no manager of this cluster was found (\(reasons.joined(separator: "; "))). Nothing was changed")
         }
         environment.whereabouts.note(found)
+        siteSignal.wake()
         for manager in found {
             if let host = SocketAddress.parse(manager.address) { await sites.note(manager.nodeID, at: host) }
         }

@@ -51,6 +51,7 @@ extension MembershipEnvironment {
             wireGuardPort: configuration.wireGuardPort, wireGuardCgroup: "\(engine.cgroupParent)/wireguard",
             gatewayPool: configuration.gatewaySubnets, nameServers: HostNetwork.nameServers, relayLaunch: engine.relay)
         networks.publicAddresses = configuration.publicAddresses
+        networks.probesPaths = true
         networks.paths = { [whereabouts] in whereabouts.paths }
         return networks
     }

@@ -16,6 +16,10 @@ actor Membership {
     private(set) var manager: ManagerRole? {
         didSet {
             seat.take(manager)
+            // The callback cannot wait.
+            manager?.raftLinks.onRemoval { [weak self] member, address in
+                Task { await self?.checkRemoval(by: member, at: address) }
+            }
             environment.stackChanges.wake()
         }
     }
@@ -24,10 +28,15 @@ actor Membership {
     let sites: SiteTunnels
     var siteUpkeep: Task<Void, Never>?
     private(set) var agent: AgentRole?
+    /// Tells the leader of a machine that the cluster does not take for this node.
+    var exclusionNotices: Task<Void, Never>?
     /// Where others ask a worker who the managers are.
     private var workerPort: WorkerPort?
     var follower: AddressFollower
     private var addresses: Task<Void, Never>?
+    /// Wakes the search for this node's site.
+    let siteSignal = Signal()
+    var lastAddresses: [IPv4Address] = []
     private var renewal: Task<Void, Never>?
     /// Makes of this node what its certificate has come to say.
     private var roles: Task<Void, Never>?
@@ -65,6 +74,7 @@ actor Membership {
     func takeUp(
         _ found: (@Sendable (ManagerRole) async throws -> Void)? = nil, replacingEndedRoot replacesRoot: Bool = false
     ) async throws {
+        if original != nil { return try await resumeAsCopy() }
         try await openSites()
         try ManagerFolder.removeFormer(of: identity, in: environment.configuration.dataDirectory)
         if identity.role != .manager {
@@ -85,7 +95,10 @@ actor Membership {
         }
         agent = try await AgentRole.open(
             identity, links: links, sites: sites, environment, managers: { [seat] in seat.endpoints() },
-            onManagers: { [weak self] in await self?.remember($0) }, onRenewal: { certificates.renewSoon() })
+            onManagers: { [weak self] in await self?.remember($0) }, onRenewal: { certificates.renewSoon() },
+            // Apart from the agent's session, which it ends.
+            onCopy: { [weak self] address in Task { await self?.becomeCopy(of: address) } })
+        if exclusionNotices != nil { await agent?.removeTasksAndNetworks() }
         if identity.role != .manager, !isOver { environment.discovery.follow() }
         // Lives as long as the membership, which no scope encloses.
         renewal = Task { await certificates.run() }
@@ -99,7 +112,11 @@ actor Membership {
             }
         }
         // The same.
-        addresses = Task { [weak self, events = environment.loops.cluster] in
+        addresses = Task { [weak self, siteSignal, events = environment.loops.cluster] in
+            async let _: Void = ControlLoop(to: "find the site of this node", on: events.time, wokenBy: siteSignal).run
+            {
+                [weak self] in try await self?.followSite()
+            }
             let loop = ControlLoop(
                 to: "note the address of this node", on: events.time, rest: .fixed(Limits.addressCheck))
             let watch = try? AddressWatch(on: events, waking: loop.signal)
@@ -282,15 +299,17 @@ actor Membership {
         await endConnections()
         await agent?.stop()
         await forgetRoles()
+        exclusionNotices?.cancel()
     }
 
     /// Ends the tasks and forgets the cluster.
     func leave(force: Bool) async throws {
         if let manager {
             guard force else { throw await manager.leavingNeedsForce() }
-            await stepDown(manager)
+            if exclusionNotices == nil { await stepDown(manager) }
         }
         await endConnections()
+        exclusionNotices?.cancel()
         if let agent {
             await sayGoodbye(agent)
             await agent.leave()
@@ -302,12 +321,13 @@ actor Membership {
         environment.discovery.leaveCluster()
         environment.managerFolder(of: identity).prepareRemoval()
         try environment.identityFile.remove()
+        try forgetCopy()
         try await sites.remove()
         try ManagerFolder.removeAll(of: identity, in: environment.configuration.dataDirectory)
     }
 
     /// From here on, nothing changes the identity or the role.
-    private func endConnections() async {
+    func endConnections() async {
         isOver = true
         renewal?.cancel()
         addresses?.cancel()
@@ -318,7 +338,7 @@ actor Membership {
         await environment.discovery.stopFollowing()
     }
 
-    private func forgetRoles() async {
+    func forgetRoles() async {
         agent = nil
         await manager?.stop()
         manager = nil
@@ -339,6 +359,11 @@ actor Membership {
         if let manager { await manager.describe(&info) }
         if let problem = environment.whereabouts.problem { info.error = problem }
         if let advice = await agent?.advice() { info.error = advice }
+        if let waiting = await agent?.waitingWork() {
+            info.error += (info.error.isEmpty || info.error.hasSuffix(".") ? " " : ". ") + waiting
+            info.error = info.error.trimmed
+        }
+        if let advice = adviceToCopy { info.error = advice }
         // To leave and join again is no way for all nodes at once.
         if let advice = manager?.adviceOnceRootEnded ?? credentials.value.adviceOnceEnded(at: time.wall) {
             info.error = advice

@@ -23,6 +23,7 @@ public struct ContainerRoutes: Sendable {
         registerResources(in: &routes)
         registerInteraction(in: &routes)
         registerExec(in: &routes)
+        registerConnections(in: &routes)
         registerArchives(in: &routes)
     }
 

@@ -22,7 +22,9 @@ extension ContainerEngine {
         var limits = HTTPClientLimits()
         limits.responseTimeout = PageLimits.time
         let client = HTTPClient(host: "localhost:\(port)", loop: loop, limits: limits) {
-            let socket = try await NetworkNamespace.open(namespace).perform { try Self.connect(to: port) }
+            let socket = try await NetworkNamespace.open(namespace).perform {
+                try ContainerDialer.connect(SOCK_STREAM, to: .ipv4(.loopback, port)).release()
+            }
             return try SocketStream(adopting: Descriptor(owning: socket), loop: loop)
         }
         defer { client.close() }
@@ -36,20 +38,5 @@ extension ContainerEngine {
             }
             return try await response.body.collect(upTo: PageLimits.bytes)
         }
-    }
-
-    /// A socket that is connected to the loopback address, of the namespace that this thread is in.
-    private static func connect(to port: UInt16) throws -> Int32 {
-        let address = SocketAddress.ipv4(.loopback, port)
-        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-        let socket = Descriptor(owning: try checked(Glibc.socket(AF_INET, type, 0), "socket"))
-        // Also bounds connect(2): a full backlog does not refuse (socket(7)).
-        var limit = timeval(tv_sec: Int(PageLimits.time.components.seconds), tv_usec: 0)
-        try checked(
-            setsockopt(socket.rawValue, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size)),
-            "setsockopt", "SO_SNDTIMEO")
-        let result = try address.withSockaddr { Glibc.connect(socket.rawValue, $0, $1) }
-        try checked(result, "connect", "\(address)")
-        return socket.release()
     }
 }

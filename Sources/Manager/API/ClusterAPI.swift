@@ -55,6 +55,7 @@ public struct ClusterAPI: Sendable {
         NodeRoutes.register(in: &leader)
         NetworkRoutes.register(in: &leader)
         PolicyRoutes.register(in: &leader)
+        DefaultNetworkRoutes.register(in: &leader)
         ClusterRoutes.register(in: &leader)
         ClientCertificateRoutes.register(in: &leader)
         FileRoutes<SecretKind>.register(in: &leader)

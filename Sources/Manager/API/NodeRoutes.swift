@@ -79,6 +79,7 @@ struct NodeRoutes: Sendable {
                         $0.spec.role == .manager && $0.id != node.id
                     }
                     try RoleChange.check(demotionOf: node, managers: Set(others.map(\.id)), group)
+                    try RoleChange.check(demotionOf: node, asRelayOf: others)
                 }
                 node.wish(spec.role)
             }

@@ -97,7 +97,7 @@ extension AccessView {
         let labels = task.accessLabels(in: snapshot).filter { !Isolation.labelNames.contains($0.key) }
         let spec = ServiceSpec(name: task.serviceName, labels: labels, taskTemplate: task.spec)
         do {
-            try ServiceReach(view: self).check(spec)
+            try ServiceReach(view: self, isStored: true).check(spec)
             try TeamVolumes(self, writing: .container, with: spec.labels)?.checkVolumes(of: task, allowsUnknown: false)
         } catch {
             throw Refusal(

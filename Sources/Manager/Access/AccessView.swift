@@ -47,6 +47,9 @@ struct AccessView: Sendable {
     /// Whether the caller may do everything.
     var isWhole: Bool { policy == nil }
 
+    /// Whether the caller may change the cluster itself.
+    var isAdministrator: Bool { policy?.allows(.admin, .cluster) ?? true }
+
     /// Whether the caller may read it.
     func shows<Object: LabelledObject>(_ object: Object) -> Bool { allows(.read, object) }
 

@@ -9,8 +9,8 @@ internal import Store
 struct Allocator {
     /// VXLAN network identifiers below are left to others.
     static let firstVNI: UInt32 = 4097
-    /// 24 bits.
-    static let vniLimit: UInt32 = 1 << 24
+    /// The highest of the 24 bits belongs to the probes between nodes.
+    static let vniLimit = NodeNetwork.probeVNI
     /// Ports given to services that ask for any.
     static let automaticPorts: ClosedRange<UInt32> = 30000...32767
     /// When an allocation that failed for want of something is tried again even though nothing else happened.

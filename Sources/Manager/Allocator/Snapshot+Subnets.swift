@@ -35,6 +35,18 @@ extension Snapshot {
             avoiding: all(Network.self).compactMap(\.subnet) + hostSubnets)
     }
 
+    /// A new network of the cluster's own, with room for 4,000 tasks and nodes if the pools have that. Its ID is added to a name that
+    /// a user has taken.
+    func largeNetwork(named name: String, id: String, at now: Timestamp) -> Network {
+        let length = 20
+        var network = Network(id: id, createdAt: now, name: name + (named(Network.self, name).isEmpty ? "" : "-\(id)"))
+        // Without a subnet it gets one of the usual size.
+        if addressPools.contains(where: { $0.length < length }), let subnet = freeSubnet(length: length) {
+            network.ipam.config = [.init(subnet: "\(subnet)", gateway: "\(subnet.first.advanced(by: 1))")]
+        }
+        return network
+    }
+
     /// A subnet for the ingress network, which every task with a published port is on; nil if there is none.
     func freeIngressSubnet() -> IPv4Prefix? {
         SubnetPool.ingressSubnet(

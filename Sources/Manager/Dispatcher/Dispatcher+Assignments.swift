@@ -63,7 +63,7 @@ extension Dispatcher {
         let networkWait = drain.update(plan.leaving, revision: plan.networks.urgent, at: clock.monotonic) { revision in
             sessions.values.allSatisfy {
                 plan.hasLeft($0.nodeID) || deliveries[$0.id]?.hasApplied(revision) ?? true
-            }
+            } && !isAwaitingNodes
         }
         let wait = [networkWait, updateProxyDrain(plan.proxies)].compactMap(\.self).min()
         if held != before { wake(.all) }

@@ -1,6 +1,7 @@
 internal import Model
 internal import Platform
 internal import Store
+internal import Synchronization
 
 /// The leader's talk with the agents: who lives, what each should have, what each reports. Made anew for every term.
 ///
@@ -45,6 +46,9 @@ actor Dispatcher {
     /// The orders for its volumes that each agent was told, by session ID.
     var volumeOrders: [String: VolumeOrders] = [:]
     var failover: Failover
+    private(set) var brokenPaths = BrokenPaths()
+    /// When each machine has sent its last notice.
+    var excluded: [ExcludedMachine: Duration] = [:]
     /// Images that each agent was told to keep, by session id.
     var keptImages: [String: [ServiceImage]] = [:]
     /// Wakes the rounds of assignments.
@@ -126,9 +130,13 @@ actor Dispatcher {
             try await connection.send(.refused(reason: Self.removed(nodeID)))
             return
         }
-        heard(nodeID)
         arrivals += 1
-        let session = AgentSession(nodeID: nodeID, arrival: arrivals, connection: connection)
+        let session = AgentSession(
+            nodeID: nodeID, arrival: arrivals, level: registration.level ?? 0, connection: connection)
+        if try await isHeldByAnother(nodeID, than: registration) {
+            return try await refuseCopy(of: nodeID, registration, on: connection)
+        }
+        heard(nodeID)
         if let volumes = registration.volumes { try await record(volumes, of: nodeID, isFirst: true) }
         try await register(nodeID, registration)
         // Nothing else may reach the agent before this.
@@ -196,6 +204,7 @@ actor Dispatcher {
         traffic.forget(nodeID)
         if proxies.removeValue(forKey: nodeID)?.report != nil { noteForSleep() }
         floating.disconnect(nodeID)
+        brokenPaths.note(silent: [], from: nodeID, at: clock.monotonic)
         failover.note(nil, from: nodeID, at: clock.monotonic)
     }
 
@@ -262,6 +271,10 @@ actor Dispatcher {
             }
         case .leaseRequest(let nanoseconds): try await grantLeases(to: session, askedAt: nanoseconds)
         case .floatingAddress(let report): if sessions[session.nodeID]?.id == session.id { note(report, on: session) }
+        case .silentNodes(let nodeIDs):
+            guard sessions[session.nodeID]?.id == session.id else { return }
+            brokenPaths.note(silent: nodeIDs, from: session.nodeID, at: clock.monotonic)
+        case .present(let number): session.challenges.withLock { $0.note(answer: number) }
         }
     }
 
@@ -310,6 +323,9 @@ actor Dispatcher {
             }
         }
     }
+
+    /// Whether nodes of the former term have yet to register with this leader. They still send traffic by their former assignments.
+    var isAwaitingNodes: Bool { liveness.isAwaitingNodes(at: clock.monotonic) }
 
     private func heard(_ nodeID: String) { liveness.heard(nodeID, at: clock.monotonic) }
 
@@ -369,22 +385,5 @@ actor Dispatcher {
 
     static func removed(_ nodeID: String) -> String {
         "the node \(nodeID) is not in the cluster (it was removed)"
-    }
-}
-
-/// One agent's session.
-final class AgentSession: Sendable {
-    let id = Identifier.random()
-    let nodeID: String
-    /// Of two sessions of a node the later one counts.
-    let arrival: UInt64
-    let connection: any DispatchConnection
-    /// Wakes its delivery.
-    let signal = Signal()
-
-    init(nodeID: String, arrival: UInt64, connection: any DispatchConnection) {
-        self.nodeID = nodeID
-        self.arrival = arrival
-        self.connection = connection
     }
 }

@@ -66,6 +66,11 @@ struct Liveness {
         words[nodeID] = word
     }
 
+    /// Whether a node that was up at the beginning of the term has not been heard of, and may still be looking for the leader.
+    func isAwaitingNodes(at now: Duration) -> Bool {
+        !awaited.isEmpty && now - begin <= DispatchLimits.newLeaderGrace(heartbeat: period)
+    }
+
     func hasHeard(of nodeID: String) -> Bool { words[nodeID]?.isHeard == true }
 
     /// The nodes that were silent for the whole grace, and those that are heard after all, say because they registered while they were

@@ -26,6 +26,8 @@ struct NetworkEndpoints: Sendable {
         /// Of the task of each endpoint.
         var versions: [ObjectVersion] = []
         var leaving: [(taskID: String, serviceID: String)] = []
+        /// See `OverlayNetwork.lostAddresses`.
+        var lost: [IPv4Address] = []
     }
 
     /// Whether a task gets requests, where that depends on more than the task and its node.
@@ -84,6 +86,11 @@ struct NetworkEndpoints: Sendable {
     /// Sorted by task id.
     subscript(networkID: String) -> [Endpoint] { networks[networkID]?.endpoints ?? [] }
 
+    /// See `OverlayNetwork.lostAddresses`.
+    func lostAddresses(on networkID: String) -> [IPv4Address]? {
+        networks[networkID].flatMap { $0.lost.isEmpty ? nil : $0.lost.sorted() }
+    }
+
     /// The task's place on a network.
     func endpoint(of taskID: String, on networkID: String) -> Endpoint? {
         var range = self[networkID][...]
@@ -130,6 +137,7 @@ struct NetworkEndpoints: Sendable {
             guard let endpoint else { return }
             members.endpoints.append(endpoint)
             members.versions.append(task.version)
+            if task.desiredState > .running, host()?.isDown == true { members.lost.append(endpoint.address) }
         }
         return members
     }

@@ -157,8 +157,7 @@ struct SharedNetworks: Sendable {
             let source = Source(network: network.version, nodes: endpoints.hosts.edition)
             guard
                 let content = Self.content(
-                    network, snapshot, endpoints.hosts, endpoints: endpoints[network.id],
-                    services: services[network.id] ?? [], source: source, former: old)
+                    network, snapshot, endpoints, services: services[network.id] ?? [], source: source, former: old)
             else { continue }
             if network.ingress {
                 ingressIDs.insert(network.id)
@@ -188,10 +187,10 @@ struct SharedNetworks: Sendable {
 
     /// - Parameter former: has the places of the nodes already, or much of them, where these are the same.
     private static func content(
-        _ network: Network, _ snapshot: Snapshot, _ hosts: Projection<Node, NetworkEndpoints.Host>,
-        endpoints: [Endpoint],
-        services: [VirtualService], source: Source, former: Entry?
+        _ network: Network, _ snapshot: Snapshot, _ places: NetworkEndpoints, services: [VirtualService],
+        source: Source, former: Entry?
     ) -> Content? {
+        let (hosts, endpoints) = (places.hosts, places[network.id])
         guard let vni = network.vni, let subnet = network.subnet, let gateway = network.gatewayAddress else {
             return nil
         }
@@ -206,6 +205,7 @@ struct SharedNetworks: Sendable {
                 Set(endpoints.map(\.nodeID)).union((network.nodeAddresses ?? [:]).keys), snapshot)
         }
         (overlay.ipv6Subnet, overlay.isForProxy) = (network.ipv6Subnet, network.isForProxy)
+        overlay.lostAddresses = places.lostAddresses(on: network.id)
         overlay.details = OverlayNetwork.Details(
             createdAt: network.createdAt, isAttachable: network.attachable, options: network.options,
             labels: network.labels)

@@ -44,15 +44,16 @@ struct Admission: Sendable {
         let clusterSpec = spec
         try await store.update(through: proposer, at: clock.wall) { transaction in
             let now = transaction.now
-            try transaction.put(
-                Cluster(
-                    id: clusterID, createdAt: now, spec: clusterSpec, dataPathPort: UInt32(dataPathPort),
-                    defaultAddressPool: pools, subnetSize: request.subnetSize.flatMap { $0 == 0 ? nil : $0 } ?? 24))
+            var cluster = Cluster(
+                id: clusterID, createdAt: now, spec: clusterSpec, dataPathPort: UInt32(dataPathPort),
+                defaultAddressPool: pools, subnetSize: request.subnetSize.flatMap { $0 == 0 ? nil : $0 } ?? 24)
+            cluster.hasDefaultNetwork = true
+            try transaction.put(cluster)
             var secrets = ClusterSecrets(
                 id: clusterID, createdAt: now, joinTokens: tokens,
                 rootCertificate: String(decoding: authority.root.pem, as: UTF8.self),
                 rootKey: String(decoding: authority.key.pem, as: UTF8.self))
-            try Autolock.apply(clusterSpec, isRotating: false, to: &secrets)
+            try Autolock.apply(clusterSpec, isRotating: false, offered: request.unlockKey, to: &secrets)
             try transaction.put(secrets)
             try transaction.put(
                 Network(

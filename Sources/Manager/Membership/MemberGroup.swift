@@ -17,10 +17,12 @@ public struct GroupMember: Sendable, Equatable {
     /// Whether it has accepted entries from this leader, or is the leader.
     public var hasAnswered: Bool
     public var isLeader: Bool
+    /// Whether its disk is older than what it had acknowledged. It counts as unreachable then.
+    public var isOutdated: Bool
 
     public init(
         place: UInt64, nodeID: String?, incarnation: UInt32 = 0, address: String, isVoter: Bool = true,
-        isReachable: Bool = true, hasAnswered: Bool = true, isLeader: Bool = false
+        isReachable: Bool = true, hasAnswered: Bool = true, isLeader: Bool = false, isOutdated: Bool = false
     ) {
         self.place = place
         self.nodeID = nodeID
@@ -30,6 +32,7 @@ public struct GroupMember: Sendable, Equatable {
         self.isReachable = isReachable
         self.hasAnswered = hasAnswered
         self.isLeader = isLeader
+        self.isOutdated = isOutdated
     }
 }
 

@@ -42,6 +42,30 @@ enum RoleChange {
         }
     }
 
+    /// Refuses the demotion of a manager that relays between the others, if they would have no majority without it.
+    ///
+    /// - Parameter managers: those that are to stay managers besides it.
+    static func check(demotionOf node: Node, asRelayOf managers: [Node]) throws(HTTPError) {
+        func areLinked(_ first: Node, _ second: Node) -> Bool {
+            first.site == second.site || first.description.siteEnd?.links?[second.id] != nil
+                || second.description.siteEnd?.links?[first.id] != nil
+        }
+        func hasMajority(relays: [Node]) -> Bool {
+            managers.contains { leader in
+                let near = relays.filter { areLinked(leader, $0) }
+                let reached = managers.count { other in
+                    areLinked(leader, other) || near.contains { areLinked($0, other) }
+                }
+                return reached > managers.count / 2
+            }
+        }
+        guard !hasMajority(relays: managers), hasMajority(relays: managers + [node]) else { return }
+        throw refusal(
+            "the other managers reach each other only through \(node.description.hostname), so the cluster would have no leader. "
+                + "Open the site-port (UDP 4787) between them, or first promote a node that all of them reach",
+            .quorumLoss)
+    }
+
     /// - Parameter managers: those that are to stay managers besides it, as the state says.
     static func check(demotionOf node: Node, managers: Set<String>, _ group: [GroupMember]) throws(HTTPError) {
         guard !managers.isEmpty else {

@@ -79,9 +79,9 @@ final class RoleLoop: Sendable {
             case .wait(let nodeID, let reason):
                 waiting[nodeID] = reason
                 if reasons[nodeID] != reason {
-                    log.warning("cannot demote a node yet", ["node": nodeID, "reason": reason])
+                    log.warning("cannot take a manager out of the Raft group yet", ["node": nodeID, "reason": reason])
                 }
-            case .expel, .handOver, .retire: change = change ?? step
+            case .expel, .handOver, .retire, .renew: change = change ?? step
             }
         }
         reasons = waiting
@@ -93,6 +93,18 @@ final class RoleLoop: Sendable {
         case .expel(let place, let nodeID):
             try await members.removeMember(place: place)
             log.info("removed a manager from the Raft group", ["node": nodeID ?? "unknown", "place": place])
+        case .renew(let place, let nodeID, let incarnation):
+            // First, because the write may need the smaller quorum. A next leader admits the member again, and finds it outdated.
+            try await members.removeMember(place: place)
+            try await store.update(through: proposer, at: clock.wall) { transaction in
+                guard var node = transaction.get(Node.self, nodeID), node.incarnation ?? 0 == incarnation else {
+                    return
+                }
+                node.incarnation = incarnation + 1
+                node.role = .manager
+                try transaction.put(node)
+            }
+            log.warning("a manager has an older disk, and returns as a new member", ["node": nodeID])
         case .handOver(let nodeID):
             log.info("transferring the leadership before this manager is demoted", ["next": nodeID])
             try await members.transferLeadership(to: nodeID)

@@ -18,6 +18,8 @@ struct RolePlan: Equatable {
         case handOver(to: String)
         /// The member is not to be in the group; with its node if the state has one.
         case expel(place: UInt64, nodeID: String?)
+        /// The member is outdated. It leaves the group, and its node begins another life as a manager.
+        case renew(place: UInt64, nodeID: String, incarnation: UInt32)
         /// The node has left the group: from now on it counts as a worker.
         case retire(nodeID: String)
         /// Has to wait, and for what.
@@ -50,6 +52,9 @@ struct RolePlan: Equatable {
         if node.spec.role == .worker, node.currentRole == .manager {
             guard let member else { return steps.append(.retire(nodeID: node.id)) }
             if member.isLeader { handOver(from: node, nodes) } else { expel(member, for: node.id) }
+        } else if let member, member.isOutdated {
+            let step = Step.renew(place: member.place, nodeID: node.id, incarnation: member.incarnation)
+            remove(member, of: node.id, by: step)
         } else if !node.hasItsCertificate {
             steps.append(.ask(nodeID: node.id))
         } else if node.spec.role == .manager, member?.isVoter != true {
@@ -75,10 +80,15 @@ struct RolePlan: Equatable {
     }
 
     private mutating func expel(_ member: GroupMember, for nodeID: String?) {
+        remove(member, of: nodeID, by: .expel(place: member.place, nodeID: nodeID))
+    }
+
+    /// Takes the step if the other voters keep their quorum.
+    private mutating func remove(_ member: GroupMember, of nodeID: String?, by step: Step) {
         if member.isVoter, let loss = Quorum.loss(leaving: group.filter { $0.isVoter && $0.place != member.place }) {
             steps.append(.wait(nodeID: nodeID ?? "at \(member.address)", reason: "the quorum would be lost: \(loss)"))
         } else {
-            steps.append(.expel(place: member.place, nodeID: nodeID))
+            steps.append(step)
         }
     }
 }

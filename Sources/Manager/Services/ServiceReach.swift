@@ -9,6 +9,8 @@ internal import Store
 /// where the containers reach their node. `TeamVolumes` decides whose volumes they may mount.
 struct ServiceReach: Sendable {
     let view: AccessView
+    /// True for the spec of an existing service or task, which has joined its networks already.
+    var isStored = false
 
     /// - Parameter former: what it was; a change that leaves the containers as they are needs nothing for what they have already.
     /// - Throws: `Refusal` for what the caller may not read, in the words for what is not there.
@@ -19,6 +21,17 @@ struct ServiceReach: Sendable {
         let known = Set(unchanged?.attachedNetworks.map(\.target) ?? [])
         for config in spec.attachedNetworks where !NetworkAttachmentConfig.predefined.contains(config.target) {
             let network = try view.snapshot.find(Network.self, config.target, kind: "network")
+            if network.isDefault == true {
+                // An administrator who has put the service there has accepted those who may change it.
+                let isThere = isStored || former?.attachedNetworks.contains { $0.target == network.id } == true
+                guard isThere || view.isAdministrator else {
+                    throw Refusal(
+                        .forbidden,
+                        "Permission denied: only administrators may put a service on the network \(network.networkName). "
+                            + "Create another one with 'clusterctl network create'")
+                }
+                continue
+            }
             guard known.contains(network.id) || view.shows(network) else {
                 throw Refusal(.notFound, "network \(config.target) not found", reason: .noSuchNetwork)
             }

@@ -26,7 +26,7 @@ extension TaskSpec {
             spec.containerSpec?.dnsConfig = containerSpec?.dnsConfig ?? DNSConfig()
             spec.resources = resources ?? ResourceRequirements(limits: Resources(), reservations: Resources())
             spec.restartPolicy = restartPolicy ?? RestartPolicy()
-            spec.restartPolicy?.delay = restartPolicy?.delay ?? Defaults.restartDelay.inNanoseconds
+            spec.restartPolicy?.delay = restartPolicy?.delay ?? RestartPolicy.usualDelay.inNanoseconds
             spec.placement = placement ?? Placement()
         }
         if var policy = spec.restartPolicy {

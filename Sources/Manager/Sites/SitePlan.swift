@@ -4,16 +4,27 @@ internal import Store
 
 /// The `SiteMap` of one snapshot. Only nodes that changed are read again. Pure.
 struct SitePlan: Sendable {
+    private enum Limits {
+        /// With more nodes of earlier versions nobody probes, because each upgrade would send a long list to all nodes.
+        static let skippedNodes = 256
+        /// The probes that a node gets if all others use it.
+        static let probesPerSecond = 1_000
+    }
+
     private struct Entry: Sendable, Equatable {
         let member: SiteMap.Member?
         /// The public addresses of a node behind NAT; nil for a node whose version announces none.
         let senders: [IPv4Address]?
         let isDown: Bool
         let createdAt: Timestamp
+        /// Whether the node may have tasks, and runs a version that answers no probes.
+        let ignoresProbes: Bool
 
         init(_ node: Node) {
             isDown = node.status.state == .down || node.status.hasLeft
             createdAt = node.createdAt
+            ignoresProbes =
+                !node.reaches(dispatchLevel: DispatchLevel.pathProbes) && node.status.reason != .joined && !isDown
             member = SiteMap.Member(node)
             let host = node.description.hostNetwork
             let isOwn = { (address: IPv4Address) in host?.subnets.contains { $0.contains(address) } == true }
@@ -42,6 +53,10 @@ struct SitePlan: Sendable {
         }
         if nodes.entries.allSatisfy({ $0.value.senders != nil }) {
             next.otherSenders = Set(nodes.entries.flatMap { $0.value.senders ?? [] }).sorted()
+        }
+        let skipped = nodes.entries.filter(\.value.ignoresProbes).map(\.id)
+        if skipped.count <= Limits.skippedNodes {
+            next.probing = .init(seconds: 1 + nodes.entries.count / Limits.probesPerSecond, skipped: skipped)
         }
         guard next != map else { return }
         map = next

@@ -146,7 +146,7 @@ struct SleepPolicy {
         }
         return isUpdated != false && service.serving == nil
             && active.allSatisfy {
-                stack.serves($0) && ($0.quickEnds == nil || wall - $0.updatedAt > Defaults.quickEnd)
+                stack.serves($0) && ($0.quickEnds == nil || wall - $0.updatedAt > RestartPolicy.quickEnd)
             }
     }
 

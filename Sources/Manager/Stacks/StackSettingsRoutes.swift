@@ -86,7 +86,7 @@ enum StackSettingsRoutes {
         try api.check(former, isAt: given.version.index)
         // Variables can change what the containers of the next release run and mount, whoever deploys it.
         if given.variables != former.variables {
-            for service in services { try ServiceReach(view: view).check(service.spec) }
+            for service in services { try ServiceReach(view: view, isStored: true).check(service.spec) }
         }
         // A preview is removed with its volumes, so no other stack may become one.
         if let preview = given.preview,

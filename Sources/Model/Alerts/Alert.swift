@@ -8,6 +8,7 @@ public struct Alert: Codable, Sendable, Equatable {
         case nodeDown = "node-down"
         case diskFull = "disk-full"
         case nodeProblem = "node-problem"
+        case pathBroken = "path-broken"
         case memoryFull = "memory-full"
         case cpuFull = "cpu-full"
         case serviceDegraded = "service-degraded"

@@ -32,6 +32,10 @@ public enum DispatchLevel {
     public static let sleep = 1
     /// An agent takes `VolumeOrders.needs`, converts a volume in place, and recovers folders that are nested or have survived.
     public static let dataGuard = 2
+    /// An agent's node answers probes of overlay paths. A manager takes `silentNodes`.
+    public static let pathProbes = 2
+    /// An agent answers `challenge`, and takes `copy`.
+    public static let copies = 2
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -35,6 +35,10 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case leaseRequest(nanoseconds: Int64)
     /// For managers that reach `DispatchLevel.floatingAddress`.
     case floatingAddress(FloatingReport)
+    /// The IDs of the nodes that do not answer this node's probes, after a change. For managers that reach `DispatchLevel.pathProbes`.
+    case silentNodes([String])
+    /// The answer to `ManagerMessage.challenge`.
+    case present(UInt64)
 }
 
 /// A message from a manager to an agent.
@@ -78,6 +82,11 @@ public enum ManagerMessage: Codable, Sendable, Equatable {
     /// The agent is to keep an idle dispatch channel to each of these managers but the leader. A manager that begins to lead sends
     /// `managers` on it. For agents that reach `DispatchLevel.standbyChannels`.
     case standBy([ManagerEndpoint])
+    /// Asks whether the agent is still there, because another one registers as its node. For agents that reach `DispatchLevel.copies`,
+    /// as is the next.
+    case challenge(UInt64)
+    /// The answer to a registration: another machine, at this address, is running as the node.
+    case copy(of: String)
 }
 
 /// The bounds and periods of the dispatcher protocol.
@@ -121,6 +130,8 @@ public enum DispatchLimits {
     public static let endpointPause: Duration = .milliseconds(50)
     /// The longest of these pauses.
     public static let networkInterval: Duration = .seconds(5)
+    /// The nodes that one report of `silentNodes` names.
+    public static let silentNodes = 64
     /// Images in one message.
     public static let imagesPerMessage = 1024
     /// Periods without a word of the manager until an agent looks for another.
@@ -155,6 +166,8 @@ public struct Registration: Codable, Sendable, Equatable {
     public var runsProxy: Bool?
     /// The endpoints that the node has, by network ID. In the first registration of a connection.
     public var endpoints: [String: EndpointDigests]?
+    /// The ID of the last session of this process. In the first registration of a connection.
+    public var formerSession: String?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,

@@ -6,6 +6,8 @@ public struct SwarmInitRequest: Codable, Sendable, Equatable {
     public var dataPathPort: UInt32?
     public var forceNewCluster: Bool?
     public var autoLockManagers: Bool?
+    /// The unlock key, chosen by a client that has shown it already. Docker has no word for it.
+    public var unlockKey: String?
     public var availability: NodeAvailability?
     public var defaultAddressPool: [String]?
     public var subnetSize: UInt32?
@@ -35,6 +37,7 @@ public struct SwarmInitRequest: Codable, Sendable, Equatable {
         case dataPathPort = "DataPathPort"
         case forceNewCluster = "ForceNewCluster"
         case autoLockManagers = "AutoLockManagers"
+        case unlockKey = "UnlockKey"
         case availability = "Availability"
         case defaultAddressPool = "DefaultAddrPool"
         case subnetSize = "SubnetSize"

@@ -17,6 +17,8 @@ public struct Cluster: SpecifiedObject {
     public var networkPolicy: PolicySettings?
     /// Nil until a client of Consul changes it. An extra field.
     public var autopilot: AutopilotSettings?
+    /// True if the services that an administrator deploys without a network join the default one. An extra field.
+    public var hasDefaultNetwork: Bool?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
 
@@ -48,6 +50,7 @@ public struct Cluster: SpecifiedObject {
         case specBase = "SpecBase"
         case networkPolicy = "NetworkPolicy"
         case autopilot = "Autopilot"
+        case hasDefaultNetwork = "DefaultNetwork"
     }
 }
 

@@ -8,6 +8,8 @@ public struct Network: ClusterObject {
     public static let ingressName = "ingress"
     /// The name of the network on which the proxy reaches services that have none of their own.
     public static let proxyName = "martlet-proxy"
+    /// The name of the network that an administrator's services join if they name none.
+    public static let defaultName = "martlet-default"
 
     public var id: String
     public var version = ObjectVersion()
@@ -33,6 +35,8 @@ public struct Network: ClusterObject {
     public var withheld: [WithheldAddresses]?
     /// Whether only proxies can connect to the tasks on it; nil for no. An extra field.
     public var isForProxy: Bool?
+    /// True for the default network, which only administrators may join. An extra field.
+    public var isDefault: Bool?
 
     public var name: String? { networkName }
 
@@ -85,6 +89,7 @@ public struct Network: ClusterObject {
         case restingAddresses = "RestingAddresses"
         case withheld = "WithheldAddresses"
         case isForProxy = "ForProxy"
+        case isDefault = "Default"
     }
 
     /// How long an address that was given up is remembered: no shorter than it rests.

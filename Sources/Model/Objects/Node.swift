@@ -304,6 +304,10 @@ public struct ManagerStatus: Codable, Sendable, Equatable {
     public var address: String
     /// Its state is not what most managers have, or there is no most; absent where all is well. Docker has no word for it.
     public var differs: Bool?
+    /// The number of committed entries that it has lacked for some seconds; absent if it keeps up. An extra field.
+    public var lag: UInt64?
+    /// True if it has lost entries that it had acknowledged, so that it does not vote. An extra field.
+    public var isOutdated: Bool?
 
     public init(leader: Bool? = nil, reachability: Reachability, address: String, differs: Bool? = nil) {
         self.leader = leader
@@ -317,5 +321,7 @@ public struct ManagerStatus: Codable, Sendable, Equatable {
         case reachability = "Reachability"
         case address = "Addr"
         case differs = "StateDiffers"
+        case lag = "Lag"
+        case isOutdated = "Outdated"
     }
 }

@@ -17,6 +17,17 @@ public struct ProxyTable: Codable, Sendable, Equatable {
     public var site: String?
 
     public init() {}
+
+    /// The table without these tasks, in all routes that have others.
+    public func avoiding(_ taskIDs: Set<String>) -> ProxyTable {
+        guard !taskIDs.isEmpty else { return self }
+        var table = self
+        for (id, route) in routes {
+            let others = route.targets.filter { !taskIDs.contains($0.taskID) }
+            if !others.isEmpty, others.count < route.targets.count { table.routes[id]?.targets = others }
+        }
+        return table
+    }
 }
 
 /// The proxy's ports, and the peers that it trusts. See `ProxySettings`.

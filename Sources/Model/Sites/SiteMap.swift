@@ -36,6 +36,22 @@ public struct SiteMap: Codable, Sendable, Equatable {
     /// addresses of their networks and from these, which are the public addresses of nodes behind NAT.
     public var otherSenders: [IPv4Address]?
 
+    /// How nodes probe their overlay paths; nil if they are not to. For agents that reach `DispatchLevel.pathProbes`.
+    public var probing: Probing?
+
+    /// The settings of the probes between nodes.
+    public struct Probing: Codable, Sendable, Equatable {
+        /// The seconds between two rounds. They grow with the cluster, because all nodes may probe the same one.
+        public var seconds: Int
+        /// The IDs of the nodes whose version answers no probes, sorted.
+        public var skipped: [String]
+
+        public init(seconds: Int, skipped: [String]) {
+            self.seconds = seconds
+            self.skipped = skipped
+        }
+    }
+
     public init(members: [Member] = [], otherSenders: [IPv4Address]? = nil) {
         self.members = members
         self.otherSenders = otherSenders

@@ -17,7 +17,8 @@ extension BridgeRules {
             let name = "port-\(port.key.port)-\(port.key.transport.rawValue)"
             published.elements.append(
                 .init(transport: port.key.transport.number, port: port.key.port, .goto(name)))
-            table.chains.append(.init(name, [.init(.translateDestination(to: target, port: port.targetPort))]))
+            table.chains.append(
+                .init(name, [.init(.publish(port.key.transport.number, at: target, port: port.targetPort))]))
         }
         table.maps = [published]
         let toPublished = FilterTable.Rule(.destinationIsLocal + [.verdict(.jump("published"))])

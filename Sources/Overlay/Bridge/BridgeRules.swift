@@ -33,7 +33,8 @@ struct BridgeRules: Sendable, Equatable {
         var published: [(name: String, key: PortReservations.Key, rules: [FilterTable.Rule])] = []
         for port in ports {
             let single = port.key.address == .any ? [] : [FilterExpression].destination(port.key.address)
-            let rule = FilterTable.Rule(single + .translateDestination(toOneOf: [port.target], port: port.targetPort))
+            let rule = FilterTable.Rule(
+                single + .publish(port.key.transport.number, at: [port.target], port: port.targetPort))
             if let last = published.last, last.key.port == port.key.port, last.key.transport == port.key.transport {
                 published[published.count - 1].rules.append(rule)
             } else {

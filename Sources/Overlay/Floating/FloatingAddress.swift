@@ -11,6 +11,8 @@ public struct FloatingAddress: Sendable {
 
     let path: String
     let host: Place
+    /// How the `FloatingGuard` is started; nil for none.
+    let launch: RelayLaunch?
 
     /// The address that this host holds.
     public var held: AddressRange? { (try? Files.readText(path, limit: 64)).flatMap { AddressRange($0.trimmed) } }
@@ -34,7 +36,7 @@ public struct FloatingAddress: Sendable {
     }
 
     /// Adds the address to its interface unless it is there, and tells the neighbours.
-    public func hold(_ address: AddressRange, isRouted: Bool) throws {
+    public func hold(_ address: AddressRange, isRouted: Bool, on loop: EventLoop) throws {
         if held != address {
             try release()
             try check(address, isRouted: isRouted)
@@ -46,18 +48,24 @@ public struct FloatingAddress: Sendable {
             try route.perform(RouteSession.addFloating(address, to: link.index, label: Self.label))
             if let mac = link.mac { try Self.announce(address, at: mac, on: link.index) }
         }
+        do { try FloatingGuard.ensure(for: self, on: loop) } catch {
+            Logger("floating").warning("cannot start \(FloatingGuard.command)", ["reason": "\(error)"])
+        }
     }
 
     /// Removes the address that this host holds, if there is one.
     public func release() throws {
-        if let address = held {
-            try host.run {
-                let route = try RouteSession()
-                let present = try route.allAddresses().filter { $0.address == address && $0.subnet == address }
-                try route.perform(present.map { RouteSession.removeFloating(address, from: $0.link) })
-            }
-        }
+        if let address = held { try withdraw(address) }
         try Files.unlink(path)
+    }
+
+    /// Takes the address off its interface.
+    func withdraw(_ address: AddressRange) throws {
+        try host.run {
+            let route = try RouteSession()
+            let present = try route.allAddresses().filter { $0.address == address && $0.subnet == address }
+            try route.perform(present.map { RouteSession.removeFloating(address, from: $0.link) })
+        }
     }
 
     /// The interface whose subnet has the address. A routed address may be on any.
@@ -71,12 +79,26 @@ public struct FloatingAddress: Sendable {
         return loopback
     }
 
-    /// Sends an ARP announcement (RFC 5227, section 2.3), or an unsolicited neighbour advertisement (RFC 4861, section 7.2.6).
+    /// An ARP announcement (RFC 5227, section 2.3), or an unsolicited neighbour advertisement (RFC 4861, section 7.2.6).
+    static func announcement(of address: AddressRange, at mac: MACAddress) -> [UInt8] {
+        // The flag O overrides cached entries. The kernel computes the checksum.
+        let advertisement: [[UInt8]] = [[136, 0, 0, 0, 0x20, 0, 0, 0], address.bytes, [2, 1], mac.bytes]
+        let request: [[UInt8]] = [
+            [0, 1, 8, 0, 6, 4, 0, 1], mac.bytes, address.bytes, [0, 0, 0, 0, 0, 0], address.bytes,
+        ]
+        return (address.isIPv6 ? advertisement : request).flatMap(\.self)
+    }
+
+    /// A socket that receives the announcements of other hosts, among other packets.
+    static func openAnnouncements(isIPv6: Bool) throws -> Descriptor {
+        guard isIPv6 else { return try open(AF_PACKET, SOCK_DGRAM, Int32(UInt16(ETH_P_ARP).bigEndian)) }
+        return try open(AF_INET6, SOCK_RAW, Int32(IPPROTO_ICMPV6))
+    }
+
     private static func announce(_ address: AddressRange, at mac: MACAddress, on link: Int32) throws {
         guard mac.value != 0 else { return }
+        let packet = announcement(of: address, at: mac)
         guard address.isIPv6 else {
-            let header: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
-            let request = header + mac.bytes + address.bytes + [0, 0, 0, 0, 0, 0] + address.bytes
             // A `sockaddr_ll` of packet(7): family, ARP, interface, and the broadcast address of 6 bytes.
             let target: [UInt8] =
                 withUnsafeBytes(of: UInt16(AF_PACKET), Array.init) + [8, 6] + withUnsafeBytes(of: link, Array.init)
@@ -84,21 +106,18 @@ public struct FloatingAddress: Sendable {
             let socket = try open(AF_PACKET, SOCK_DGRAM, 0)
             let sent = target.withUnsafeBytes {
                 sendto(
-                    socket.rawValue, request, request.count, 0, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self),
+                    socket.rawValue, packet, packet.count, 0, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self),
                     socklen_t($0.count))
             }
             try checked(sent, "sendto", "ARP")
             return
         }
-        // The flag O overrides cached entries. The kernel computes the checksum.
-        let header: [UInt8] = [136, 0, 0, 0, 0x20, 0, 0, 0]
-        let advertisement = header + address.bytes + [2, 1] + mac.bytes
         let socket = try open(AF_INET6, SOCK_RAW, Int32(IPPROTO_ICMPV6))
         try SocketOption.set(socket.rawValue, Int32(IPPROTO_IPV6), IPV6_MULTICAST_HOPS, 255)
         try SocketOption.set(socket.rawValue, Int32(IPPROTO_IPV6), IPV6_MULTICAST_IF, link)
         let allNodes = SocketAddress.ipv6(IPv6Address("ff02::1") ?? .any, 0)
         try checked(
-            try allNodes.withSockaddr { sendto(socket.rawValue, advertisement, advertisement.count, 0, $0, $1) },
+            try allNodes.withSockaddr { sendto(socket.rawValue, packet, packet.count, 0, $0, $1) },
             "sendto", "ICMPv6")
     }
 

@@ -42,7 +42,7 @@ extension RouteSession {
 
     /// Makes a VXLAN device in another namespace; its underlay socket is opened in this session's.
     static func createVXLAN(
-        _ name: String, _ parameters: VXLANParameters, mtu: UInt32, inNamespace descriptor: Int32
+        _ name: String, _ parameters: VXLANParameters, mtu: UInt32, inNamespace descriptor: Int32, learns: Bool = false
     ) -> Request {
         create("VXLAN device \(name) with VNI \(parameters.vni)") {
             $0.text(IFLA_IFNAME, name)
@@ -55,8 +55,8 @@ extension RouteSession {
                     $0.content(IFLA_VXLAN_LOCAL, parameters.local.bytes)
                     $0.value(IFLA_VXLAN_PORT, parameters.port.bigEndian)
                     $0.content(IFLA_VXLAN_PORT_RANGE, sourcePorts.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] })
-                    $0.value(IFLA_VXLAN_LEARNING, UInt8(0))
-                    $0.value(IFLA_VXLAN_PROXY, UInt8(1))
+                    $0.value(IFLA_VXLAN_LEARNING, UInt8(learns ? 1 : 0))
+                    $0.value(IFLA_VXLAN_PROXY, UInt8(learns ? 0 : 1))
                 }
             }
         }

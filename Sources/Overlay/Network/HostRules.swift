@@ -51,7 +51,8 @@ struct HostRules: Sendable, Equatable {
             map("missed", served.filter { $0.addresses == nil }) { _ in .drop },
         ]
         table.chains = served.map { port in
-            let translation = [FilterExpression].translateDestination(toOneOf: port.backends, port: port.targetPort)
+            let translation = [FilterExpression].publish(
+                port.transport.number, at: port.backends, port: port.targetPort)
             // Only the host itself reaches its loopback addresses, whatever routes its neighbours set. Its packets have no input interface.
             let conditions: [[FilterExpression]]? = port.ranges?.map {
                 .destination(in: $0) + ($0 == Self.loopback ? .input("") : [])

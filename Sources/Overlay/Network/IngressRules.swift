@@ -14,6 +14,8 @@ struct IngressRules: Sendable, Equatable {
     /// Published ports with tasks on other nodes, with their addresses on the ingress network. Ordered by transport and
     /// port.
     var ports: [HostRules.Port]
+    /// See `LostAddresses`.
+    var lost: [IPv4Address] = []
 
     var filterTable: FilterTable {
         var table = FilterTable(name: SandboxRules.table, chains: [])
@@ -26,7 +28,7 @@ struct IngressRules: Sendable, Equatable {
         ]
         table.chains = ports.map { port in
             .init(
-                "port-\(port.name)", [.init(.translateDestination(toOneOf: port.backends, port: port.targetPort))])
+                "port-\(port.name)", [.init(.publish(port.transport.number, at: port.backends, port: port.targetPort))])
         }
         table.translateDestinations(
             at: .prerouting, [.init(.input(Sandbox.gatewayInterface) + .transportAndPort(in: "published"))])
@@ -40,9 +42,11 @@ struct IngressRules: Sendable, Equatable {
         let missed = FilterTable.Rule(
             .input(Sandbox.gatewayInterface) + .isNewConnection + [.verdict(.drop)],
             comment: "came while the rules were replaced, and is sent again")
+        let refusals = lost.map { FilterTable.Rule(.destination($0) + [.verdict(.goto(SandboxRules.refusal.name))]) }
+        if !refusals.isEmpty { table.chains.append(SandboxRules.refusal) }
         table.chains += [
             .init("postrouting", .nat, .postrouting, priority: FilterTable.Priority.sourceTranslation, [source]),
-            .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, [unpublished]),
+            .init("forward", .filter, .forward, priority: FilterTable.Priority.filter, [unpublished] + refusals),
             .init("input", .filter, .input, priority: FilterTable.Priority.filter, [missed]),
         ]
         return table

@@ -85,11 +85,12 @@ extension NodeNetwork {
             {
                 return ingressRules.ports.first { $0.transport == port.transport && $0.port == port.port }
             }
-            let backends = paths.nearest(ready.filter { $0.nodeID != configuration.nodeID }).map(\.address).sorted()
+            let others = ready.filter { $0.nodeID != configuration.nodeID }
+            let backends = preferred(others, on: ingress).map(\.address).sorted()
             guard !backends.isEmpty else { return nil }
             return .init(transport: port.transport, port: port.port, targetPort: port.targetPort, backends: backends)
         }
-        return IngressRules(address: router.address.address, ports: ports)
+        return IngressRules(address: router.address.address, ports: ports, lost: lostAddresses[ingress])
     }
 
     /// Makes the router's rules be these; nil if there is no router.

@@ -66,6 +66,7 @@ extension NodeNetwork {
             // Each encrypted network says it as well.
             if !state.networks.contains(where: \.isEncrypted) { report.problems.append("encryption: \(error)") }
         }
+        do { try reconcileProbes(state, isRepair: isRepair) } catch { report.problems.append("probes: \(error)") }
         for network in state.networks {
             do {
                 guard NodeNetworkConfiguration.isSafeName(network.id) else {
@@ -203,11 +204,9 @@ extension NodeNetwork {
         for address in ports.values { remotes[address] = nil }
         let usual = underlay.mtu - (network.isEncrypted ? Underlay.encryptionOverhead : 0)
         let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
-        // With tunnels, the source address depends on the route. Translating it would break the checksum of the UDP header.
-        let source = network.isEncrypted ? dataPathAddress : paths.hasTunnels ? .any : underlay.source
         return Segment.Desire(
             tunnel: VXLANParameters(
-                vni: network.deviceVNI, local: source,
+                vni: network.deviceVNI, local: source(isEncrypted: network.isEncrypted),
                 port: configuration.dataPathPort),
             gateway: IPv4Prefix(address: network.gateway, length: network.subnet.length), subnets: network.subnets,
             mtu: min(max(network.mtu ?? usual, smallest), Underlay.largestMTU), remotes: remotes, ports: ports)

@@ -107,10 +107,12 @@ extension NodeNetwork {
             let ready = Dictionary(grouping: network.endpoints.filter(\.isReady), by: \.serviceID)
             for service in network.services {
                 guard let address = service.address else { continue }
-                services[address] = paths.nearest(ready[service.id] ?? []).map(\.address).sorted()
+                services[address] = preferred(ready[service.id] ?? [], on: network).map(\.address).sorted()
             }
         }
         var rules = SandboxRules(services: services)
+        // The ingress router opens the connections on its network.
+        rules.lost = state.networks.filter { networks.contains($0.id) && !$0.isIngress }.flatMap { lostAddresses[$0] }
         if let network = state.networks.first(where: { $0.isForProxy == true && networks.contains($0.id) }) {
             let proxies = network.nodePeers.map(\.address) + [network.nodeAddress].compactMap(\.self)
             rules.proxies = .init(subnet: network.subnet, addresses: proxies.sorted())

@@ -14,6 +14,12 @@ extension NodeNetwork {
         Set(state?.networks.flatMap { $0.nodePeers.map(\.tunnelAddress) } ?? []).sorted()
     }
 
+    /// The address that VXLAN packets are sent from.
+    func source(isEncrypted: Bool) -> IPv4Address {
+        // With tunnels, the source address depends on the route. Translating it would break the checksum of the UDP header.
+        isEncrypted ? dataPathAddress : paths.hasTunnels ? .any : underlay.source
+    }
+
     /// Sends packets through the ingress network to the routers of the other nodes, and returns the IDs of those that do not answer.
     ///
     /// Nothing is sent where routers do not all know each other, or where a policy may keep them apart.

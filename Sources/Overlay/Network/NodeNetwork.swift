@@ -36,6 +36,8 @@ public actor NodeNetwork {
     /// The nodes whose routes `underlay` was found from.
     var measuredPeers: Set<IPv4Address>?
     var paths = SitePaths()
+    var probes = PathProbes()
+    var lostAddresses = LostAddresses()
     /// Nil while all senders are accepted.
     var senderRules: SenderRules?
     /// Whether the kernel is known to have them.
@@ -121,6 +123,7 @@ public actor NodeNetwork {
     @discardableResult
     public func apply(_ state: NetworkState) throws -> NetworkReport {
         if let current = self.state, state.revision < current.revision { return NetworkReport() }
+        lostAddresses.follow(from: self.state, to: state, nodeID: configuration.nodeID)
         self.state = state
         if takeover == .awaitingManagers { takeover = .done }
         scheduleRepair()
@@ -310,6 +313,7 @@ public actor NodeNetwork {
     /// Takes everything of this node away, for one that leaves the cluster.
     public func removeAll() throws {
         _ = try reservations.reserve([], in: configuration.host)
+        probes = PathProbes()
         try configuration.removeNetwork()
         (state, gateway, gatewayAllocator, hostRules) = (nil, nil, nil, nil)
         (segments, sandboxes, gatewayAddresses) = ([:], [:], [:])

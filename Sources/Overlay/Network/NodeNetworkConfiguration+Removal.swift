@@ -21,6 +21,7 @@ extension NodeNetworkConfiguration {
         for networkID in pinned.networks {
             try Segment(namespace: networkNamespace(networkID), host: host).remove()
         }
+        for isEncrypted in [false, true] { try probeSegment(isEncrypted: isEncrypted).remove() }
         try wireGuard.removeAll()
         try sites.remove()
         try floatingAddress.release()

@@ -16,6 +16,8 @@ public struct NodeNetworkConfiguration: Sendable {
     public var publicAddresses: [String] = []
     /// How the other nodes are reached at present.
     public var paths: @Sendable () -> SitePaths = { SitePaths() }
+    /// Whether the node answers the probes of other nodes, and sends its own.
+    public var probesPaths = false
     /// UDP port of VXLAN, the same on all nodes.
     public var dataPathPort: UInt16
     /// UDP port of encrypted tunnels, which other nodes hear of.
@@ -93,7 +95,7 @@ public struct NodeNetworkConfiguration: Sendable {
 
     /// The proxy's floating address, as far as this node holds it.
     public var floatingAddress: FloatingAddress {
-        FloatingAddress(path: "\(runDirectory)/floating-address", host: host)
+        FloatingAddress(path: "\(runDirectory)/floating-address", host: host, launch: relayLaunch)
     }
 
     func networkNamespace(_ networkID: String) -> NetworkNamespace {

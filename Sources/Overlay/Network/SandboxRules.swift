@@ -16,6 +16,8 @@ struct SandboxRules: Sendable, Equatable {
 
     /// By virtual address; ordered backends, none at all where connections are to be refused.
     var services: [IPv4Address: [IPv4Address]]
+    /// See `LostAddresses`.
+    var lost: [IPv4Address] = []
     /// Nil for a sandbox that is not on the ingress network.
     var ingress: Ingress?
     /// Nil for a sandbox that is not on the proxy's own network.
@@ -56,10 +58,15 @@ struct SandboxRules: Sendable, Equatable {
         return turned
     }
 
+    /// The chain `refuse`, which answers as a host on which nothing listens.
+    static let refusal = FilterTable.Chain(
+        "refuse",
+        [.init(.transport(TransportProtocol.tcp.number) + [.reject(.tcpReset)]), .init([.reject(.portUnreachable)])])
+
     var filterTable: FilterTable {
         let ordered = services.sorted { $0.key < $1.key }
         let served = ordered.filter { !$0.value.isEmpty }
-        let refused = ordered.filter(\.value.isEmpty)
+        let refused = ordered.filter(\.value.isEmpty).map(\.key) + Set(lost).filter { services[$0] == nil }.sorted()
         var table = FilterTable(name: Self.table, chains: [])
         table.maps = [
             .init(
@@ -68,7 +75,7 @@ struct SandboxRules: Sendable, Equatable {
             // A packet that meets the former rules and these half and half is led nowhere. Dropped here it is sent again, and led then.
             .init(
                 name: "unserved", key: .address,
-                elements: refused.map { .init($0.key, .goto("refuse")) } + served.map { .init($0.key, .drop) }),
+                elements: refused.map { .init($0, .goto("refuse")) } + served.map { .init($0.key, .drop) }),
         ]
         table.chains = served.map { service in
             .init("service-\(service.key)", [.init(.translateDestination(toOneOf: service.value))])
@@ -76,12 +83,7 @@ struct SandboxRules: Sendable, Equatable {
         table.translateDestinations(at: .output, [lookup("services")])
         table.translateDestinations(at: .prerouting, [lookup("services")])
         table.chains += [
-            .init(
-                "refuse",
-                [
-                    .init(.transport(TransportProtocol.tcp.number) + [.reject(.tcpReset)]),
-                    .init([.reject(.portUnreachable)]),
-                ]),
+            Self.refusal,
             .init("filter", .filter, .output, priority: FilterTable.Priority.filter, [lookup("unserved")]),
         ]
         if let ingress { add(ingress, to: &table) }

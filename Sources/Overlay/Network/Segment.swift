@@ -46,7 +46,7 @@ struct Segment: Sendable {
             try namespace.run { BridgeFiltering.disable() }
             changes += 1
         }
-        changes += try ensureTunnel(desire)
+        changes += try ensureTunnel(desire.tunnel, mtu: desire.mtu)
         changes += try ensureInside(desire)
         if known == desire { report.repaired += changes } else { report.created += changes }
         let (set, removed) = try reconcileTables(desire)
@@ -61,13 +61,15 @@ struct Segment: Sendable {
 
     /// Makes the VXLAN device, in the host's namespace and at once into the segment's, so that a process killed in between
     /// leaves nothing half done.
-    private func ensureTunnel(_ desire: Desire) throws -> Int {
+    ///
+    /// - Parameter learns: whether the device answers to the senders of its packets, in place of having forwarding entries.
+    func ensureTunnel(_ parameters: VXLANParameters, mtu: UInt32, learns: Bool = false) throws -> Int {
         let namespace = namespace
         let isThere = try namespace.run { () throws -> Bool in
             let route = try RouteSession()
             NamespaceSetting.prepareSegment()
             guard let link = try route.link(named: Self.tunnel) else { return false }
-            if link.vxlan == desire.tunnel { return true }
+            if link.vxlan == parameters { return true }
             try route.perform(RouteSession.deleteLink(link))
             return false
         }
@@ -76,7 +78,7 @@ struct Segment: Sendable {
             let route = try RouteSession()
             let target = try namespace.descriptor()
             let request = RouteSession.createVXLAN(
-                Self.tunnel, desire.tunnel, mtu: desire.mtu, inNamespace: target.rawValue)
+                Self.tunnel, parameters, mtu: mtu, inNamespace: target.rawValue, learns: learns)
             for attempt in 0... {
                 do {
                     return try route.perform(request)

@@ -175,8 +175,13 @@ extension [FilterExpression] {
         return expressions + [.destinationTranslation(address: 1, port: port == nil ? nil : 2)]
     }
 
-    static func translateDestination(to address: IPv6Address, port: UInt16) -> Self {
-        [
+    /// The translation of a published port. `nft` loads a saved translation of ports only behind a match of the protocol.
+    static func publish(_ transport: UInt8, at addresses: [IPv4Address], port: UInt16) -> Self {
+        .transport(transport) + .translateDestination(toOneOf: addresses, port: port)
+    }
+
+    static func publish(_ transport: UInt8, at address: IPv6Address, port: UInt16) -> Self {
+        .transport(transport) + [
             .immediate(register: 1, address.bytes),
             .immediate(register: 2, [UInt8(truncatingIfNeeded: port >> 8), UInt8(truncatingIfNeeded: port)]),
             .destinationTranslation(address: 1, port: 2),

@@ -16,7 +16,7 @@ struct AddressCheck {
     ///     other networks, which this network's rules do not know.
     func table(named name: String, fromSandbox: [FilterExpression], toSandbox: [FilterExpression]? = nil) -> FilterTable
     {
-        var table = FilterTable(family: .bridge, name: name, chains: [.init("sent", Self.sourceRules)])
+        var table = FilterTable(family: .bridge, name: name, chains: [.init("sent", Self.sourceRules), advertisements])
         table.sets = [set(.ipv4) { $0.bytes }, set(.ipv6) { subnets?.address(like: $0).bytes }]
         let priority = FilterTable.Priority.raw
         table.chains.append(
@@ -27,6 +27,15 @@ struct AddressCheck {
                 .init("forward", .filter, .forward, priority: priority, [.when(toSandbox, then: .goto("received"))]))
         }
         return table
+    }
+
+    /// A sandbox advertises only its own IPv6 address. This is no set, because `nft` could not load such a lookup from a saved ruleset.
+    private var advertisements: FilterTable.Chain {
+        let advertised = PacketField.header(.transport, offset: 8, length: 16)
+        let own = tenants.sorted { $0.key < $1.key }.compactMap { port, tenant in
+            subnets.map { Rule.when(.input(port), advertised.equals($0.address(like: tenant).bytes), then: .return) }
+        }
+        return .init("advertisements", own + [.when(then: .drop)])
     }
 
     private func set(_ part: FilterTable.KeySet.Part, _ address: (IPv4Address) -> [UInt8]?) -> FilterTable.KeySet {
@@ -50,12 +59,10 @@ struct AddressCheck {
         let (arpMAC, arpAddress) = (
             PacketField.header(.network, offset: 8, length: 6), PacketField.header(.network, offset: 14, length: 4)
         )
-        let advertised = PacketField.header(.transport, offset: 8, length: 16)
         return [
             .when(isIPv4, tenant(.ipv4, port, mac, .source(.ipv4)), then: .accept),
             .when(isARP, tenant(.ipv4, port, mac, arpAddress), tenant(.ipv4, port, arpMAC, arpAddress), then: .accept),
-            .when(
-                isIPv6, .isNeighbourAdvertisement, tenant(.ipv6, port, mac, advertised, isMember: false), then: .drop),
+            .when(isIPv6, .isNeighbourAdvertisement, then: .jump("advertisements")),
             .when(isIPv6, tenant(.ipv6, port, mac, .source(.ipv6)), then: .accept),
             .when(then: .drop),
         ]
@@ -74,12 +81,11 @@ struct AddressCheck {
     }
 
     private static func tenant(
-        _ part: FilterTable.KeySet.Part, _ port: FilterExpression.MetaKey, _ mac: PacketField, _ address: PacketField,
-        isMember: Bool = true
+        _ part: FilterTable.KeySet.Part, _ port: FilterExpression.MetaKey, _ mac: PacketField, _ address: PacketField
     ) -> [FilterExpression] {
         [
             .meta(port, into: 8), mac.load(into: 12), address.load(into: 14),
-            .member(of: "tenants-\(part)", register: 8, isMember: isMember),
+            .member(of: "tenants-\(part)", register: 8, isMember: true),
         ]
     }
 }

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Platform
 
-/// How the process `clusterd relay` is started.
+/// How the processes `clusterd relay` and `clusterd floating-guard` are started.
 public struct RelayLaunch: Sendable {
     let executable: String
     let cgroup: String

@@ -82,18 +82,7 @@ public actor RelayProcess {
         guard connections <= Self.connectionLimit, let server = try? await SocketStream.connect(to: target, loop: loop)
         else { return }
         defer { server.close() }
-        await withTaskGroup { group in
-            for (source, sink) in [(client, server), (server, client)] {
-                try? source.endWhenLost(within: Self.lostPeerLimit, mayStall: true)
-                group.addTask { await self.forward(from: source, to: sink) }
-            }
-        }
-    }
-
-    /// The end of one direction is passed on, so that a half-closed connection still gets its answer.
-    private func forward(from source: SocketStream, to sink: SocketStream) async {
-        if await source.pump(to: sink), (try? await sink.shutdownWrite()) != nil { return }
-        source.close()
-        sink.close()
+        for stream in [client, server] { try? stream.endWhenLost(within: Self.lostPeerLimit, mayStall: true) }
+        await client.relay(with: server, on: loop)
     }
 }

@@ -171,6 +171,7 @@ struct SiteLinks: Sendable {
     var paths: SitePaths {
         var paths = SitePaths()
         (paths.site, paths.otherSenders) = (own?.site, map.otherSenders)
+        paths.probing = map.probing
         guard let own else { return paths }
         for member in map.members where member.nodeID != nodeID {
             let isNeighbour = isNeighbour(member)

@@ -16,6 +16,9 @@ public struct SitePaths: Sendable, Equatable {
     /// See `SiteMap.otherSenders`.
     var otherSenders: [IPv4Address]?
 
+    /// See `SiteMap.probing`.
+    var probing: SiteMap.Probing?
+
     /// The paths of a cluster with one site.
     public init() {}
 

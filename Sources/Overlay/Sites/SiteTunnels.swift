@@ -124,6 +124,24 @@ public actor SiteTunnels {
         links.endpoints[nodeID] = host.withPort(member.end.tunnel.port).description
     }
 
+    /// The managers' last map. It has no members in a cluster with one site.
+    public var map: SiteMap { links.map }
+
+    /// Puts the node into another private network. See `SiteEnd`.
+    public func move(to network: String?, at localAddress: IPv4Address?) {
+        record?.network = network
+        record?.localAddress = localAddress
+        // Until the managers send a new map, the former neighbours would be sought without a tunnel.
+        var map = links.map
+        if let own = map.members.firstIndex(where: { $0.nodeID == links.nodeID }) {
+            (map.members[own].site, map.members[own].end.network) = (network, network)
+            map.members[own].end.localAddress = localAddress
+        }
+        links.follow(map)
+        looks = 0
+        look()
+    }
+
     /// Whether all other managers are in other sites, and no tunnel to one of them is up.
     public var isCutOff: Bool { links.isCutOff }
 

@@ -44,6 +44,20 @@ extension ByteStream {
         }
     }
 
+    /// Copies both ways until both sides have ended. The end of one direction is passed on, so that a half-closed connection still
+    /// gets its answer. A failure closes both streams.
+    public nonisolated(nonsending) func relay(with other: any ByteStream, on loop: EventLoop) async {
+        await withTaskGroup { group in
+            for (source, sink) in [(self, other), (other, self)] as [(any ByteStream, any ByteStream)] {
+                group.addTask(executorPreference: loop) {
+                    if await source.pump(to: sink), (try? await sink.shutdownWrite()) != nil { return }
+                    source.close()
+                    sink.close()
+                }
+            }
+        }
+    }
+
     /// Of a stream that always waits.
     public func tryWrite(_ bytes: [UInt8]) -> Bool { false }
 

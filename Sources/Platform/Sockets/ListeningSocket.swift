@@ -15,6 +15,8 @@ public struct ListeningSocket: Hashable, Sendable {
     public let port: UInt16
     /// Connections that the kernel has accepted, and the program has not yet; for UDP, bytes that it has not read yet.
     public let pending: UInt32
+    /// The address and the port that it is bound to.
+    public let address: SocketAddress
     /// Whether it is bound to 127.0.0.0/8 or ::1.
     public let isLoopback: Bool
     /// The number in `socket:[N]`, which the descriptors of its processes link to.
@@ -44,6 +46,17 @@ public struct ListeningSocket: Hashable, Sendable {
         table.split(byte: "\n").compactMap { ListeningSocket($0, in: datagrams ? unconnected : listening) }
     }
 
+    private static func address(_ digits: [UInt8], port: UInt16) -> SocketAddress? {
+        guard digits.count == 8 || digits.count == 32 else { return nil }
+        let words = stride(from: 0, to: digits.count, by: 8).compactMap {
+            UInt32(String(decoding: digits[$0..<$0 + 8], as: UTF8.self), radix: 16)
+        }
+        guard words.count * 8 == digits.count else { return nil }
+        let bytes = words.flatMap { withUnsafeBytes(of: $0, Array.init) }
+        return IPv4Address(bytes: bytes).map { .ipv4($0, port) }
+            ?? IPv6Address(bytes: bytes).map { SocketAddress.ipv6($0, port).unmapped }
+    }
+
     private init?(_ line: Substring, in state: String) {
         let fields = line.split(byte: " ", maxSplits: 10)
         guard fields.count > 4, fields[3] == state,
@@ -53,6 +66,8 @@ public struct ListeningSocket: Hashable, Sendable {
         (self.port, pending) = (number, count)
         // Each 32 bits of an address are in the byte order of the host.
         let address = fields[1].cut(byte: ":").before
+        guard let bound = Self.address(Array(address.utf8), port: number) else { return nil }
+        self.address = bound
         let isIPv4 = address.utf8.count == 8 || address.hasPrefix("0000000000000000FFFF0000")
         isLoopback = isIPv4 ? address.hasSuffix("7F") : address == "00000000000000000000000001000000"
         inode = fields.count > 9 ? UInt64(fields[9]) : nil

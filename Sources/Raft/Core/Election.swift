@@ -52,6 +52,7 @@ extension RaftCore {
 
     /// A member that an uncommitted entry removes must still campaign: the old configuration may need it (thesis §4.2.2).
     var mayCampaign: Bool {
+        if isOutdated { return false }
         if configuration.isVoter(id) { return true }
         return configurations.currentIndex > commitIndex && (configurations.previous?.isVoter(id) ?? false)
     }

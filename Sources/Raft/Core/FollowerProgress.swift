@@ -31,11 +31,20 @@ struct FollowerProgress: Sendable {
     var round: UInt64 = 0
     /// When that round was sent: it has heard of the leader since.
     var confirmedAt: MonotonicInstant?
+    /// See `RaftCore.isOutdated`.
+    var isOutdated = false
+    /// The commit index at the last heartbeat that found the follower at the former goal. A busy follower is always a little behind, so
+    /// only a goal that it does not reach shows a lag.
+    var goal: (index: LogIndex, since: MonotonicInstant)
+
+    /// How long a follower may take to reach its goal.
+    static let lagPatience: Duration = .seconds(5)
 
     init(id: NodeID, next: LogIndex, now: MonotonicInstant) {
         self.id = id
         self.next = next
         lastContact = now
+        goal = (0, now)
     }
 
     mutating func becomeProbe(next: LogIndex) {

@@ -70,7 +70,7 @@ extension RaftCore {
 
     /// Sends one append message; false if there is nothing to send now.
     private mutating func sendAppend(_ position: Int) -> Bool {
-        guard var progress = leadership?.followers[position] else { return false }
+        guard var progress = leadership?.followers[position], !progress.isOutdated else { return false }
         switch progress.state {
         case .snapshot:
             readSnapshot(position)
@@ -141,7 +141,9 @@ extension RaftCore {
 
     mutating func handleAppendResponse(_ response: Message.AppendResponse, _ message: Message) {
         guard let position = heard(from: message.from), var progress = leadership?.followers[position] else { return }
-        if response.rejected {
+        if response == .outdated {
+            progress.isOutdated = true
+        } else if response.rejected {
             handleRejection(response, &progress)
         } else {
             // A follower cannot have what this leader does not.
@@ -247,6 +249,7 @@ extension RaftCore {
         progress.round = max(progress.round, min(response.round, leadership?.round ?? 0))
         if let sentAt = leadership?.time(ofRound: progress.round) { progress.confirmedAt = sentAt }
         if progress.match < log.lastIndex { progress.idleRounds += 1 }
+        if progress.match >= progress.goal.index { progress.goal = (commitIndex, now) }
         switch progress.state {
         case .probe:
             progress.state = .probe(sent: false)

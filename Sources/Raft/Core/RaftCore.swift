@@ -61,6 +61,8 @@ public struct RaftCore: Sendable {
     var leadership: Leadership?
 
     var comparison = StateComparison()
+    /// Whether its disk was found to be older than what it had acknowledged. See `LostEntries.swift`.
+    public internal(set) var isOutdated = false
 
     var effects = Effects()
     var reported: RoleChange
@@ -178,6 +180,8 @@ public struct RaftCore: Sendable {
     public mutating func receive(_ message: Message, at instant: MonotonicInstant) {
         now = max(now, instant)
         guard message.to == id, message.from != id, message.from.value != 0 else { return }
+        if provesLostEntries(message) { isOutdated = true }
+        if isOutdated { return receiveAsOutdated(message) }
         if message.term > term {
             switch message.body {
             case .vote(let request) where hearsLeader && !request.isByTransfer:

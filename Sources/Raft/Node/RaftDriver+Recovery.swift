@@ -39,6 +39,8 @@ extension RaftDriver {
         guard recovered.lastIndex > 0 else {
             throw RaftError(.invalidChange, "this member was never part of its group: it has no log")
         }
+        // Alone, it can contradict nobody.
+        try FolderMark.outdated.remove(from: disk)
         let before = try folder.state.configuration()
         let dropped = before.members.filter { $0.id != member.id }
         let term = max(folder.hardState.term, recovered.lastTerm) + 1

@@ -1,19 +1,23 @@
 internal import Platform
 
-/// A file in the member's folder whose being there says that the state beside it must not be believed: a crash changes nothing
-/// of that.
-enum DivergenceMark {
-    private static let name = "diverged"
+/// An empty file in the member's folder, which records a finding so that it outlasts a crash.
+public struct FolderMark: Sendable {
+    /// The state differs from that of the other members.
+    static let diverged = FolderMark(name: "diverged")
+    /// See `RaftCore.isOutdated`.
+    public static let outdated = FolderMark(name: "outdated")
 
-    static func isThere(_ disk: any Disk) throws -> Bool { try disk.list().contains(name) }
+    public let name: String
 
-    static func set(on disk: any Disk) throws(SystemError) {
+    func isThere(_ disk: any Disk) throws -> Bool { try disk.list().contains(name) }
+
+    func set(on disk: any Disk) throws(SystemError) {
         let file = try disk.open(name, creating: true)
         try file.sync()
         try disk.syncDirectory()
     }
 
-    static func remove(from disk: any Disk) throws(SystemError) {
+    func remove(from disk: any Disk) throws(SystemError) {
         guard try disk.list().contains(name) else { return }
         try disk.remove(name)
         try disk.syncDirectory()
@@ -50,9 +54,9 @@ extension RaftDriver {
         if core.divergence == nil, !stalled.isEmpty || stateMachine.durableIndex < mendedIndex { return }
         do {
             if core.divergence == nil {
-                try DivergenceMark.remove(from: disk)
+                try FolderMark.diverged.remove(from: disk)
             } else {
-                try DivergenceMark.set(on: disk)
+                try FolderMark.diverged.set(on: disk)
             }
         } catch  where error.isDiskFull {
             // It is found again after a restart.
@@ -64,6 +68,17 @@ extension RaftDriver {
             confirmedReads = []
         }
         markedDivergence = core.divergence
+    }
+
+    /// Records that the member is outdated, before it tells the leader.
+    func markOutdated() throws {
+        guard core.isOutdated, !isMarkedOutdated else { return }
+        do {
+            try FolderMark.outdated.set(on: disk)
+            isMarkedOutdated = true
+        } catch  where error.isDiskFull {
+            // The next round tries again.
+        } catch { throw RaftError(.storageFailed, "cannot note that the log is outdated", cause: error) }
     }
 
     /// A leader whose state differs has a good log: another brings it into force.

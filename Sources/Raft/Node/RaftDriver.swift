@@ -69,6 +69,8 @@ package final class RaftDriver {
     /// The member's divergence as it stands on the disk, and the entry up to which another's state took its place: once that is
     /// durable, the mark can go.
     var markedDivergence: Divergence?
+    /// Whether this process has written `FolderMark.outdated`.
+    var isMarkedOutdated = false
     var mendedIndex: LogIndex = 0
 
     /// Told of the term that this member leads, 0 for none, and of the end of its lease there: before any message leaves that
@@ -112,10 +114,11 @@ package final class RaftDriver {
                 baseTerm: recovered.baseTerm, entries: recovered.entries, commitIndex: recovered.commitIndex,
                 appliedIndex: applied),
             seed: random.next(), now: now)
-        if try DivergenceMark.isThere(disk) {
+        if try FolderMark.diverged.isThere(disk) {
             core.diverge(Divergence(index: applied))
         }
         markedDivergence = core.divergence
+        core.isOutdated = try FolderMark.outdated.isThere(disk)
         self.disk = disk
         self.settings = settings
         self.sealing = sealing
@@ -228,6 +231,7 @@ package final class RaftDriver {
     /// Lets time pass and does everything that follows from the inputs since the last call. A throw ends the member.
     package func run() throws {
         core.tick(at: now)
+        try markOutdated()
         try retryStalled()
         promote()
         while true {

@@ -7,6 +7,7 @@ extension RaftNode.Status {
         case mended
         case differs(NodeID)
         case tied
+        case outdated
     }
 
     /// Takes over what the core knows; what is new in it.
@@ -23,6 +24,10 @@ extension RaftNode.Status {
         if driver.core.isTied != isTied {
             if driver.core.isTied { news.append(.tied) }
             isTied = driver.core.isTied
+        }
+        if driver.core.isOutdated != isOutdated {
+            news.append(.outdated)
+            isOutdated = driver.core.isOutdated
         }
         return news
     }
@@ -48,6 +53,10 @@ extension RaftNode {
             log.warning("the state of this member was replaced by that of the leader", ["member": id.description])
         case .differs(let member):
             log.error("the state of a member differs from the majority", ["member": member.description])
+        case .outdated:
+            log.error(
+                "the disk of this member is older than what it has acknowledged, it does not vote until it is replaced",
+                ["member": id.description])
         case .tied:
             log.error(
                 "the states of the members differ and there is no majority, compare backups of all managers",

@@ -166,6 +166,8 @@ extension RaftNode.Status {
         snapshotIndex = driver.core.snapshot?.index ?? 0
         followers = driver.core.followers
         reachable = driver.core.reachable(at: driver.now)
+        lagging = driver.core.laggingFollowers(at: driver.now)
+        outdated = driver.core.outdatedFollowers
         isDiskFull = driver.isDiskFull
     }
 }

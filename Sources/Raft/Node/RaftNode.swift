@@ -56,6 +56,11 @@ public final class RaftNode: Sendable {
         public var followers: [(id: NodeID, match: LogIndex)] = []
         /// On a leader: the followers that were heard of lately.
         public var reachable: [NodeID] = []
+        /// On a leader: the followers that have lacked a committed entry for some seconds, and those that are outdated.
+        public var lagging: [NodeID] = []
+        public var outdated: [NodeID] = []
+        /// See `RaftCore.isOutdated`.
+        public var isOutdated = false
         public var isDiskFull = false
         public var isStopped = false
         /// Why it stopped by itself.

@@ -85,6 +85,8 @@ public enum CommandLevel {
     public static let sleep = 14
     /// Schedules of backups for single stacks, and conversions of volumes on their own node.
     public static let stackBackups = 15
+    /// `Cluster.hasDefaultNetwork` and `Network.isDefault`.
+    public static let defaultNetwork = 15
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -34,6 +34,14 @@ struct NodeFolders: Sendable {
         }
     }
 
+    /// Whether something is at the path, and is on no share. After a reboot, a share may not be mounted yet.
+    func isLocal(_ path: String) async -> Bool {
+        let shares = store.all.filter { $0.value.kind == .shared }.keys
+        guard !shares.contains(where: { FolderPath.overlap($0, FolderPath.normalized(path)) }) else { return false }
+        let sight = try? await inspecting { $0.look(at: path) }
+        return sight.map { $0.kind != .shared } ?? false
+    }
+
     // MARK: Reports
 
     /// Looks at the known folders and at those of the orders, and notes what has changed.

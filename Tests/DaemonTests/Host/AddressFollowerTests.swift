@@ -66,7 +66,7 @@ import Testing
         #expect(look(&follower, without, place, at: 29) == place)
         #expect(look(&follower, Self.host([("wg0", "10.8.0.5")]), place, at: 29) == place)
         #expect(look(&follower, without, place, at: 40) == place)
-        #expect(look(&follower, without, place, at: 70) == Self.place("10.0.0.5", on: ["10.0.0.5": "eth0"]))
+        #expect(look(&follower, without, place, at: 70).dataPath == Self.ip("10.0.0.5"))
         // A host without any address has nothing better.
         let nothing = Self.host([("lo", "127.0.0.1")])
         #expect(look(&follower, nothing, place, at: 200) == place)
@@ -78,9 +78,19 @@ import Testing
         let without = Self.host([("eth0", "10.0.0.5")], route: "10.0.0.5")
         _ = look(&follower, without, place)
         let moved = look(&follower, without, place, at: 40)
-        #expect(moved == Self.place("10.0.0.5", on: ["10.0.0.5": "eth0"]))
+        #expect(moved.dataPath == Self.ip("10.0.0.5") && moved.absentInterfaces == ["10.0.0.5": "wg0"])
+        // The daemon restarts meanwhile.
+        follower = AddressFollower(advertise: nil, dataPath: nil)
         let both = Self.host([("eth0", "10.0.0.5"), ("wg0", "10.8.0.6")], route: "10.0.0.5")
         #expect(look(&follower, both, moved, at: 50) == Self.place("10.8.0.6", on: ["10.8.0.6": "wg0"]))
+    }
+
+    @Test func publicAddressNeverStandsInForAPrivateOne() {
+        var follower = AddressFollower(advertise: nil, dataPath: nil)
+        let place = Self.place("10.8.0.5", on: ["10.8.0.5": "wg0"])
+        let without = Self.host([("eth0", "203.0.113.5")], route: "203.0.113.5")
+        #expect(look(&follower, without, place) == place && look(&follower, without, place, at: 600) == place)
+        #expect(place.problem(on: without)?.contains("Bring wg0 up again") == true)
     }
 
     /// Without a route, the only address left may be that of another program's bridge.

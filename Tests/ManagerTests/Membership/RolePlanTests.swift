@@ -78,6 +78,29 @@ import Testing
         #expect(Self.steps([first, never], [group[0]]) == [.retire(nodeID: "w1")])
     }
 
+    @Test(arguments: [true, false]) func outdatedManagerIsRenewedOnlyWithAMajorityOfTheOthers(isOtherUp: Bool) {
+        var outdated = Self.member("m3", place: 3, up: false)
+        outdated.isOutdated = true
+        let steps = Self.steps(
+            ["m1", "m2", "m3"].map { Self.node($0, wished: .manager) },
+            [Self.member("m1", place: 1, leads: true), Self.member("m2", place: 2, up: isOtherUp), outdated])
+        #expect(steps.contains(.renew(place: 3, nodeID: "m3", incarnation: 0)) == isOtherUp)
+    }
+
+    @Test func onlyRelayBetweenTheOtherManagersIsNotDemoted() throws {
+        func manager(_ id: String, links: [String]) -> Node {
+            var node = Self.node(id, wished: .manager)
+            node.description.siteEnd = SiteEnd(tunnel: TunnelEnd(publicKey: id, port: 4787), network: id)
+            node.description.siteEnd?.links = Dictionary(uniqueKeysWithValues: links.map { ($0, "192.0.2.1:4787") })
+            return node
+        }
+        let (cloud, home) = (manager("cloud", links: ["home", "office"]), manager("home", links: ["cloud"]))
+        let office = manager("office", links: ["cloud"])
+        #expect(throws: (any Error).self) { try RoleChange.check(demotionOf: cloud, asRelayOf: [home, office]) }
+        try RoleChange.check(demotionOf: home, asRelayOf: [cloud, office])
+        try RoleChange.check(demotionOf: cloud, asRelayOf: [home, manager("office", links: ["cloud", "home"])])
+    }
+
     @Test func theLeaderHandsOverToOneThatStays() {
         let nodes = [
             Self.node("m1", wished: .worker, is: .manager), Self.node("m2", wished: .worker, is: .manager),
@@ -218,6 +241,7 @@ import Testing
                 guard isThere(id, incarnation) else { return }
                 group["\(id)#\(incarnation)"] = random.chance(80) || group["\(id)#\(incarnation)"] == true
             case .handOver(let id): leader = id
+            case .renew: Issue.record("no member of this cluster is outdated")
             case .expel(let place, _):
                 let member = members[Int(place)]
                 #expect(!member.isLeader)

@@ -37,7 +37,7 @@ import Testing
         for _ in 1...3 {
             try web.until("the next attempt") { starting($0) != nil }
             #expect(web.state == "updating")
-            web.world.elapsed += Defaults.quickEnd * 2
+            web.world.elapsed += RestartPolicy.quickEnd * 2
             try web.fail(starting(web))
         }
         try web.world.settle()

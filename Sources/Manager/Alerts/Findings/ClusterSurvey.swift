@@ -13,6 +13,8 @@ struct ClusterSurvey {
         var usage = UsageFigures()
         var probes = ProbeResults()
         var logs: [String: LogMatches] = [:]
+        var brokenPaths = BrokenPaths()
+        var excluded: [ExcludedMachine] = []
         /// The monotonic time.
         var now = Duration.zero
     }
@@ -34,6 +36,7 @@ struct ClusterSurvey {
         let limits = AlertLimits(snapshot)
         var findings = stored + load.all(in: snapshot, reports.usage)
         findings += LogMatches.findings(reports.logs, in: snapshot, at: now)
+        findings += MemberFindings(snapshot: snapshot).all(reports)
         NodeFindings.addQuorum(of: reports.members, in: snapshot, to: &findings)
         var others =
             snapshot.drillFindings + VolumeFindings.reported(VolumeOverview(snapshot, reports.failover, at: now))

@@ -86,9 +86,9 @@ struct ServiceHealth {
         {
             return Trouble(state: .restarting, task: last)
         }
-        guard task.quickEnds ?? 0 >= Defaults.plainRestarts else { return nil }
+        guard task.quickEnds ?? 0 >= RestartPolicy.plainRestarts else { return nil }
         guard task.status.state == .running else { return Trouble(state: .restarting, task: ended.last ?? task) }
-        let isProbation = time.isRecent(task.updatedAt, within: Defaults.quickEnd)
+        let isProbation = time.isRecent(task.updatedAt, within: RestartPolicy.quickEnd)
         return isProbation ? Trouble(state: .recovering, task: ended.last ?? task) : nil
     }
 
@@ -118,7 +118,7 @@ struct ServiceHealth {
 
     /// Whether the slot's tasks complete and are restarted after a long delay, which is how Swarm users run periodic work.
     private static func isPeriodic(_ slot: Slot, of service: Service) -> Bool {
-        RestartPolicy.delay(in: service, after: nil) >= Defaults.quickEnd
+        RestartPolicy.delay(in: service, after: nil) >= RestartPolicy.quickEnd
             && slot.tasks.last(where: RestartPolicy.hasEnded)?.status.state == .complete
     }
 }

@@ -43,7 +43,9 @@ struct AlertLimit: Sendable {
                 ? .settingsAndNodes : Self.serviceKinds.contains(kind) ? .settingsAndServices : .settings)
     }
 
-    private static let nodeKinds: [Alert.Kind] = [.nodeDown, .diskFull, .nodeProblem, .memoryFull, .cpuFull]
+    private static let nodeKinds: [Alert.Kind] = [
+        .nodeDown, .diskFull, .nodeProblem, .pathBroken, .memoryFull, .cpuFull,
+    ]
     private static let serviceKinds: [Alert.Kind] = [
         .serviceDegraded, .serviceRestarting, .outOfMemory, .updateFailed, .jobFailed, .portTaken, .routeDown,
         .routeErrors, .logMatch,

@@ -3,12 +3,6 @@ internal import Model
 
 /// Defaults of absent fields of a spec, as in Docker.
 enum Defaults {
-    static let restartDelay: Duration = .seconds(5)
-    /// So many restarts come after the plain delay. Then it doubles with each.
-    static let plainRestarts = 5
-    static let longestRestartDelay: Duration = .seconds(300)
-    /// A task that ends earlier than this after its start has not done its work.
-    static let quickEnd: Duration = .seconds(60)
     static let stopGrace: Duration = .seconds(10)
     static let updateMonitor: Duration = .seconds(5)
     static let updateParallelism: UInt64 = 1

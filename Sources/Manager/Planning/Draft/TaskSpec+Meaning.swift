@@ -21,7 +21,7 @@ extension TaskSpec {
         spec.resources?.reservations = resources?.reservations?.plain
         spec.resources = spec.resources.unless(ResourceRequirements())
         spec.restartPolicy?.condition = restartPolicy?.condition.unless(.any)
-        spec.restartPolicy?.delay = restartPolicy?.delay.unless(Defaults.restartDelay.inNanoseconds)
+        spec.restartPolicy?.delay = restartPolicy?.delay.unless(RestartPolicy.usualDelay.inNanoseconds)
         spec.restartPolicy?.maxAttempts = restartPolicy?.maxAttempts.unless(0)
         spec.restartPolicy?.window = restartPolicy?.window.unless(0)
         spec.restartPolicy = spec.restartPolicy.unless(RestartPolicy())

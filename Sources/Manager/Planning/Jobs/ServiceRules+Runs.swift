@@ -19,7 +19,7 @@ extension ServiceRules {
             return (service, earlier.number)
         }
         // Variables such as LD_PRELOAD decide what the container runs, so they need the same rights as a change of it.
-        if !parameters.isEmpty { try ServiceReach(view: view).check(service.spec) }
+        if !parameters.isEmpty { try ServiceReach(view: view, isStored: true).check(service.spec) }
         service = try limiting(service, after: service.spec, changesContainers: !parameters.isEmpty)
         // The label was checked when it was written.
         try JobParameters.check(parameters, against: try? service.spec.jobParameters())

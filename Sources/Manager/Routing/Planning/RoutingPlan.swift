@@ -6,9 +6,6 @@ internal import Store
 
 /// Tells the tasks of a service on which network and ports proxies reach them. A change of routes replaces no task.
 enum RoutingPlan {
-    /// The proxy's own network has room for 4,000 tasks and nodes, if the cluster's pools have.
-    private static let subnetLength = 20
-
     static func plan(_ service: Service, _ draft: inout Draft) {
         let routes =
             RouteSet.mayBeIn(service.spec) && service.spec.routingObstacle == nil
@@ -51,16 +48,8 @@ enum RoutingPlan {
     private static func proxyNetwork(_ draft: inout Draft) -> Network {
         let snapshot = draft.snapshot
         if let network = snapshot.all(Network.self, where: { $0.isForProxy == true }).first { return network }
-        let id = draft.newID()
-        let isTaken = !snapshot.named(Network.self, Network.proxyName).isEmpty
-        var network = Network(id: id, createdAt: draft.now, name: Network.proxyName + (isTaken ? "-\(id)" : ""))
+        var network = snapshot.largeNetwork(named: Network.proxyName, id: draft.newID(), at: draft.now)
         network.isForProxy = true
-        // Without a subnet it gets one of the usual size.
-        if snapshot.addressPools.contains(where: { $0.length < subnetLength }),
-            let subnet = snapshot.freeSubnet(length: subnetLength)
-        {
-            network.ipam.config = [.init(subnet: "\(subnet)", gateway: "\(subnet.first.advanced(by: 1))")]
-        }
         draft.put(network)
         return network
     }

@@ -49,7 +49,13 @@ enum Init: Command {
             signingCertificate: try pem(arguments, "ca-cert", besides: "ca-key"),
             signingKey: try pem(arguments, "ca-key", besides: "ca-cert"))
         if certificates != .init() { request.spec = ClusterSpec(caConfig: certificates) }
-        if arguments.flag("autolock") { request.autoLockManagers = true }
+        if arguments.flag("autolock") {
+            let key = UnlockKey.random().text
+            request.autoLockManagers = true
+            request.unlockKey = key
+            // First: a manager that is locked with a key that nobody has seen is lost.
+            session.console.warn("The new cluster gets this unlock key: \(key)")
+        }
         let id = try await session.engine.fetch(String.self, ["swarm", "init"], method: .post, json: request)
         guard !arguments.flag("quiet") else { return session.console.line(id) }
         session.console.line("Cluster created. This node (\(id)) is its first manager.")

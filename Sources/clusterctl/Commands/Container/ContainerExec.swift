@@ -58,37 +58,17 @@ enum ContainerExec: Command {
             let size = JSONValue.array([.integer(Int64(rows)), .integer(Int64(columns))])
             (request["ConsoleSize"], start["ConsoleSize"]) = (size, size)
         }
-        let id = try await create(.object(request), in: arguments.positionals[0], session)
+        let id = try await session.withContainer(arguments.positionals[0]) { container in
+            try await session.engine.fetch(
+                JSONValue.self, ["containers", container, "exec"], method: .post, json: JSONValue.object(request))[
+                    "Id"]?
+                .text ?? ""
+        }
         if isDetached {
             try await session.engine.call(.post, ["exec", id, "start"], json: JSONValue.object(start))
             return
         }
         try await follow(id, .object(start), reads: reads, hasTerminal: hasTerminal, keys, session)
-    }
-
-    /// Creates the command in a container, or else in a running task of the service with that name.
-    private static func create(_ request: JSONValue, in name: String, _ session: Session) async throws -> String {
-        let create = { (container: String) in
-            try await session.engine.fetch(
-                JSONValue.self, ["containers", container, "exec"], method: .post, json: request)["Id"]?.text ?? ""
-        }
-        do { return try await create(name) } catch let error as EngineError where error.isNotFound {
-            guard let service = try? await session.engine.fetch(Service.self, ["services", name]), service.name == name
-            else { throw error }
-            if service.isSleeping, let stack = service.spec.stack {
-                throw Failure("the stack \(stack) is asleep", hint: "Run 'clusterctl stack start \(stack)' to wake it.")
-            }
-            let filters = EngineClient.filters(["service": [service.id], "desired-state": ["running"]])
-            let tasks = try await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters]).filter {
-                $0.status.state == .running
-            }
-            guard let container = tasks.min(by: { $0.slot ?? 0 < $1.slot ?? 0 })?.status.containerStatus?.containerID
-            else {
-                throw Failure(
-                    "the service \(name) has no running task", hint: "Run 'clusterctl service ps \(name)' to see why.")
-            }
-            return try await create(container)
-        }
     }
 
     private static func follow(

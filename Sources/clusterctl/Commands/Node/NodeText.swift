@@ -1,10 +1,16 @@
 import Model
 
 extension ManagerStatus {
-    /// As Docker words it: `Leader`, `Reachable`, `Unreachable`; and where its state is not what the others have, that.
+    /// As Docker words it: `Leader`, `Reachable`, `Unreachable`, followed by its `flaw`.
     var text: String {
         let word = leader == true ? "Leader" : reachability.rawValue.firstUppercased
-        return differs == true ? word + " (state differs)" : word
+        return word + (flaw.map { " (\($0))" } ?? "")
+    }
+
+    /// Why a manager that answers is of no use to the others.
+    var flaw: String? {
+        if isOutdated == true { return "older disk" }
+        return differs == true ? "state differs" : lag.map { "lags by \($0.of("change"))" }
     }
 }
 
@@ -19,7 +25,8 @@ extension Node {
     var roleText: String {
         guard let managerStatus else { return "worker" }
         if managerStatus.leader == true { return "leader" }
-        return managerStatus.reachability == .reachable ? "manager" : "manager (\(managerStatus.reachability.rawValue))"
+        let note = managerStatus.reachability == .reachable ? nil : managerStatus.reachability.rawValue
+        return "manager" + ((managerStatus.flaw ?? note).map { " (\($0))" } ?? "")
     }
 }
 

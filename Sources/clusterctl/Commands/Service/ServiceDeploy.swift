@@ -11,11 +11,13 @@ enum ServiceDeploy: Command {
         options: [
             .required("image", "IMAGE", "Container image"),
             .flag("yes", short: "y", "Do not ask before routes, published ports or networks are removed"),
-        ] + ServiceSpec.options + [PlannedChange.option] + ConvergenceWait.options,
+        ] + ServiceSpec.options + [ServiceSpec.defaultNetworkOption, PlannedChange.option] + ConvergenceWait.options,
         trailing: "COMMAND ARG...",
         notes: [
             "Running 'deploy' again replaces all settings except the number of replicas. Options that you leave out are reset. "
                 + "To change single settings, use 'clusterctl service update'.",
+            "Without --network, an administrator's new service joins the default network if the cluster has that turned on. "
+                + "A service with a protected route does not.",
             "The command waits until all tasks run. If they fail to start, it prints the reason and exits with status 1.",
         ],
         examples: [
@@ -45,19 +47,23 @@ enum ServiceDeploy: Command {
             guard let existing = try await service(named: name, in: session) else {
                 var spec = try ServiceSpec.spec(name: name, from: arguments)
                 try await spec.findFiles(session)
+                let reach = try await spec.joinDefaultNetwork(arguments, replacing: nil, session)
                 if isPlan {
                     try await PlannedChange.show(spec, of: nil, in: session)
+                    if let reach { session.console.warn(reach) }
                     return nil
                 }
                 let made = try await session.engine.fetch(
                     Created.self, ["services", "create"], method: .post, json: spec,
                     headers: await spec.imageLogin(session))
                 session.console.line("\(name) created (\(made.id))")
+                if let reach { session.console.warn(reach) }
                 session.console.warn(of: made.warnings)
                 return made.id
             }
             var spec = try ServiceSpec.spec(name: name, from: arguments, previous: existing.spec)
             try await spec.findFiles(session)
+            _ = try await spec.joinDefaultNetwork(arguments, replacing: existing.spec, session)
             if isPlan {
                 try await PlannedChange.show(spec.keepingScale(of: existing.spec), of: existing, in: session)
                 return nil

@@ -82,6 +82,7 @@ final class AgentHost: @unchecked Sendable {
                 let session = DispatcherSession(
                     worker: worker, connector: HostConnector(host: self, life: life),
                     managers: simulation.managers.map(\.endpoint), volumes: life.volumes,
+                    machineMarks: { [id] in [id] },
                     jitter: { [simulation] in simulation.jitter },
                     registration: { registration })
                 await session.run()

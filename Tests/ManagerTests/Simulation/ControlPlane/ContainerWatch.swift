@@ -16,6 +16,9 @@ struct ContainerWatch {
     private(set) var lost: Set<String> = []
     private var stopping: [String: UInt64] = [:]
     private(set) var starts = 0
+    private var begun: Set<String> = []
+    /// The starts that nodes have made without a manager.
+    private(set) var restarts = 0
 
     init(_ simulation: ControlPlaneSimulation) { self.simulation = simulation }
 
@@ -32,7 +35,14 @@ struct ContainerWatch {
         guard let task = state.get(ClusterTask.self, taskID) else {
             return simulation.fail("\(taskID) runs on \(nodeID), and the managers know no such task")
         }
-        simulation.groups.began(task)
+        // A node that restarts a task has no manager. The managers may have heard of its end, and have replaced it.
+        if !begun.insert(taskID).inserted {
+            lost.insert(taskID)
+            restarts += 1
+            if task.jobIteration != nil { simulation.fail("\(taskID) of a job is restarted by \(nodeID)") }
+        } else {
+            simulation.groups.began(task)
+        }
         if !lost.contains(taskID) { checkRoom(for: task, state) }
         running[taskID] = Running(taskID: taskID, nodeID: nodeID)
     }

@@ -1,4 +1,5 @@
 import Agent
+import Engine
 import Model
 import Platform
 import Raft
@@ -38,6 +39,11 @@ final class MachineVolumes: NodeVolumes, VolumeWork, @unchecked Sendable {
     var needsLeases: Bool { false }
     func take(leases lineages: [String], from start: Duration) {}
     func reportActivity(to listener: Signal) {}
+
+    func isOnlyHere(dataOf container: ContainerSpecification) -> Bool {
+        let busy = orders.operations.filter { !$0.phase.isOver }.flatMap(\.volumes).map(\.name)
+        return !container.mounts.contains { busy.contains($0.source ?? "") }
+    }
     func activity() -> VolumeActivity { VolumeActivity() }
     func size(of name: String) -> Int64? { 0 }
     func notify(_ listener: Signal) { self.listener = listener }

@@ -1,0 +1,78 @@
+import Model
+import Platform
+import Proxy
+
+/// What an agent tells the leader about its tasks, its paths and its node.
+extension DispatcherSession {
+    /// Sends what changes as it changes; after a message that held much, waits for the more that is likely to come.
+    func report(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws {
+        let changes = Signal()
+        await worker.report(to: changes)
+        changes.wake()
+        for await _ in changes.wakes {
+            let count = try await sendStatuses(connection, reporter)
+            guard count > 0 else { continue }
+            if count == DispatchLimits.statusesPerMessage { changes.wake() }
+            try await time.pause(for: min(DispatchLimits.statusInterval, DispatchLimits.statusPause * count))
+        }
+        throw CancellationError()
+    }
+
+    /// Sends the statuses that have changed, and returns their number.
+    private func sendStatuses(_ connection: any DispatcherConnection, _ reporter: VolumeReporter?) async throws -> Int {
+        isReporting = true
+        defer { isReporting = false }
+        let statuses = await worker.takeChangedStatuses(atMost: DispatchLimits.statusesPerMessage)
+        guard !statuses.isEmpty else { return 0 }
+        do {
+            // The managers bind a task to its anonymous volumes before they let it start.
+            if await worker.mayHaveNewVolumes(statuses) { try await reporter?.send() }
+            try await connection.send(.taskStatuses(statuses))
+        } catch {
+            await worker.putBack(statuses)
+            throw error
+        }
+        return statuses.count
+    }
+
+    /// Tells the leader, and each later one, which nodes do not answer this node's probes.
+    public func report(silentNodes nodeIDs: [String]) {
+        let reported = Array(nodeIDs.prefix(DispatchLimits.silentNodes))
+        guard reported != silentNodes else { return }
+        silentNodes = reported
+        pathChanges.wake()
+    }
+
+    func reportPaths(_ connection: any DispatcherConnection) async throws {
+        let changes = Signal()
+        pathChanges = changes
+        if !silentNodes.isEmpty { changes.wake() }
+        for await _ in changes.wakes { try await connection.send(.silentNodes(silentNodes)) }
+        throw CancellationError()
+    }
+
+    /// Says what the node is whenever that has changed.
+    func registerAgain(_ connection: any DispatcherConnection, _ changes: Signal) async throws {
+        for await _ in changes.wakes {
+            try await connection.send(.register(await describe()))
+        }
+        throw CancellationError()
+    }
+
+    /// The node's description of itself, without its tasks.
+    func describe() async -> Registration {
+        var message = await registration()
+        var features = message.features ?? .current
+        if worker.images == nil { features.remove(.images) }
+        if volumes == nil { features.remove(.volumes) }
+        if volumes?.work == nil { features.remove(.volumeOrders) }
+        let programs = volumes?.work?.abilities ?? []
+        if programs.contains(.btrfs) { features.insert(.btrfs) }
+        if proxy != nil, NodeProxy.isInstalled { features.insert(.proxy) }
+        message.features = features
+        message.level = DispatchLevel.current
+        message.abilities = HostAbility.all(in: features.subtracting(.btrfs)) + programs
+        ending?.add(to: &message)
+        return message
+    }
+}

@@ -1,0 +1,133 @@
+import Model
+public import Platform
+
+/// The state of a node's probes.
+struct PathProbes {
+    /// The device for encrypted networks under `true`, and the other one under `false`.
+    var devices: [Bool: ProbeDevice] = [:]
+    var health = PathHealth()
+    /// The paths to the nodes with ready tasks on this node's networks, sorted.
+    var used: [OverlayPath] = []
+    /// Where the probes of each path go, and their tag.
+    var targets: [OverlayPath: (address: IPv4Address, tag: MACAddress)] = [:]
+    var pathsByTag: [MACAddress: OverlayPath] = [:]
+    var broken: Set<OverlayPath> = []
+    var isScheduled = false
+    var listener: Signal?
+}
+
+/// Probes of the overlay paths that this node uses. Its containers and published ports avoid the tasks behind a broken one.
+extension NodeNetwork {
+    /// The VXLAN network identifier of the probes, the highest one.
+    public static let probeVNI: UInt32 = (1 << 24) - 1
+
+    /// Wakes the listener from now on when `silentNodes` or `unreachableTasks` may have changed.
+    public func reportPaths(to listener: Signal) { probes.listener = listener }
+
+    /// The IDs of the nodes that do not answer probes, sorted.
+    public var silentNodes: [String] { Set(probes.broken.map(\.nodeID)).sorted() }
+
+    /// The IDs of the tasks behind broken paths.
+    public var unreachableTasks: Set<String> {
+        guard !probes.broken.isEmpty else { return [] }
+        let networks = state?.networks.filter { !$0.isIngress } ?? []
+        return Set(networks.flatMap { network in network.endpoints.filter { !reaches($0, on: network) }.map(\.taskID) })
+    }
+
+    /// The ready tasks of one service that get new connections from this node: those that it reaches, and of these the ones in its
+    /// site. If it reaches none, all are tried.
+    func preferred(_ endpoints: [Endpoint], on network: OverlayNetwork) -> [Endpoint] {
+        let reached = probes.broken.isEmpty ? endpoints : endpoints.filter { reaches($0, on: network) }
+        return paths.nearest(reached.isEmpty ? endpoints : reached)
+    }
+
+    private func reaches(_ endpoint: Endpoint, on network: OverlayNetwork) -> Bool {
+        !probes.broken.contains(OverlayPath(nodeID: endpoint.nodeID, isEncrypted: network.isEncrypted))
+    }
+
+    /// Has a probe device for each kind of network in the state, and probes the paths that the state uses.
+    func reconcileProbes(_ state: NetworkState, isRepair: Bool) throws {
+        guard configuration.probesPaths else { return }
+        defer { findUsedPaths(in: state) }
+        for isEncrypted in [false, true] {
+            let segment = configuration.probeSegment(isEncrypted: isEncrypted)
+            let isUsed = isEncrypted ? wireGuardSettings != nil : state.networks.contains { !$0.isEncrypted }
+            guard isUsed else {
+                probes.devices[isEncrypted] = nil
+                if Files.exists(segment.namespace.path) { try segment.remove() }
+                continue
+            }
+            let parameters = VXLANParameters(
+                vni: Self.probeVNI, local: source(isEncrypted: isEncrypted), port: configuration.dataPathPort)
+            if let device = probes.devices[isEncrypted], device.parameters == parameters {
+                if isRepair { try device.repair() }
+            } else {
+                probes.devices[isEncrypted] = nil
+                probes.devices[isEncrypted] = try ProbeDevice(in: segment, parameters)
+            }
+        }
+    }
+
+    private func findUsedPaths(in state: NetworkState) {
+        let skipped = Set(paths.probing?.skipped ?? []).union([configuration.nodeID])
+        var targets: [OverlayPath: (address: IPv4Address, tag: MACAddress)] = [:]
+        for network in state.networks where paths.probing != nil && probes.devices[network.isEncrypted] != nil {
+            for endpoint in network.endpoints where endpoint.isReady {
+                let path = OverlayPath(nodeID: endpoint.nodeID, isEncrypted: network.isEncrypted)
+                guard targets[path] == nil, !skipped.contains(path.nodeID) else { continue }
+                let address = path.isEncrypted ? endpoint.tunnelAddress : paths.address(for: endpoint.tunnelAddress)
+                targets[path] = (address, probes.targets[path]?.tag ?? tag(of: path))
+            }
+        }
+        probes.targets = targets
+        probes.used = targets.keys.sorted()
+        probes.pathsByTag = Dictionary(targets.map { ($0.value.tag, $0.key) }) { first, _ in first }
+        if !probes.broken.isEmpty { probes.listener?.wake() }
+        scheduleProbes()
+    }
+
+    /// A locally administered address that stands for both ends of the path.
+    private func tag(of path: OverlayPath) -> MACAddress {
+        let hash = StableHash.value(of: "\(configuration.nodeID) \(path.nodeID) \(path.isEncrypted)".utf8)
+        return MACAddress(value: 0x02 << 40 | hash & 0xFF_FFFF_FFFF)
+    }
+
+    private func scheduleProbes() {
+        guard !probes.isScheduled, !probes.used.isEmpty || !probes.broken.isEmpty else { return }
+        probes.isScheduled = true
+        loop.schedule(after: .seconds(max(1, paths.probing?.seconds ?? 1))) { [weak self] in
+            self?.assumeIsolated { network in
+                network.probes.isScheduled = false
+                network.probe()
+                network.scheduleProbes()
+            }
+        }
+    }
+
+    private func probe() {
+        let answered = Set(probes.devices.values.flatMap { $0.answers() }.compactMap { probes.pathsByTag[$0] })
+        for path in probes.health.round(of: probes.used, answered: answered) {
+            if let (address, tag) = probes.targets[path] { probes.devices[path.isEncrypted]?.send(tag, to: address) }
+        }
+        guard case let broken = probes.health.broken, broken != probes.broken, let state else { return }
+        probes.broken = broken
+        if broken.isEmpty {
+            log.info("no overlay path is broken any more")
+        } else {
+            log.warning("nodes do not answer on overlay networks", ["nodes": silentNodes.joined(separator: " ")])
+        }
+        probes.listener?.wake()
+        do { _ = try reconcile(state, isRepair: false) } catch {
+            log.error("cannot lead connections past broken paths", ["reason": "\(error)"])
+        }
+    }
+}
+
+extension NodeNetworkConfiguration {
+    /// The namespace of a `ProbeDevice`, and the one in which its packets leave.
+    func probeSegment(isEncrypted: Bool) -> Segment {
+        Segment(
+            namespace: .open("\(namespaceDirectory)/probes\(isEncrypted ? "-encrypted" : "")"),
+            host: isEncrypted ? Place(namespace: wireGuard.namespace) : host)
+    }
+}

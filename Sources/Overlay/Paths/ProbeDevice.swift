@@ -1,0 +1,100 @@
+import CLinux
+import Glibc
+import Platform
+
+/// A VXLAN device in a namespace of its own, which answers the probes of other nodes and receives the answers to this node's.
+///
+/// A probe is an ARP probe (RFC 5227) in a VXLAN packet. The kernel answers it to its sender, so the answer needs no daemon, no
+/// knowledge of the sender and no task, and no network policy applies.
+final class ProbeDevice: Sendable {
+    /// The address that probes ask for. Every device has it.
+    private static let address = IPv4Address(169, 254, 0, 1)
+    private static let mtu: UInt32 = 1280
+    /// The most answers that one call reads.
+    private static let answerLimit = 1_000
+
+    let parameters: VXLANParameters
+    private let segment: Segment
+    private let sender: Descriptor
+    private let receiver: Descriptor
+
+    /// Makes the device, or finds the one of an earlier process.
+    init(in segment: Segment, _ parameters: VXLANParameters) throws {
+        try Self.ensure(in: segment, parameters)
+        let sender = Descriptor(
+            owning: try segment.host.run {
+                let socket = try Self.open(AF_INET, 0)
+                let number = socket.rawValue
+                try checked(try SocketAddress.ipv4(parameters.local, 0).withSockaddr { bind(number, $0, $1) }, "bind")
+                return socket.release()
+            })
+        receiver = Descriptor(owning: try segment.namespace.run { try Self.openReceiver() })
+        self.sender = sender
+        self.segment = segment
+        self.parameters = parameters
+    }
+
+    /// Makes the device again if somebody has changed it.
+    func repair() throws { try Self.ensure(in: segment, parameters) }
+
+    private static func ensure(in segment: Segment, _ parameters: VXLANParameters) throws {
+        _ = try segment.namespace.ensure()
+        _ = try segment.ensureTunnel(parameters, mtu: mtu, learns: true)
+        try segment.namespace.run {
+            let route = try RouteSession()
+            guard let link = try route.link(named: Segment.tunnel) else { return }
+            _ = try Segment.ensure(link, has: IPv4Prefix(address: address, length: 32), mtu: mtu, route)
+        }
+    }
+
+    /// Sends a probe. One that cannot be sent counts as lost.
+    ///
+    /// - Parameter tag: returns with the answer. No other node may use it towards the same target.
+    func send(_ tag: MACAddress, to target: IPv4Address) {
+        let vxlan: [UInt8] = [8, 0, 0, 0] + IPv4Address(value: parameters.vni << 8).bytes
+        let ethernet: [UInt8] = [UInt8](repeating: 0xFF, count: 6) + tag.bytes + [8, 6]
+        let header: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
+        let unknown = [UInt8](repeating: 0, count: 10)
+        let packet = [vxlan, ethernet, header, tag.bytes, unknown, Self.address.bytes].flatMap(\.self)
+        let number = sender.rawValue
+        _ = try? SocketAddress.ipv4(target, parameters.port).withSockaddr {
+            sendto(number, packet, packet.count, 0, $0, $1)
+        }
+    }
+
+    /// The tags of the probes that were answered since the last call. The kernel addresses its answer to the tag.
+    func answers() -> [MACAddress] {
+        var tags: [MACAddress] = []
+        var frame = [UInt8](repeating: 0, count: 6)
+        while tags.count < Self.answerLimit, recv(receiver.rawValue, &frame, frame.count, 0) == frame.count,
+            let tag = MACAddress(bytes: frame)
+        {
+            tags.append(tag)
+        }
+        return tags
+    }
+
+    /// A packet socket for ARP replies. The requests of other nodes would fill its buffer.
+    private static func openReceiver() throws -> Int32 {
+        let socket = try open(AF_PACKET, Int32(UInt16(ETH_P_ARP).bigEndian))
+        var program = [
+            sock_filter(code: UInt16(BPF_LD | BPF_H | BPF_ABS), jt: 0, jf: 0, k: 20),
+            sock_filter(code: UInt16(BPF_JMP | BPF_JEQ | BPF_K), jt: 0, jf: 1, k: UInt32(ARPOP_REPLY)),
+            sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 6),
+            sock_filter(code: UInt16(BPF_RET | BPF_K), jt: 0, jf: 0, k: 0),
+        ]
+        let number = socket.rawValue
+        let result = program.withUnsafeMutableBufferPointer { instructions in
+            var filter = sock_fprog(len: UInt16(instructions.count), filter: instructions.baseAddress)
+            return setsockopt(number, SOL_SOCKET, SO_ATTACH_FILTER, &filter, socklen_t(MemoryLayout<sock_fprog>.size))
+        }
+        try checked(result, "setsockopt", "SO_ATTACH_FILTER")
+        return socket.release()
+    }
+
+    private static func open(_ family: Int32, _ kind: Int32) throws -> Descriptor {
+        let type =
+            (family == AF_PACKET ? SOCK_RAW : SOCK_DGRAM).rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue
+        return Descriptor(owning: try checked(socket(family, Int32(type), kind), "socket"))
+    }
+}
