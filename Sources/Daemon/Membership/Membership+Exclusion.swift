@@ -69,7 +69,7 @@ extension Membership {
     /// were removed together could otherwise elect a leader, and run all services a second time.
     private func becomeFormerManager() async {
         guard !isOver, exclusionNotices == nil else { return }
-        log.error("the cluster has removed this manager", ["next": "clusterctl leave --force"])
+        log.error("this node was removed from the cluster", ["next": "clusterctl leave --force"])
         manager?.raftLinks.silence()
         sendExclusionNotices()
         await agent?.removeTasksAndNetworks()

@@ -164,7 +164,8 @@ struct HostPolicy: PolicyRules {
                 restriction.rules = restriction.rules.filter { $0.covers(port.target) }.map { PolicyRule($0.peer) }
                 return (port.published.numbers.lowerBound.bytes, verdict(forVisitors: restriction, fields, &table))
             }
-            return .when(.transport(transport.number), then: .goto(table.search(fields.port, among: entries)))
+            let isTransport = [FilterExpression].transport(transport.number)
+            return .when(isTransport, then: .goto(table.search(fields.port, among: entries, after: isTransport)))
         }
         return .goto(table.chain("published", rules))
     }

@@ -65,7 +65,11 @@ struct PolicyTable {
     }
 
     /// Returns the name of a chain that finds the verdict for a field's value by binary search. It returns for other values.
-    mutating func search(_ field: PacketField, among entries: [(key: [UInt8], verdict: Verdict)]) -> String {
+    ///
+    /// - Parameter context: a match that each rule begins with. `nft` prints a tracked port readably only behind its protocol.
+    mutating func search(
+        _ field: PacketField, among entries: [(key: [UInt8], verdict: Verdict)], after context: [FilterExpression] = []
+    ) -> String {
         let sorted = entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
         var (rest, rules) = (sorted[...], [Rule]())
         // Eight branches on each level, because the kernel allows only 16 levels of chains.
@@ -73,10 +77,10 @@ struct PolicyTable {
         while rest.count > Self.keysInARow {
             let upper = Array(rest.suffix(part))
             let isUpper: [FilterExpression] = [field.load(), .bound(register: 1, isLower: true, upper[0].key)]
-            rules.append(.when(isUpper, then: .goto(search(field, among: upper))))
+            rules.append(.when(context, isUpper, then: .goto(search(field, among: upper, after: context))))
             rest = rest.dropLast(part)
         }
-        return chain("search", rules + rest.map { .when(field.equals($0.key), then: $0.verdict) })
+        return chain("search", rules + rest.map { .when(context, field.equals($0.key), then: $0.verdict) })
     }
 
     /// Counts and refuses the connection.
@@ -106,15 +110,18 @@ struct PolicyTable {
         let key: [FilterExpression] = [
             fields.client.load(into: first), fields.server.load(into: first + width),
             .meta(.transportProtocol, into: port - 1),
-            fields.port.load(into: port),
         ]
         let add = FilterExpression.tally(in: set.rawValue, register: first)
         let numbers = [TransportProtocol.tcp.number, TransportProtocol.udp.number]
         let isOther: [FilterExpression] = numbers.flatMap {
             [.meta(.transportProtocol, into: 1), .compare(register: 1, equal: false, [$0])]
         }
-        let withoutPort: [FilterExpression] = key + [.bitwiseAnd(register: port, mask: [0, 0]), add]
-        return numbers.map { Rule(.transport($0) + key + [add]) } + [Rule(isOther + withoutPort)]
+        // Port 0, in a form that `nft` can print and load again.
+        let noPort: [FilterExpression] = [
+            PacketField.sourcePort.load(into: port), .bitwiseAnd(register: port, mask: [0, 0]),
+        ]
+        return numbers.map { Rule(.transport($0) + key + [fields.port.load(into: port), add]) }
+            + [Rule(isOther + key + noPort + [add])]
     }
 }
 
