@@ -78,7 +78,8 @@ import Testing
             ])
         }
         let warning = "Warning: port 8080/tcp does not lead to web on host1, host2: another program there uses it\n"
-        let made = await daemon.run("service", "deploy", "web", "--image", "demo:1", "--publish", "8080:80")
+        let made = await daemon.run(
+            "service", "deploy", "web", "--image", "demo:1", "--publish", "8080:80", "--no-default-network")
         #expect(made.status == 0 && made.error == warning, "\(made)")
         #expect(await daemon.run("service", "ps", "web").error == warning)
         let status = await daemon.run("status").output

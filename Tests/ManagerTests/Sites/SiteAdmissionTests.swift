@@ -50,7 +50,8 @@ import Testing
         let cluster = try await cluster()
         let near = try await admit(joiner("near", at: "10.0.0.2"), beside: "first", to: cluster)
         #expect(near.site == nil && near.dataPathAddress == "10.0.0.2")
-        #expect(SitePlan(cluster.snapshot).map == SiteMap(otherSenders: []))
+        let map = SitePlan(cluster.snapshot).map
+        #expect(map.members.isEmpty && map.otherSenders == [])
         let far = try await admit(joiner("far", at: "10.0.0.2"), beside: nil, to: cluster)
         #expect(far.site == "far" && far.clusterAddress == "\(SiteAddress(of: "far").node):2377")
         #expect(try await admit(joiner("next", at: "10.0.0.3"), beside: "far", to: cluster).site == "far")
@@ -83,7 +84,8 @@ import Testing
         #expect(try admission.place(&far, beside: nil)?.contains("not encrypted") == true)
         #expect(far.dataPathAddress == "192.0.2.2")
         #expect(throws: HTTPError.self) { try admission.place(&ipv6, beside: nil) }
-        #expect(SitePlan(cluster.snapshot).map == SiteMap())
+        let map = SitePlan(cluster.snapshot).map
+        #expect(map.members.isEmpty && map.otherSenders == nil && map.probing?.skipped == ["first"])
     }
 
     @Test func anAddressPassesToAnotherNodeOnlyOnceItsFormerNodeIsDown() async throws {
