@@ -104,6 +104,8 @@ import Testing
                 ("/containers/{id}/archive", "HEAD /containers/agent/archive?path=/host", ""),
                 ("/containers/{id}/archive", "PUT /containers/agent/archive?path=/host", ""),
                 ("/containers/{id}/files", "GET /containers/agent/files?path=/host", ""),
+                ("/containers/{id}/forward/{port}", "POST /containers/agent/forward/80", ""),
+                ("/containers/{id}/trial", "POST /containers/agent/trial?host=127.0.0.1", ""),
                 ("/containers/{id}/rename", "POST /containers/agent/rename?name=other", ""),
                 ("/containers/{id}/update", "POST /containers/plain/update", #"{"CpuRealtimeRuntime":1000}"#),
                 (
