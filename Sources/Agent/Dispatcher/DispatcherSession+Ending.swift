@@ -46,8 +46,8 @@ extension DispatcherSession {
     private func announce(
         _ reason: Ending, needing feature: DispatchFeatures, within limit: Duration, until isDone: () async -> Bool
     ) async -> Bool {
-        ending = reason
         await worker.stopRestarting()
+        ending = reason
         changes.wake()
         _ = try? await time.poll(every: Self.pollInterval, within: limit) {
             await isDone() || (isConnected && !features.contains(feature))
