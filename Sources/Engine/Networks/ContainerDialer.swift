@@ -71,7 +71,7 @@ struct ContainerDialer: Sendable {
     private func addresses(of host: String) throws -> [IPv4Address]? {
         if let address = IPv4Address(host) { return [address] }
         for line in hosts.split(byte: "\n") {
-            let words = line.split(whereSeparator: \.isWhitespace)
+            let words = line.words
             if words.dropFirst().contains(host[...]), let address = IPv4Address(words[0]) { return [address] }
         }
         guard let nameServer else { return nil }
