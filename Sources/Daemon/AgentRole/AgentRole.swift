@@ -183,6 +183,7 @@ actor AgentRole {
                     return nil
                 }
             },
+            // `stop` ends this one too.
             Task { [network, whereabouts, time] in
                 await ControlLoop(to: "follow the paths to other sites", on: time, wokenBy: whereabouts.pathChanges).run
                 {
