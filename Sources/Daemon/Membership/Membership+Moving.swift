@@ -69,7 +69,7 @@ extension Membership {
         }
     }
 
-    /// From now on the node announces its address inside the tunnels, because its new one may not be unique.
+    /// Moves the node into a network. It then announces its address inside the tunnels, because its new one may not be unique.
     private func move(to network: String?, at localAddress: IPv4Address?) async throws {
         guard !isOver, identity.role != .manager else { return }
         log.warning("this node is in another network now", ["address": localAddress?.description ?? "none"])

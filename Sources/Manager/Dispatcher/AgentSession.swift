@@ -6,7 +6,7 @@ internal import Synchronization
 final class AgentSession: Sendable {
     let id = Identifier.random()
     let nodeID: String
-    /// Of two sessions of a node the later one counts.
+    /// The number of its registration. A later session of the node replaces an earlier one.
     let arrival: UInt64
     /// The agent's `DispatchLevel`.
     let level: Int

@@ -5,7 +5,7 @@ internal import Store
 /// The `SiteMap` of one snapshot. Only nodes that changed are read again. Pure.
 struct SitePlan: Sendable {
     private enum Limits {
-        /// With more nodes of earlier versions nobody probes, because each upgrade would send a long list to all nodes.
+        /// The most nodes of earlier versions. Above it, probes are off, because each upgrade would send a long list to all nodes.
         static let skippedNodes = 256
         /// The probes that a node gets if all others use it.
         static let probesPerSecond = 1_000
