@@ -15,6 +15,8 @@ final class ConntrackSession {
         var replyPort: UInt16 = 0
         /// Whether a packet came back. TCP without one is half-open.
         var isAnswered = true
+        /// Whether it is a TCP connection that neither side has begun to close.
+        var isEstablished = false
         /// The original direction's tuple, as the kernel wrote it: names the connection when it is deleted.
         var originalTuple: [UInt8] = []
 
@@ -56,12 +58,16 @@ final class ConntrackSession {
                 let transport: UInt8 = originalTransport.number(CTA_PROTO_NUM)
             else { return nil }
             let status = attributes.number(CTA_STATUS, as: UInt32.self).map(UInt32.init(bigEndian:)) ?? 0
+            let tcp = try attributes.nested(CTA_PROTOINFO)?.nested(CTA_PROTOINFO_TCP)
+            let tcpState: UInt8? = tcp?.number(CTA_PROTOINFO_TCP_STATE)
             return Flow(
                 transport: transport, originalDestination: destination,
                 originalPort: originalTransport.number(CTA_PROTO_DST_PORT).map(UInt16.init(bigEndian:)) ?? 0,
                 replySource: source,
                 replyPort: replyTransport.number(CTA_PROTO_SRC_PORT).map(UInt16.init(bigEndian:)) ?? 0,
-                isAnswered: status & Self.seenReply != 0, originalTuple: Array(tuple))
+                isAnswered: status & Self.seenReply != 0,
+                isEstablished: tcpState.map(UInt32.init) == TCP_CONNTRACK_ESTABLISHED.rawValue,
+                originalTuple: Array(tuple))
         }
     }
 

@@ -42,6 +42,38 @@ extension NodeNetwork {
         }
     }
 
+    /// Soon forgets the connections to published ports whose tasks are gone. One look serves all tasks that end meanwhile.
+    func forgetConnectionsToEndedTasks() {
+        guard !isFlowSweepScheduled, hostRules?.ports.isEmpty == false else { return }
+        isFlowSweepScheduled = true
+        loop.schedule(after: StaleFlows.closingTime) { [weak self] in
+            self?.assumeIsolated { network in
+                network.isFlowSweepScheduled = false
+                do { try network.sweepConnections() } catch {
+                    network.log.warning("cannot remove connections to tasks that have ended", ["reason": "\(error)"])
+                }
+            }
+        }
+    }
+
+    private func sweepConnections() throws {
+        guard let subnet = hostRules?.gateway.network else { return }
+        let local = Set(gatewayAddresses.values)
+        try configuration.host.run { try StaleFlows.forgetConnections(into: subnet, besides: local) }
+        guard let router, let ingress = network(router.networkID) else { return }
+        try sandbox(IngressRules.sandboxID).namespace.run {
+            try StaleFlows.forgetConnections(into: ingress.subnet, besides: Set(ingress.endpoints.map(\.address)))
+        }
+    }
+
+    /// Whether a task has left the ingress network between the applied state and this one.
+    func losesIngressTask(by next: NetworkState) -> Bool {
+        let (old, new) = (state?.networks.first(where: \.isIngress), next.networks.first(where: \.isIngress))
+        guard let old, let new, old.endpoints != new.endpoints else { return false }
+        let present = Set(new.endpoints.map(\.address))
+        return old.endpoints.contains { !present.contains($0.address) }
+    }
+
     /// Forgets the UDP flows in the ingress router that follow former rules. Half-open connections end by themselves, as
     /// in every sandbox.
     func forgetRouterFlows(followingNot rules: IngressRules) throws {

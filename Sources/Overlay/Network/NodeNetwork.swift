@@ -63,6 +63,7 @@ public actor NodeNetwork {
     var relay: PortRelay
     var listener: Signal?
     private var isRepairScheduled = false
+    var isFlowSweepScheduled = false
     private var tableWatch: TableWatch?
     /// This node's address on the underlay at present.
     private(set) var dataPathAddress: IPv4Address
@@ -124,6 +125,7 @@ public actor NodeNetwork {
     public func apply(_ state: NetworkState) throws -> NetworkReport {
         if let current = self.state, state.revision < current.revision { return NetworkReport() }
         lostAddresses.follow(from: self.state, to: state, nodeID: configuration.nodeID)
+        if losesIngressTask(by: state) { forgetConnectionsToEndedTasks() }
         self.state = state
         if takeover == .awaitingManagers { takeover = .done }
         scheduleRepair()
@@ -263,6 +265,7 @@ public actor NodeNetwork {
         }
         if let address = gatewayAddresses.removeValue(forKey: taskID) {
             gatewayAllocator?.release(address, at: .now)
+            forgetConnectionsToEndedTasks()
         }
         guard let state else { return }
         try reconcileHost(isRepair: false)

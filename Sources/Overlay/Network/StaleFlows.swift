@@ -12,6 +12,22 @@ enum StaleFlows {
     /// A backend that is still there has answered a SYN within this time.
     static let answerTime: Duration = .milliseconds(250)
 
+    /// The last packets of a task that has ended have passed within this time.
+    static let closingTime: Duration = .seconds(1)
+
+    /// Forgets the established connections in the calling thread's namespace that were led to an address in the subnet that is gone.
+    ///
+    /// A listener that is closed says nothing to connections that are not in its queue yet: those that it defers, and those for which
+    /// the queue was full. Their clients would wait for minutes. Now their next packet reaches another backend, which resets them.
+    static func forgetConnections(into subnet: IPv4Prefix, besides present: Set<IPv4Address>) throws {
+        let session = try ConntrackSession()
+        try session.remove(
+            try session.connections().filter {
+                $0.isEstablished && $0.originalDestination != $0.replySource && subnet.contains($0.replySource)
+                    && !present.contains($0.replySource)
+            })
+    }
+
     /// Forgets what `isStale` picks of the UDP flows and, if asked to, of the half-open connections in the calling
     /// thread's namespace.
     static func forget(withHalfOpen: Bool, where isStale: (Flow) -> Bool) throws {
