@@ -152,31 +152,38 @@ public actor NodeVolumeWork {
         }
     }
 
-    /// Whether no other node can have gone on with the data that a container mounts: it has no standby copy and no lease, lies on no
-    /// share, and is part of no operation. What the container only reads does not count.
+    /// Whether no other node can have gone on with the data that a container mounts: it has no standby copy and no lease, is no volume on
+    /// a share, and is part of no operation. What the container only reads does not count.
+    ///
+    /// A folder on a share is allowed beside a local volume with a name, which keeps the task's slot on this node.
     public func isOnlyHere(dataOf container: ContainerSpecification) async -> Bool {
         let busy = Set((orders?.operations ?? []).filter { !$0.phase.isOver }.flatMap(\.volumes).map(\.name))
+        var (hasLocalVolume, hasSharedFolder) = (false, false)
         for mount in container.mounts where !mount.isReadOnly {
             guard let source = mount.source, mount.type == "volume" || mount.type == "bind" else { continue }
             guard !busy.contains(where: { $0 == source || NodeVolume.isFolder($0) && FolderPath.overlap($0, source) })
             else { return false }
             if mount.type == "bind" {
-                guard await parts.folders.isLocal(source) else { return false }
+                guard let isShared = await parts.folders.isShared(source) else { return false }
+                hasSharedFolder = hasSharedFolder || isShared
                 continue
             }
             guard let volume = parts.volumes.store.volume(source), parts.volumes.holds[source] == nil,
                 volume.settings.copies == 1, !volume.settings.failsOver
             else { return false }
-            if NodeVolume.mounting(driver: volume.driver, options: volume.options) == nil { continue }
+            if NodeVolume.mounting(driver: volume.driver, options: volume.options) == nil {
+                hasLocalVolume = hasLocalVolume || !volume.isAnonymous
+                continue
+            }
             // Of the volumes with options, only those in memory and those that stand for a folder are on this host.
             let isFolder = volume.options["o"]?.split(byte: ",").contains("bind") == true
             guard volume.driver == "local" else { return false }
             if volume.options["type"] == "tmpfs" { continue }
-            guard isFolder, let folder = volume.options["device"], await parts.folders.isLocal(folder) else {
+            guard isFolder, let folder = volume.options["device"], await parts.folders.isShared(folder) == false else {
                 return false
             }
         }
-        return true
+        return hasLocalVolume || !hasSharedFolder
     }
 
     // MARK: Backups

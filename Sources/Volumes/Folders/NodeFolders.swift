@@ -34,12 +34,12 @@ struct NodeFolders: Sendable {
         }
     }
 
-    /// Whether something is at the path, and is on no share. After a reboot, a share may not be mounted yet.
-    func isLocal(_ path: String) async -> Bool {
+    /// Whether the path is on a share. Nil if nothing is there, or if its share is not mounted, as may be the case after a reboot.
+    func isShared(_ path: String) async -> Bool? {
+        guard let sight = try? await inspecting({ $0.look(at: path) }) else { return nil }
+        if sight.kind == .shared { return true }
         let shares = store.all.filter { $0.value.kind == .shared }.keys
-        guard !shares.contains(where: { FolderPath.overlap($0, FolderPath.normalized(path)) }) else { return false }
-        let sight = try? await inspecting { $0.look(at: path) }
-        return sight.map { $0.kind != .shared } ?? false
+        return shares.contains { FolderPath.overlap($0, FolderPath.normalized(path)) } ? nil : false
     }
 
     // MARK: Reports
