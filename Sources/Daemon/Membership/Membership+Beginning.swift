@@ -105,21 +105,22 @@ extension Membership {
     }
 
     /// The cluster that the node was in when it stopped.
-    static func resume(_ identity: NodeIdentity, in environment: MembershipEnvironment) async throws -> Membership {
-        let environment = environment.listening(on: identity.listenAddress.flatMap { SocketAddress.parse($0) })
+    static func resume(_ stored: NodeIdentity, in environment: MembershipEnvironment) async throws -> Membership {
+        let environment = environment.listening(on: stored.listenAddress.flatMap { SocketAddress.parse($0) })
         // A crash may have come right after the identity was written down.
-        if identity.role == .manager { try environment.managerFolder(of: identity).claim() }
-        let membership = try Membership(identity, environment)
+        if stored.role == .manager { try environment.managerFolder(of: stored).claim() }
+        let membership = try Membership(stored, environment)
         // Before anything uses the former address: the host may have another one than when it stopped.
         do { try await membership.followAddress() } catch {
             // A full disk, say. It is noted once there is space.
             membership.log.warning("cannot note the address of this node", ["error": "\(error)"])
         }
+        await membership.lookForOriginal(at: stored.advertiseAddress)
         let identity = await membership.identity
         var isForced = false
-        // Other managers may answer through them, and must then not be forced out.
-        if environment.configuration.forcesNewCluster { try await membership.openSites() }
-        if environment.configuration.forcesNewCluster {
+        if environment.configuration.forcesNewCluster, await membership.original == nil {
+            // Other managers may answer through the tunnels, and must then not be forced out.
+            try await membership.openSites()
             isForced = try await ManagerRole.forceNewCluster(of: identity, environment)
         } else {
             try ManagerRole.allowForcing(identity, environment)

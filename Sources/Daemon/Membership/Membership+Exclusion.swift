@@ -9,11 +9,18 @@ import Raft
 /// that there is an alert.
 extension Membership {
     /// The file that says that this machine is a copy. It has the node's ID, and the address of the original.
-    private var copyMark: String { environment.configuration.dataDirectory + "/copy-of-node" }
+    private static func copyMark(in environment: MembershipEnvironment) -> String {
+        environment.configuration.dataDirectory + "/copy-of-node"
+    }
 
-    /// The address of the machine that is running as this node; nil unless this one is a copy.
-    var original: String? {
-        guard let text = try? Files.readText(copyMark, limit: 4_096) else { return nil }
+    private var copyMark: String { Self.copyMark(in: environment) }
+
+    /// Links without the ways of a member, which lead to this machine's own port, or into tunnels.
+    private var directLinks: ClusterLinks { ClusterLinks(credentials, loop: environment.loops.cluster) }
+
+    /// The address in the mark of a copy; nil on other machines.
+    static func markedOriginal(of identity: NodeIdentity, in environment: MembershipEnvironment) -> String? {
+        guard let text = try? Files.readText(copyMark(in: environment), limit: 4_096) else { return nil }
         let (nodeID, address) = text.trimmed.cut(byte: " ")
         return nodeID == identity.nodeID ? String(address ?? "") : nil
     }
@@ -27,12 +34,28 @@ extension Membership {
         }
     }
 
-    /// Ends all that this machine does as the node. The mark comes first: the copy must not take over while the original reboots.
-    func becomeCopy(of address: String) async {
-        guard !isOver else { return }
+    /// Marks this machine as a copy if it has lost the node's address, and the node answers there.
+    ///
+    /// It runs before the tunnels and the cluster port are opened. So it needs no leader, and the copy of a manager casts no vote.
+    func lookForOriginal(at formerAddress: String) async {
+        guard original == nil, formerAddress != identity.advertiseAddress || environment.whereabouts.problem != nil,
+            let channel = try? await directLinks.open(.notice, to: formerAddress, expecting: identity.nodeID)
+        else { return }
+        channel.close()
+        markAsCopy(of: formerAddress)
+    }
+
+    private func markAsCopy(of address: String) {
+        original = address
         do {
             try Files.replace(copyMark, with: Array("\(identity.nodeID) \(address)\n".utf8), mode: 0o600)
         } catch { log.error("cannot note that this machine is a copy", ["error": "\(error)"]) }
+    }
+
+    /// Ends all that this machine does as the node. The mark comes first: the copy must not take over while the original reboots.
+    func becomeCopy(of address: String) async {
+        guard !isOver else { return }
+        markAsCopy(of: address)
         let agent = agent
         await endConnections()
         await forgetRoles()
@@ -76,9 +99,8 @@ extension Membership {
     }
 
     private func sendExclusionNotices() {
-        let others = identity.managers.map(\.address)
-        // Without the ways of a member: these lead to this machine's own port, or into tunnels that are gone.
-        let links = ClusterLinks(credentials, loop: environment.loops.cluster)
+        // The original may be the only manager.
+        let (others, links) = (identity.managers.map(\.address) + [original].compactMap(\.self), directLinks)
         // Lives as long as the membership, which no scope encloses.
         exclusionNotices = Task { [time] in
             await ControlLoop(to: "tell the leader of this machine", on: time).run {

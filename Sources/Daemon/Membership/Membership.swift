@@ -28,6 +28,8 @@ actor Membership {
     let sites: SiteTunnels
     var siteUpkeep: Task<Void, Never>?
     private(set) var agent: AgentRole?
+    /// The address of the machine that is running as this node; nil unless this one is a copy.
+    var original: String?
     /// Tells the leader of a machine that the cluster does not take for this node.
     var exclusionNotices: Task<Void, Never>?
     /// Where others ask a worker who the managers are.
@@ -64,6 +66,7 @@ actor Membership {
         }
         let place = try identity.location()
         sites = try environment.siteTunnels(of: identity)
+        original = Self.markedOriginal(of: identity, in: environment)
         self.identity = identity
         environment.whereabouts.place(identity.nodeID, at: place, problem: nil)
     }
