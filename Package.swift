@@ -1,178 +1,119 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The targets are floors: each names only floors below it (docs/design/README.md draws them).
-
-let strict: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .treatAllWarnings(as: .error),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-]
-
-// These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
-let waiting: Set = [
-    "APIClient", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay", "Transfers", "Routes",
-    "Proxy",
-    "Volumes", "Templates", "Compose",
-]
-// These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
-let rare: Set = [
-    "clusterctl", "Stacks", "Dashboard", "SSH", "Diagnosis", "Provisioning", "Migration", "Logins", "TOML",
-]
-// Tests spend most of their time in these, so `make test` optimises them too. Their assertions and bounds checks stay on.
-let hot: Set = ["Platform", "Store", "Raft", "RaftSimulation"]
-
-func settings(of name: String) -> [SwiftSetting] {
-    if hot.contains(name), Context.environment["MARTLET_BUILD"] == "tests" {
-        return strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
-    }
-    // Without the last two flags, `assert` would run in a release.
-    let flags =
-        rare.contains(name) ? ["-Onone", "-assert-config", "Release"] : waiting.contains(name) ? ["-Osize"] : []
-    return strict + (flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))])
-}
-
-func floor(
-    _ name: String, on below: [Target.Dependency], besides files: [String] = [], plugins: [Target.PluginUsage] = []
-) -> Target {
-    .target(name: name, dependencies: below, exclude: files, swiftSettings: settings(of: name), plugins: plugins)
-}
-
-func executable(_ name: String, on below: [Target.Dependency]) -> Target {
-    .executableTarget(name: name, dependencies: below, swiftSettings: settings(of: name))
-}
-
-func tests(_ name: String, of below: [Target.Dependency], besides files: [String] = []) -> Target {
-    .testTarget(name: name, dependencies: below + ["TestSupport"], exclude: files, swiftSettings: strict)
-}
-
-func library(_ name: String, pkgConfig: String, debian: String) -> Target {
-    .systemLibrary(name: name, path: "Sources/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([debian])])
-}
-
-let package = Package(
-    name: "martlet",
-    products: [
-        .executable(name: "clusterd", targets: ["clusterd"]),
-        .executable(name: "clusterctl", targets: ["clusterctl"]),
-    ],
-    targets: [
-        // Executables: parse, build, run.
-        executable("clusterd", on: ["Daemon", "Volumes", "Names", "Overlay", "Model", "Platform"]),
+// The folders of Sources from top to bottom, as ARCHITECTURE.md draws them. A module imports only modules that stand after it.
+let sources: [[Target]] = [
+    // The command line.
+    folder(
+        "clusterctl",
         executable(
             "clusterctl",
             on: [
-                "Dashboard", "Migration", "Provisioning", "Diagnosis", "SSH", "Stacks", "APIClient", "Compose",
-                "Policies", "Routes", "Model",
-                "DockerAPI", "HTTP", "Templates", "Channels", "Platform",
-            ]),
-
-        // One node: roles at run time, access control, both halves of the Engine API.
-        floor(
+                "Dashboard", "Provisioning", "Importers", "Doctor", "SSH", "Stacks", "Compose", "APIClient",
+                "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "GoTemplate", "Platform",
+            ])),
+    // The daemon: the roles of one node, access control, and both halves of the Engine API.
+    folder(
+        "clusterd",
+        executable("clusterd", on: ["Daemon", "Volumes", "Overlay", "DNS", "Model", "Platform"]),
+        module(
             "Daemon",
             on: [
-                "Manager", "Agent", "Builder", "Registry", "Proxy", "Volumes", "Stacks", "Compose", "Raft", "Discovery",
-                "Dashboard", "Diagnosis", "Engine", "Access",
-                "Images",
-                "Names", "Overlay", "Store", "Policies", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
-                "CArchive",
-            ]),
-
-        // The two sides of the dispatcher protocol; neither imports the other.
-        floor(
+                "Dashboard", "Doctor", "Manager", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes",
+                "Engine", "Images", "Proxy", "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy",
+                "Model", "DockerAPI", "HTTP", "Channels", "Platform", "CArchive",
+            ])),
+    // The web page, and the site that serves it.
+    folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"])),
+    // Work on hosts through the user's ssh.
+    folder(
+        "Hosts",
+        module("Provisioning", on: ["Doctor", "SSH", "APIClient", "Model", "HTTP", "Platform"]),
+        module("Importers", on: ["SSH", "APIClient", "Model", "HTTP", "Curl", "Platform"]),
+        module("Doctor", on: ["APIClient", "Model", "HTTP", "Platform", "CLinux"]),
+        module("SSH", on: ["APIClient", "Model", "HTTP", "Platform"])),
+    // Decides what runs where.
+    folder(
+        "Manager",
+        module(
             "Manager",
             on: [
-                "Proxy", "Stacks", "Scheduler", "APIClient", "Compose", "Access", "Overlay", "Routes", "Store",
-                "Logins", "Logs", "Policies", "HTTP",
-                "Model", "DockerAPI", "Channels", "Transfers", "Templates",
+                "Logins", "Stacks", "Compose", "LogStore", "Proxy", "Overlay", "Scheduler", "APIClient", "Access",
+                "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Curl", "GoTemplate",
                 "Platform",
             ]),
-        floor(
+        module("Logins", on: ["APIClient", "Model", "HTTP", "Curl", "Platform", "COpenSSL"])),
+    // Runs the tasks of this node.
+    folder(
+        "Agent",
+        module(
             "Agent",
             on: [
-                "Proxy", "Volumes", "Engine", "Images", "Logs", "Names", "Overlay", "HTTP", "Model", "DockerAPI",
+                "Volumes", "Engine", "Images", "LogStore", "Proxy", "Overlay", "DNS", "Model", "DockerAPI", "HTTP",
                 "Platform",
-            ]),
-
-        // Imports from Docker and Consul.
-        floor("Migration", on: ["SSH", "APIClient", "HTTP", "Model", "Transfers", "Platform"]),
-
-        // The web page, and the site that serves it to browsers.
-        floor("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"]),
-        .plugin(name: "EmbedPage", capability: .buildTool(), exclude: ["embed"]),
-
-        // Images from Dockerfiles; the cluster's registry and the sharing of images between nodes; HAProxy and ACME;
-        // moves, snapshots, copies and backups of volumes, and CSI; releases of stacks, and deployments from git.
-        floor(
-            "Builder",
-            on: [
-                "Engine", "Access", "Images", "HTTP", "GRPC", "Model", "Transfers", "DockerAPI", "Platform", "CLinux",
-            ]),
-        floor("Registry", on: ["Engine", "Access", "Store", "Images", "HTTP", "Model", "DockerAPI", "Platform"]),
-        floor("Proxy", on: ["HTTP", "Model", "Transfers", "Channels", "Platform"]),
-        floor(
-            "Volumes",
-            on: ["Engine", "Images", "HTTP", "GRPC", "Model", "DockerAPI", "Platform", "CLinux", "COpenSSL", "CZstd"]),
-        floor(
+            ])),
+    // From Compose files and repositories to releases.
+    folder(
+        "Stacks",
+        module(
             "Stacks",
-            on: ["APIClient", "Compose", "Access", "Routes", "HTTP", "Model", "DockerAPI", "Transfers", "Platform"]),
-
-        // Passwords, second factors, limits of attempts, and OpenID Connect.
-        floor("Logins", on: ["APIClient", "HTTP", "Model", "Transfers", "Platform", "COpenSSL"]),
-
-        // From empty hosts to a cluster, and its upgrades; the checks of `clusterctl doctor`; commands through the user's ssh.
-        floor("Provisioning", on: ["Diagnosis", "SSH", "APIClient", "HTTP", "Model", "Platform"]),
-        floor("Diagnosis", on: ["APIClient", "HTTP", "Model", "Platform", "CLinux"]),
-        floor("SSH", on: ["APIClient", "HTTP", "Model", "Platform"]),
-
-        // Each usable and testable alone; none imports another.
-        floor("Raft", on: ["Platform"]),
-        floor("Scheduler", on: ["Model", "DockerAPI", "Platform"]),
-        floor("Discovery", on: ["Access", "Store", "HTTP", "Transfers", "Model", "DockerAPI", "Platform", "CLinux"]),
-        floor(
+            on: ["Compose", "APIClient", "Access", "RouteLabels", "Model", "DockerAPI", "HTTP", "Curl", "Platform"]),
+        module("Compose", on: ["RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "YAML", "TOML", "Platform"])),
+    // The containers of one node, with their images, volumes and logs.
+    folder(
+        "Containers",
+        module(
+            "Builder",
+            on: ["Engine", "Images", "Access", "Model", "DockerAPI", "HTTP", "GRPC", "Curl", "Platform", "CLinux"]),
+        module("Registry", on: ["Engine", "Images", "Access", "Store", "Model", "DockerAPI", "HTTP", "Platform"]),
+        module(
+            "Volumes",
+            on: ["Engine", "Images", "Model", "DockerAPI", "HTTP", "GRPC", "Platform", "CLinux", "COpenSSL", "CZstd"]),
+        module(
             "Engine",
             on: [
-                "Access", "Images", "Overlay", "Names", "HTTP", "Model", "Transfers", "Channels", "DockerAPI",
-                "YAML", "Platform", "CLinux",
+                "Images", "Overlay", "DNS", "Access", "Model", "DockerAPI", "HTTP", "Channels", "Curl", "YAML",
+                "Platform", "CLinux",
             ]),
-        floor("APIClient", on: ["Routes", "HTTP", "Model", "DockerAPI", "Channels", "Platform"]),
-        floor("Compose", on: ["Policies", "Routes", "Model", "DockerAPI", "YAML", "TOML", "Platform"]),
-
-        // Rights of routes; replicated tables and change feed; images; networks; names; the labels that give services host names.
-        floor("Access", on: ["HTTP", "Model", "DockerAPI", "Platform"]),
-        floor("Store", on: ["Model", "Platform"]),
-        floor("Images", on: ["DockerAPI", "Transfers", "Platform", "CArchive", "CCurl", "CLinux"]),
-        floor("Overlay", on: ["Policies", "Model", "Platform", "CLinux"]),
-        floor("Names", on: ["Platform"]),
-        floor("Routes", on: ["Model", "DockerAPI", "Platform"]),
-
-        // The logs that a node keeps beyond their tasks, and the search in them.
-        floor("Logs", on: ["Model", "DockerAPI", "Platform", "CLinux", "CZstd", "CPCRE2"]),
-
-        // The meaning of network policies, for managers and nodes alike.
-        floor("Policies", on: ["Model", "Platform"]),
-
-        // HTTP/1.1; calls over HTTP/2; the cluster's objects; what both halves of the Engine API share.
-        floor("HTTP", on: ["Channels", "Platform"]),
-        floor("GRPC", on: ["Platform"]),
-        floor("Model", on: ["DockerAPI", "Templates", "Platform"]),
-        floor("DockerAPI", on: ["Templates", "Platform"]),
-        // Go's text templates.
-        floor("Templates", on: ["Platform"]),
-
-        // Certificates, TLS, and the connections between nodes; requests to other people's servers; YAML and TOML files.
-        floor("Channels", on: ["Platform", "COpenSSL"]),
-        floor("Transfers", on: ["Platform", "CCurl", "CLinux"]),
-        floor("YAML", on: ["Platform", "CYAML"]),
-        floor("TOML", on: ["Platform"]),
-
-        // Linux: descriptors, event loop, processes, namespaces, clocks, log, metrics, SQLite, terminal.
-        floor("Platform", on: ["CLinux", "CSQLite", "COpenSSL"]),
-
-        // C, header-only.
-        .systemLibrary(name: "CLinux", path: "Sources/C/CLinux"),
+        module("Images", on: ["DockerAPI", "Curl", "Platform", "CLinux", "CArchive", "CCurl"]),
+        module("LogStore", on: ["Model", "DockerAPI", "Platform", "CLinux", "CZstd", "CPCRE2"])),
+    // HAProxy and ACME.
+    folder("Proxy", module("Proxy", on: ["Model", "HTTP", "Channels", "Curl", "Platform"])),
+    // Networks between hosts.
+    folder("Overlay", module("Overlay", on: ["NetworkPolicy", "Model", "Platform", "CLinux"])),
+    // Keys, the catalog and Consul's API; DNS.
+    folder(
+        "Discovery",
+        module("Discovery", on: ["Access", "Store", "Model", "DockerAPI", "HTTP", "Curl", "Platform", "CLinux"]),
+        module("DNS", on: ["Platform"])),
+    // Chooses nodes for tasks.
+    folder("Scheduler", module("Scheduler", on: ["Model", "DockerAPI", "Platform"])),
+    // Consensus.
+    folder("Raft", module("Raft", on: ["Platform"])),
+    // The cluster's objects, their tables, and the meaning of their labels.
+    folder(
+        "State",
+        module("APIClient", on: ["RouteLabels", "Model", "DockerAPI", "HTTP", "Channels", "Platform"]),
+        module("Access", on: ["Model", "DockerAPI", "HTTP", "Platform"]),
+        module("Store", on: ["Model", "Platform"]),
+        module("RouteLabels", on: ["Model", "DockerAPI", "Platform"]),
+        module("NetworkPolicy", on: ["Model", "Platform"]),
+        module("Model", on: ["DockerAPI", "GoTemplate", "Platform"]),
+        module("DockerAPI", on: ["GoTemplate", "Platform"])),
+    // Linux, protocols and file formats. These modules know nothing of clusters.
+    folder(
+        "Base",
+        module("HTTP", on: ["Channels", "Platform"]),
+        module("GRPC", on: ["Platform"]),
+        module("Channels", on: ["Platform", "COpenSSL"]),
+        module("Curl", on: ["Platform", "CLinux", "CCurl"]),
+        module("YAML", on: ["Platform", "CYAML"]),
+        module("TOML", on: ["Platform"]),
+        module("GoTemplate", on: ["Platform"]),
+        module("Platform", on: ["CLinux", "CSQLite", "COpenSSL"])),
+    // Headers of C libraries.
+    [
+        library("CLinux"),
         library("CSQLite", pkgConfig: "sqlite3", debian: "libsqlite3-dev"),
         library("COpenSSL", pkgConfig: "openssl", debian: "libssl-dev"),
         library("CArchive", pkgConfig: "libarchive", debian: "libarchive-dev"),
@@ -180,120 +121,130 @@ let package = Package(
         library("CZstd", pkgConfig: "libzstd", debian: "libzstd-dev"),
         library("CPCRE2", pkgConfig: "libpcre2-8", debian: "libpcre2-dev"),
         library("CCurl", pkgConfig: "libcurl", debian: "libcurl4-openssl-dev"),
+    ],
+    [.plugin(name: "EmbedPage", capability: .buildTool(), exclude: ["embed"])],
+]
 
-        // Tests mirror sources.
-        .target(
-            name: "TestSupport", dependencies: ["Channels", "Platform"], path: "Tests/TestSupport",
-            swiftSettings: strict),
-        .target(
-            name: "ContainerTestSupport", dependencies: ["Engine", "Images", "DockerAPI", "Platform", "TestSupport"],
-            path: "Tests/ContainerTestSupport", swiftSettings: strict),
-        tests("PlatformTests", of: ["Platform", "CLinux"]),
-        tests("ChannelsTests", of: ["Channels", "Platform"]),
-        tests("DockerAPITests", of: ["DockerAPI", "Platform"]),
-        tests("TemplatesTests", of: ["Templates"]),
-        tests("YAMLTests", of: ["YAML"]),
-        tests("TOMLTests", of: ["TOML", "Platform"], besides: ["describe.py"]),
-        tests("ModelTests", of: ["Model", "DockerAPI", "Platform"]),
-        tests("HTTPTests", of: ["HTTP", "DockerAPI", "Channels", "Platform"]),
-        tests("GRPCTests", of: ["GRPC", "Platform"]),
-        tests("AccessTests", of: ["Access", "DockerAPI"]),
-        tests("StoreTests", of: ["Store", "Model", "Platform"]),
-        // One seed, one history: the simulator that RaftTests runs, and the program that runs it alone.
-        .target(
-            name: "RaftSimulation", dependencies: ["Raft", "Platform"], path: "Tests/RaftSimulation",
-            swiftSettings: settings(of: "RaftSimulation")),
-        .executableTarget(
-            name: "raft-simulate", dependencies: ["RaftSimulation"], path: "Tests/raft-simulate",
-            swiftSettings: strict),
-        tests("RaftTests", of: ["Raft", "Platform", "RaftSimulation", "raft-simulate"], besides: ["Scenarios"]),
-        tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
-        tests("DiscoveryTests", of: ["Discovery", "Store", "HTTP", "Model", "DockerAPI", "Platform", "CLinux"]),
-        tests("LogsTests", of: ["Logs", "Model", "DockerAPI", "Platform"]),
-        tests("PoliciesTests", of: ["Policies", "Model", "Platform"]),
-        tests("OverlayTests", of: ["Overlay", "Policies", "Model", "Platform", "CLinux"]),
-        tests("RoutesTests", of: ["Routes", "Model", "DockerAPI", "Platform"]),
-        tests("ProxyTests", of: ["Proxy", "Transfers", "Model", "Channels", "Platform"], besides: ["haproxy.cfg"]),
-        tests("VolumesTests", of: ["Volumes", "Engine", "GRPC", "HTTP", "Model", "Platform"]),
+// Tests has the same folders where a folder of Sources has several test targets.
+let testTargets: [[Target]] = [
+    testFolder(
+        nil,
+        tests("RepositoryTests", of: []),
+        // The built programs on hosts of their own.
+        tests("StoryTests", of: ["clusterctl", "clusterd", "Platform"]),
         tests(
-            "StacksTests", of: ["Stacks", "APIClient", "Compose", "HTTP", "Model", "Platform"], besides: ["Golden"]),
-        tests("LoginsTests", of: ["Logins", "APIClient", "HTTP", "Model", "Transfers", "Channels", "Platform"]),
-        tests("SSHTests", of: ["SSH", "Platform"]),
-        tests("MigrationTests", of: ["Migration", "APIClient", "HTTP", "Model", "Platform"]),
-        tests("DiagnosisTests", of: ["Diagnosis", "Platform"]),
-        tests("ProvisioningTests", of: ["Provisioning", "Diagnosis", "APIClient", "Model", "Platform"]),
-        tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
-        tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"]),
-        // The DNS server alone, for `make bench-names`.
-        .executableTarget(
-            name: "serve-names", dependencies: ["Names", "Platform"], path: "Tests/serve-names", swiftSettings: strict),
-        tests("NamesTests", of: ["clusterd", "Names", "Agent", "Model", "Platform", "CArchive", "CLinux"]),
-        tests(
-            "ImagesTests",
+            "ClusterctlTests",
             of: [
-                "Images", "Engine", "ContainerTestSupport", "HTTP", "Transfers", "DockerAPI", "Channels", "Platform",
-                "CArchive", "CLinux",
-            ]),
-        tests(
-            "EngineTests",
-            of: [
-                "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "Channels", "DockerAPI", "Platform",
-                "CArchive", "CLinux",
-            ]),
-        tests(
-            "BuilderTests",
-            of: [
-                "Builder", "Engine", "Access", "Images", "ContainerTestSupport", "HTTP", "GRPC", "DockerAPI",
-                "Platform",
-            ]),
-        tests(
-            "RegistryTests",
-            of: [
-                "Registry", "Engine", "Images", "ContainerTestSupport", "HTTP", "Model", "DockerAPI", "Platform",
-                "CLinux",
-            ]),
-        tests(
-            "AgentTests",
-            of: [
-                "Agent", "Engine", "Images", "ContainerTestSupport", "Model", "DockerAPI", "Platform", "CArchive",
-                "CLinux",
-            ]),
-        tests(
-            "ManagerTests",
-            of: [
-                "Daemon", "Manager", "Agent", "Engine", "Images", "Raft", "RaftSimulation", "Scheduler", "Store",
-                "Policies", "Proxy", "Volumes", "Stacks", "APIClient", "Compose", "HTTP", "Model", "DockerAPI",
-                "Logins", "Channels",
-                "Transfers", "Platform",
+                "clusterctl", "Stacks", "Compose", "Discovery", "APIClient", "Store", "Model", "DockerAPI", "HTTP",
+                "Channels", "GoTemplate", "Platform",
             ]),
         tests(
             "DaemonTests",
             of: [
-                "Daemon", "Manager", "Agent", "Registry", "Discovery", "Engine", "Access", "Images",
-                "ContainerTestSupport",
-                "Names", "Raft",
-                "RaftSimulation", "Store", "HTTP", "Model", "DockerAPI", "Channels", "Platform",
+                "Daemon", "Manager", "Agent", "Registry", "Engine", "Images", "Overlay", "Discovery", "DNS", "Raft",
+                "Access", "Store", "Model", "HTTP", "Channels", "Platform", "ContainerTestSupport", "RaftSimulation",
             ], besides: ["Golden", "Access/rights.txt"]),
+        tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests(
-            "ClusterctlTests",
+            "AgentTests", of: ["Agent", "Engine", "Images", "Model", "DockerAPI", "Platform", "ContainerTestSupport"]),
+        tests("ProxyTests", of: ["Proxy", "Model", "Curl", "Platform"], besides: ["haproxy.cfg"]),
+        tests("OverlayTests", of: ["Overlay", "NetworkPolicy", "Model", "Platform", "CLinux"]),
+        tests("SchedulerTests", of: ["Scheduler", "Model", "DockerAPI", "Platform"]),
+        helper("TestSupport", on: ["Channels", "Platform"])),
+    testFolder(
+        "Hosts",
+        tests("ProvisioningTests", of: ["Provisioning", "Doctor", "APIClient", "Model", "Platform"]),
+        tests("ImportersTests", of: ["Importers", "APIClient", "Model", "HTTP", "Platform"]),
+        tests("DoctorTests", of: ["Doctor", "Platform"]),
+        tests("SSHTests", of: ["SSH", "Platform"])),
+    testFolder(
+        "Manager",
+        tests(
+            "ManagerTests",
             of: [
-                "clusterctl", "Stacks", "APIClient", "Compose", "Discovery", "Templates", "Store", "Model", "DockerAPI",
-                "HTTP",
-                "Channels", "Platform",
+                "Daemon", "Manager", "Logins", "Agent", "Stacks", "Compose", "Volumes", "Engine", "Images", "Proxy",
+                "Raft", "APIClient", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Curl",
+                "Platform", "RaftSimulation",
             ]),
+        tests("LoginsTests", of: ["Logins", "APIClient", "Platform"]),
         // Nodes without hosts, for `make bench-scale`.
-        .executableTarget(
-            name: "simulate-agents", dependencies: ["Daemon", "HTTP", "Model", "Channels", "Platform"],
-            path: "Tests/simulate-agents", swiftSettings: strict),
-        tests("RepositoryTests", of: []),
-        // The built programs on hosts of their own.
-        tests("StoryTests", of: ["clusterd", "clusterctl", "Platform"]),
-    ]
+        tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
+    testFolder(
+        "Stacks",
+        tests("StacksTests", of: ["Stacks", "Compose", "APIClient", "Model", "HTTP", "Platform"], besides: ["Golden"]),
+        tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"])),
+    testFolder(
+        "Containers",
+        tests(
+            "BuilderTests",
+            of: [
+                "Builder", "Engine", "Images", "Access", "DockerAPI", "HTTP", "GRPC", "Platform",
+                "ContainerTestSupport",
+            ]),
+        tests(
+            "RegistryTests",
+            of: [
+                "Registry", "Engine", "Images", "Model", "DockerAPI", "HTTP", "Platform", "CLinux",
+                "ContainerTestSupport",
+            ]),
+        tests("VolumesTests", of: ["Volumes", "Engine", "Model", "HTTP", "GRPC", "Platform"]),
+        tests(
+            "EngineTests",
+            of: [
+                "Engine", "Images", "DNS", "Access", "Model", "DockerAPI", "HTTP", "Channels", "Platform", "CLinux",
+                "ContainerTestSupport",
+            ]),
+        tests(
+            "ImagesTests",
+            of: [
+                "Engine", "Images", "DockerAPI", "HTTP", "Curl", "Platform", "CLinux", "CArchive",
+                "ContainerTestSupport",
+            ]),
+        tests("LogStoreTests", of: ["LogStore", "Model", "DockerAPI", "Platform"]),
+        helper("ContainerTestSupport", on: ["Engine", "Images", "DockerAPI", "Platform", "TestSupport"])),
+    testFolder(
+        "Discovery",
+        tests("DiscoveryTests", of: ["Discovery", "Store", "Model", "DockerAPI", "HTTP", "Platform", "CLinux"]),
+        tests("DNSTests", of: ["clusterd", "Agent", "DNS", "Model", "DockerAPI", "Platform"]),
+        // The DNS server alone, for `make bench-names`.
+        tool("serve-names", on: ["DNS", "Platform"])),
+    testFolder(
+        "Raft",
+        tests("RaftTests", of: ["Raft", "Platform", "RaftSimulation", "raft-simulate"], besides: ["Scenarios"]),
+        // The simulator that RaftTests runs, and the program that runs it alone.
+        helper("RaftSimulation", on: ["Raft", "Platform"]),
+        tool("raft-simulate", on: ["RaftSimulation"])),
+    testFolder(
+        "State",
+        tests("AccessTests", of: ["Access", "DockerAPI"]),
+        tests("StoreTests", of: ["Store", "Model", "Platform"]),
+        tests("RouteLabelsTests", of: ["RouteLabels", "Model", "Platform"]),
+        tests("NetworkPolicyTests", of: ["NetworkPolicy", "Model", "Platform"]),
+        tests("ModelTests", of: ["Model", "DockerAPI", "Platform"]),
+        tests("DockerAPITests", of: ["DockerAPI", "Platform"])),
+    testFolder(
+        "Base",
+        tests("HTTPTests", of: ["HTTP", "Channels", "Platform"]),
+        tests("GRPCTests", of: ["GRPC", "Platform"]),
+        tests("ChannelsTests", of: ["Channels", "Platform"]),
+        tests("YAMLTests", of: ["YAML"]),
+        tests("TOMLTests", of: ["TOML", "Platform"], besides: ["describe.py"]),
+        tests("GoTemplateTests", of: ["GoTemplate"]),
+        tests("PlatformTests", of: ["Platform", "CLinux"])),
+]
+
+let package = Package(
+    name: "martlet",
+    products: [
+        .executable(name: "clusterd", targets: ["clusterd"]),
+        .executable(name: "clusterctl", targets: ["clusterctl"]),
+    ],
+    targets: Array((sources + testTargets).joined())
 )
 
 // The programs alone, both in one go: what `make` builds for the demo, a release and the package.
 if Context.environment["MARTLET_BUILD"] == "programs" {
-    package.targets.removeAll { $0.isTest || $0.path?.hasPrefix("Tests/") == true }
+    package.targets.removeAll { $0.path?.hasPrefix("Tests/") == true }
 }
 
 // Only the named test targets and what they depend on, for `make check`: MARTLET_TESTS='RaftTests StoreTests'.
@@ -308,4 +259,69 @@ if let names = Context.environment["MARTLET_TESTS"]?.split(separator: " ") {
     }
     package.targets.removeAll { !needed.contains($0.name) }
     package.products.removeAll { !needed.contains($0.name) }
+}
+
+/// A folder with one module is that module. In other folders, each module has a folder of its name.
+func folder(_ name: String, _ modules: Target...) -> [Target] {
+    for module in modules { module.path = modules.count == 1 ? "Sources/\(name)" : "Sources/\(name)/\(module.name)" }
+    return modules
+}
+
+func testFolder(_ name: String?, _ targets: Target...) -> [Target] {
+    for target in targets { target.path = ["Tests", name, target.name].compactMap(\.self).joined(separator: "/") }
+    return targets
+}
+
+func module(
+    _ name: String, on below: [Target.Dependency], besides files: [String] = [], plugins: [Target.PluginUsage] = []
+) -> Target {
+    .target(name: name, dependencies: below, exclude: files, swiftSettings: settings(of: name), plugins: plugins)
+}
+
+func executable(_ name: String, on below: [Target.Dependency]) -> Target {
+    .executableTarget(name: name, dependencies: below, swiftSettings: settings(of: name))
+}
+
+func library(_ name: String, pkgConfig: String? = nil, debian: String? = nil) -> Target {
+    .systemLibrary(
+        name: name, path: "Sources/Base/C/\(name)", pkgConfig: pkgConfig, providers: debian.map { [.apt([$0])] })
+}
+
+func tests(_ name: String, of below: [Target.Dependency], besides files: [String] = []) -> Target {
+    .testTarget(name: name, dependencies: below + ["TestSupport"], exclude: files, swiftSettings: settings(of: name))
+}
+
+/// A module that only tests use.
+func helper(_ name: String, on below: [Target.Dependency]) -> Target { module(name, on: below) }
+
+/// A program that only tests and benchmarks use.
+func tool(_ name: String, on below: [Target.Dependency]) -> Target { executable(name, on: below) }
+
+func settings(of name: String) -> [SwiftSetting] {
+    let strict: [SwiftSetting] = [
+        .swiftLanguageMode(.v6),
+        .treatAllWarnings(as: .error),
+        .enableUpcomingFeature("ExistentialAny"),
+        .enableUpcomingFeature("MemberImportVisibility"),
+        .enableUpcomingFeature("InternalImportsByDefault"),
+    ]
+    // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
+    let waiting: Set = [
+        "APIClient", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay", "Curl",
+        "RouteLabels", "Proxy", "Volumes", "GoTemplate", "Compose",
+    ]
+    // These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
+    let rare: Set = [
+        "clusterctl", "Stacks", "Dashboard", "SSH", "Doctor", "Provisioning", "Importers", "Logins", "TOML",
+    ]
+    // Tests spend most of their time in these, so `make test` optimises them too. Their assertions and bounds checks stay on.
+    let hot: Set = ["Platform", "Store", "Raft", "RaftSimulation"]
+
+    if hot.contains(name), Context.environment["MARTLET_BUILD"] == "tests" {
+        return strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
+    }
+    // Without the last two flags, `assert` would run in a release.
+    let flags =
+        rare.contains(name) ? ["-Onone", "-assert-config", "Release"] : waiting.contains(name) ? ["-Osize"] : []
+    return strict + (flags.isEmpty ? [] : [.unsafeFlags(flags, .when(configuration: .release))])
 }

@@ -2,7 +2,7 @@ import APIClient
 import Dashboard
 import Glibc
 import HTTP
-import Migration
+import Importers
 import Model
 import Platform
 

@@ -1,6 +1,6 @@
+import DNS
 import Foundation
 import Images
-import Names
 import Overlay
 import Platform
 import Testing

@@ -4,8 +4,8 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import Curl
 @testable import Proxy
-@testable import Transfers
 
 /// Answers that Pebble, which the story `acme` uses, does not give.
 @Suite(.timeLimit(.minutes(10))) struct CertificateOrderTests {

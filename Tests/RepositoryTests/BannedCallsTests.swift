@@ -13,7 +13,7 @@ import Testing
     private static let bans = [
         Ban(
             code: "print(", instead: "Logger, or throw",
-            except: ["Sources/clusterd/", "Sources/clusterctl/", "Sources/Platform/Terminal/"]),
+            except: ["Sources/clusterd/clusterd/", "Sources/clusterctl/", "Sources/Base/Platform/Terminal/"]),
         Ban(code: "debugPrint(", instead: "Logger"),
         Ban(code: "NSLog(", instead: "Logger"),
         Ban(code: "fatalError(", instead: "throw for input, preconditionFailure for a programmer's error"),
@@ -28,10 +28,10 @@ import Testing
         // String literals are blanked here: two spaces stand for one as the argument.
         Ban(
             code: "split(separator:  ", instead: "split(byte:) or cut(bytes:): an accent after a separator hides it",
-            except: ["Sources/Compose/"]),
+            except: ["Sources/Stacks/Compose/"]),
         Ban(
             code: "whereSeparator: \\.is", instead: "lines or words, which go by bytes",
-            except: ["Sources/Engine/Seccomp/", "Sources/Model/Service/TaskPlaceholders.swift"]),
+            except: ["Sources/Containers/Engine/Seccomp/", "Sources/State/Model/Service/TaskPlaceholders.swift"]),
         Ban(code: "FileHandle.standard", instead: "Terminal, or write(2)", except: ["Sources/clusterctl/"]),
     ]
 
@@ -54,22 +54,20 @@ import Testing
     @Test func modulesWithAPassedClockUseNoOther() {
         let modules = [
             "Agent", "APIClient", "Builder", "Daemon", "Dashboard", "Engine", "Images", "Proxy", "Registry", "Stacks",
-            "Volumes", "Diagnosis", "Provisioning", "Logins",
-        ].map {
-            "Sources/\($0)/"
-        }
+            "Volumes", "Doctor", "Provisioning", "Logins",
+        ]
         let clocks = [
             "Task.sleep", "ContinuousClock", "SuspendingClock", "WallClock", "MonotonicClock", "SystemTime(", "Date(",
         ]
         let exceptions = [
             // They create the one clock of the program.
-            "Sources/Daemon/DaemonCommand.swift", "Sources/Daemon/Cleanup/CleanupCommand.swift",
+            "Sources/clusterd/Daemon/DaemonCommand.swift", "Sources/clusterd/Daemon/Cleanup/CleanupCommand.swift",
             // It blocks a thread for the milliseconds in which the kernel stops and reaps a process.
-            "Sources/Engine/Interaction/ProcessTree.swift",
+            "Sources/Containers/Engine/Interaction/ProcessTree.swift",
         ]
         var wrong: [String] = []
         for file in Repository.sources
-        where modules.contains(where: file.path.hasPrefix) && !exceptions.contains(file.path) {
+        where modules.contains(file.module) && !exceptions.contains(file.path) {
             for (index, line) in file.code.enumerated() {
                 if contains(line, "withTimeLimit("), !line.contains(" on: ") {
                     wrong.append("\(file.path):\(index + 1): withTimeLimit needs the TimeSource, as `on:`")

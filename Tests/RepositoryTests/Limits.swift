@@ -1,5 +1,7 @@
 /// The bounds that the whole tree keeps; an exception names its file and says why it is right.
 enum Limits {
+    /// Folders directly below `Sources`.
+    static let sourceFolders = 16
     /// Lines in a Swift file; the aim is 400.
     static let fileLines = 800
     static let fileLinesAim = 400

@@ -17,10 +17,17 @@ struct SourceFile: Sendable {
     /// `Sources` or `Tests`.
     var area: Substring { path.prefix { $0 != "/" } }
 
-    /// The floor a file belongs to: the folder below `Sources` or `Tests`.
-    var floor: String {
+    /// The folder below `Sources` or `Tests`.
+    var folder: String {
         let parts = path.split(separator: "/")
         return parts.count > 2 ? String(parts[1]) : ""
+    }
+
+    /// The module or test target that the file belongs to. That is its folder, unless the folder has several.
+    var module: String {
+        let parts = path.split(separator: "/")
+        let isGroup = area == "Tests" ? Layers.folders.contains(folder) : Layers.groups.contains(folder)
+        return isGroup && parts.count > 3 ? String(parts[2]) : folder
     }
 
     /// Modules the file imports, each with its line number from 1.

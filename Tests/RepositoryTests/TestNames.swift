@@ -7,7 +7,7 @@ struct TestNames {
 
     init(_ files: [SourceFile]) {
         for file in files {
-            targets.insert(file.floor)
+            targets.insert(file.module)
             var (suites, names): ([Substring], Set<Substring>) = ([], [])
             for line in file.code {
                 let words = line.utf8.split(separator: UInt8(ascii: " ")).map { Substring($0) }

@@ -1,6 +1,6 @@
 import Engine
 import Glibc
-import Logs
+import LogStore
 import Model
 import Platform
 import Proxy

@@ -1,6 +1,6 @@
 import Engine
 public import HTTP
-import Logs
+import LogStore
 public import Model
 import Platform
 public import Proxy

@@ -1,4 +1,4 @@
-import Logs
+import LogStore
 import Model
 import Platform
 import Proxy

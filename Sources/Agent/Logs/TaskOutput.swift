@@ -1,5 +1,5 @@
 import Engine
-import Logs
+import LogStore
 import Model
 import Platform
 

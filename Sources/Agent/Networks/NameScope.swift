@@ -1,6 +1,6 @@
+import DNS
 import DockerAPI
 import Model
-import Names
 import Platform
 
 /// Names on a network that only some tasks see, and that take precedence over the network's own names.

@@ -1,5 +1,5 @@
+public import DNS
 public import Model
-public import Names
 import Platform
 
 extension NameState {

@@ -1,6 +1,6 @@
+public import DNS
 public import Engine
 public import Model
-public import Names
 public import Overlay
 import Platform
 

@@ -1,4 +1,4 @@
-import Names
+import DNS
 import Platform
 
 /// What the resolver was told last. It is told nothing twice, and nothing older than what it knows.

@@ -1,4 +1,4 @@
-// Types that the JSDoc comments share. `Api` has those fields of Sources/Model that the page reads.
+// Types that the JSDoc comments share. `Api` has those fields of Sources/State/Model that the page reads.
 
 type Child = import('./ui/element.js').Child;
 type Children = Child[];

@@ -1,6 +1,6 @@
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 
 /// The policy rules in the host's namespace: connections of containers to addresses, and connections to published ports. Pure.
 ///

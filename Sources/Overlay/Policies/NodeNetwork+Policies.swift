@@ -1,6 +1,6 @@
 import Model
+package import NetworkPolicy
 import Platform
-package import Policies
 
 /// Network policies: the rules that follow from the state and from this node's sandboxes.
 extension NodeNetwork {

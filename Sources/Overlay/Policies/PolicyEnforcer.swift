@@ -1,5 +1,5 @@
+import NetworkPolicy
 import Platform
-import Policies
 
 /// The policy tables of a node, on its host and on its segments, and the connections that they have counted. All calls block.
 struct PolicyEnforcer {

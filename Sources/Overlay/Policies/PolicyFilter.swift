@@ -1,6 +1,6 @@
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 
 typealias ConnectionPeers = (client: PolicyPeer, server: PolicyPeer, port: PolicyPorts?)
 

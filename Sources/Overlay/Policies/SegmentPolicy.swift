@@ -1,6 +1,6 @@
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 
 /// The policy rules on the bridge of one overlay network. Pure.
 ///

@@ -1,7 +1,7 @@
 import Channels
+import Curl
 public import Model
 public import Platform
-import Transfers
 
 /// Signed requests of one account to an ACME directory (RFC 8555, 6). One task uses a client at a time.
 public struct ACMEClient: Sendable {

@@ -1,5 +1,5 @@
+import Curl
 public import Platform
-import Transfers
 
 /// What ordering certificates needs from outside the cluster.
 public struct ACMEEnvironment: Sendable {

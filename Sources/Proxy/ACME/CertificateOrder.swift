@@ -1,7 +1,7 @@
 import Channels
+import Curl
 public import Model
 import Platform
-import Transfers
 
 /// Takes the order of one certificate from its present state to its end (RFC 8555, 7.4).
 public struct CertificateOrder: Sendable {

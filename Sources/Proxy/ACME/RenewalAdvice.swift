@@ -1,8 +1,8 @@
 import Channels
+import Curl
 import FoundationEssentials
 public import Model
 public import Platform
-import Transfers
 
 /// The time in which an authority wants a certificate to be renewed: ACME Renewal Information (RFC 9773).
 public struct RenewalAdvice: Sendable, Equatable {

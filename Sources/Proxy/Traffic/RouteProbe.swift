@@ -1,5 +1,5 @@
+import Curl
 import Platform
-import Transfers
 
 /// A request that a node sends through a proxy for the leader, to find out whether a route answers.
 public struct RouteProbe: Codable, Sendable, Equatable {

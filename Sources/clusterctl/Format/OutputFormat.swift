@@ -1,4 +1,4 @@
-import Templates
+import GoTemplate
 
 /// How results are printed.
 enum OutputFormat: Sendable {

@@ -1,5 +1,5 @@
 import APIClient
-import Templates
+import GoTemplate
 
 /// Templates of `--format`, such as `{{.ID}}\t{{.Spec.Name}}` or `{{json .}}`.
 extension TextTemplate {

@@ -1,8 +1,8 @@
 import APIClient
+import GoTemplate
 import HTTP
 import Platform
 import Synchronization
-import Templates
 
 /// The data of templates, kept up to date in the background.
 final class TemplateData: Sendable {

@@ -1,5 +1,5 @@
+import GoTemplate
 import Platform
-import Templates
 
 extension TemplateFunction {
     /// Functions that read the cluster, by the names and arguments of consul-template.

@@ -1,8 +1,8 @@
 import APIClient
 import FoundationEssentials
+import GoTemplate
 import HTTP
 import Platform
-import Templates
 
 extension TemplateFunction {
     /// The functions of consul-template that compute one value from others.

@@ -1,4 +1,4 @@
-import Templates
+import GoTemplate
 
 /// Keys and services that a template has read, and those that it still lacks.
 final class TemplateReads: TemplateContext {

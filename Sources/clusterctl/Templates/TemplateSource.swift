@@ -1,6 +1,6 @@
 import APIClient
+import GoTemplate
 import Platform
-import Templates
 
 /// Something of the cluster that a template reads.
 enum TemplateSource: Sendable, Hashable, CustomStringConvertible {

@@ -1,7 +1,7 @@
 import APIClient
 import Glibc
+import GoTemplate
 import Platform
-import Templates
 
 /// `SOURCE:TARGET:COMMAND`: a template, the file that it becomes, and what makes others read that anew.
 struct TemplateTarget: Sendable {

@@ -1,5 +1,5 @@
 import APIClient
-import Templates
+import GoTemplate
 
 extension TemplateValue {
     init(_ value: JSONValue) {

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Templates
+import GoTemplate
 import Testing
 
 @testable import APIClient

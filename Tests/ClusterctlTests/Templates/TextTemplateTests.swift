@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-@testable import Templates
+@testable import GoTemplate
 @testable import clusterctl
 
 @Suite struct TextTemplateTests {

@@ -1,7 +1,7 @@
+import DNS
 import Discovery
 import HTTP
 import Model
-import Names
 import Platform
 import TestSupport
 import Testing

@@ -1,6 +1,6 @@
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
-import Routes
+import RouteLabels
 
 /// The cluster on one screen.
 enum Status: Command {

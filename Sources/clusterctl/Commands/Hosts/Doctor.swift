@@ -1,5 +1,5 @@
 import APIClient
-import Diagnosis
+import Doctor
 import Glibc
 import HTTP
 import Model

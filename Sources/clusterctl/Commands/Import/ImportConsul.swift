@@ -1,6 +1,6 @@
 import APIClient
 import HTTP
-import Migration
+import Importers
 import Model
 import Platform
 

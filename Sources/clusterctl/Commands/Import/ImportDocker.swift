@@ -1,5 +1,5 @@
 import APIClient
-import Migration
+import Importers
 import Platform
 import SSH
 

@@ -1,8 +1,8 @@
 import APIClient
 import HTTP
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 
 /// The steps of `clusterctl network test`. Each prints a line, or throws the `Failure` with its remedy.
 struct ConnectionTest {

@@ -1,7 +1,7 @@
 import APIClient
 import Model
+import NetworkPolicy
 import Platform
-import Policies
 
 /// Lists the connections that no rule allows.
 enum NetworkDenied: Command {

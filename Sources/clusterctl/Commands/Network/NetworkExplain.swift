@@ -1,6 +1,6 @@
 import APIClient
+import NetworkPolicy
 import Platform
-import Policies
 
 /// Says whether network policies allow a connection.
 enum NetworkExplain: Command {

@@ -1,6 +1,6 @@
 import Model
 import Platform
-import Routes
+import RouteLabels
 
 /// The options that set the labels `martlet.route*`.
 enum RouteArguments {

@@ -2,7 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
-import Routes
+import RouteLabels
 
 /// Waits until services are as wanted, and shows their progress.
 enum ConvergenceWait {

@@ -2,7 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
-import Routes
+import RouteLabels
 
 /// Routes, ports and networks that a service loses because a new `deploy` leaves out their options.
 enum LostConnections {

@@ -2,7 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
-import Routes
+import RouteLabels
 
 /// The network of a service that is deployed without `--network`.
 extension ServiceSpec {

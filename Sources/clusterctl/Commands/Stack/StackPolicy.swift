@@ -1,6 +1,6 @@
 import APIClient
+import NetworkPolicy
 import Platform
-import Policies
 
 /// Writes a network policy from the connections that were recorded.
 enum StackPolicy: Command {

@@ -1,7 +1,7 @@
 import APIClient
 import FoundationEssentials
+import GoTemplate
 import Platform
-import Templates
 
 /// Writes files from templates, and again whenever what they show changes.
 enum TemplateRender: Command {

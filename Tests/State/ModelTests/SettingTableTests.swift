@@ -1,0 +1,94 @@
+import DockerAPI
+import Model
+import Platform
+import TestSupport
+import Testing
+
+/// Every setting that the product reads has a row with its rights. `ComposeKeyTests` does the same for Compose files.
+@Suite struct SettingTableTests {
+    private static let sources = Project.root + "/Sources"
+
+    /// Labels of the cluster, nodes, volumes, secrets and configs, and the beginnings of labels. No service gets anything from them.
+    private static let otherLabels: Set = [
+        "martlet.", "martlet.allow", "martlet.deny", "martlet.scale.", "martlet.volume.", "martlet.volume.owner",
+        "martlet.volume.target", "martlet.volume.set-aside", "martlet.drill", "martlet.shared", "martlet.ssh",
+        "martlet.availability-after-reboot", "martlet.drain.stop-all", "martlet.version", "martlet.version-of",
+        "martlet.volume.unfinished-clone", "martlet.site", "martlet.invalid", "martlet.backup.reminder",
+    ]
+
+    private func texts(below path: String) throws -> [String] {
+        guard Files.isDirectory(path) else { return path.hasSuffix(".swift") ? [try Files.readText(path)] : [] }
+        return try Files.list(path).filter { $0 != "Settings" || !path.hasSuffix("/Model") }
+            .flatMap { try texts(below: "\(path)/\($0)") }
+    }
+
+    /// The string literals in the lines of a file that contain one of the marks.
+    private func literals(in file: String, besideAnyOf marks: [String]) throws -> Set<String> {
+        var found = Set<String>()
+        for line in try Files.readText("\(Self.sources)/\(file)").lines {
+            for mark in marks {
+                guard let rest = line.cut(bytes: mark).after else { continue }
+                let names = rest.prefix { $0 != ":" && $0 != ")" && $0 != "]" }.split(byte: ",")
+                found.formUnion(
+                    names.map { $0.filter { $0 != "\"" && $0 != " " } }.filter { $0 != "_" && $0 != "letkey?" })
+            }
+        }
+        return found
+    }
+
+    @Test func everyLabelInTheSourcesHasARow() throws {
+        var labels = Set<String>()
+        for text in try texts(below: Self.sources) {
+            for piece in text.utf8.split(separator: UInt8(ascii: "\"")) where piece.starts(with: "martlet.".utf8) {
+                labels.insert(
+                    String(decoding: piece.prefix { $0.isAlphanumeric || "-.".utf8.contains($0) }, as: UTF8.self))
+            }
+        }
+        #expect(labels.count > 50)
+        #expect(labels.subtracting(Self.otherLabels).filter { SettingTable.labels[$0] == nil } == [])
+    }
+
+    @Test func membersOfServicesAndStackSettingsAreThoseOfTheTables() {
+        let task = TaskSpec(containerSpec: nil)
+        let values: [Any] = [
+            ServiceSpec(name: nil, taskTemplate: task), task, EndpointSpec(), ContainerSpec(image: ""), HostOptions(),
+        ]
+        let members = values.flatMap { SettingTable.memberNames(of: $0, onlySet: false) }
+        #expect(Set(members).symmetricDifference(SettingTable.members.names) == [])
+        let settings = SettingTable.memberNames(of: StackSettings(of: "shop", at: .zero), onlySet: false)
+        #expect(settings.sorted() == SettingTable.stackSettings.names)
+    }
+
+    @Test func everyOptionOfRoutesMiddlewaresAndBuildsHasARow() throws {
+        let routes = try literals(in: "State/RouteLabels/Labels/RouteGroup.swift", besideAnyOf: ["case \""])
+        #expect(routes.sorted() == SettingTable.routeOptions.names)
+        let middlewares = try literals(
+            in: "State/RouteLabels/Traefik/TraefikMiddlewares.swift", besideAnyOf: ["case \""])
+        #expect(
+            middlewares.count > 8
+                && middlewares.filter { SettingTable.traefikSettings["middleware.\($0)"] == nil } == [])
+        let marks = ["query[\"", "query.flag(\"", "values(of: \"", "number(\""]
+        let builds = try literals(in: "Containers/Builder/API/BuildRequest+Query.swift", besideAnyOf: marks)
+            .union(
+                literals(
+                    in: "Containers/Builder/BuildKit/Build/BuildRequest+Frontend.swift",
+                    besideAnyOf: ["case \"", "case (\""]))
+        #expect(builds.count > 30 && builds.filter { SettingTable.buildOptions[$0] == nil } == [])
+    }
+
+    @Test func hostOptionsReachTheNodeExactlyWhereTheTableSaysSo() throws {
+        let values = [
+            "-1", "1", "true", "\"host\"", "[\"host\"]", "{\"a\":\"b\"}",
+            "[{\"Path\":\"a\",\"PathOnHost\":\"a\",\"Weight\":1,\"Rate\":1}]",
+        ]
+        for key in HostOptions.CodingKeys.allCases where key != .userNamespace {
+            let given = values.compactMap {
+                try? JSON.decode(HostOptions.self, from: Array("{\"\(key.rawValue)\":\($0)}".utf8))
+            }
+            let member = try #require(given.flatMap { SettingTable.memberNames(of: $0, onlySet: true) }.first, "\(key)")
+            #expect(
+                given.contains(where: \.reachesHost) == SettingTable.members[member]?.powers.contains(.reachesNode),
+                "\(key)")
+        }
+    }
+}
