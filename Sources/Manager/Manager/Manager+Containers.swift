@@ -24,7 +24,7 @@ extension Manager {
         let deadline = clock.monotonic + Self.nodeWait
         while true {
             guard let dispatcher else {
-                throw HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
+                throw HTTPError.notLeading
             }
             if try await dispatcher.takesContainerCalls(id, name: name) { return }
             let isDown = store.snapshot.get(Node.self, id).map { $0.status.state == .down } ?? true
@@ -44,7 +44,7 @@ extension Manager {
     /// Has a node open a connection for requests about its containers.
     public func callContainers(ofNode nodeID: String) async throws {
         guard let dispatcher else {
-            throw HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
+            throw HTTPError.notLeading
         }
         try await dispatcher.callContainers(of: nodeID)
     }
@@ -53,7 +53,7 @@ extension Manager {
     ///
     /// - Throws: `HTTPError` 503 on a manager that does not lead.
     public func rename(container id: String, to name: String, onNode nodeID: String) async throws {
-        guard dispatcher != nil else { throw Self.notLeading }
+        guard dispatcher != nil else { throw HTTPError.notLeading }
         guard ObjectName.isValid(name) else {
             throw HTTPError(.badRequest, "invalid container name: \(name.prefix(80))")
         }

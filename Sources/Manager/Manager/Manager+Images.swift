@@ -27,7 +27,7 @@ extension Manager {
     public func imageSender(
         of blob: String, in image: String, to nodeID: String, avoiding: Set<String>
     ) async throws -> ImageSender? {
-        guard let broker = dispatcher?.images else { throw Self.notLeading }
+        guard let broker = dispatcher?.images else { throw HTTPError.notLeading }
         guard let sender = try await broker.source(of: blob, in: image, for: nodeID, avoiding: avoiding) else {
             return nil
         }
@@ -43,7 +43,7 @@ extension Manager {
     ///
     /// - Throws: `HTTPError` 503 on a manager that does not lead, which may know less.
     public func isMember(_ nodeID: String) throws -> Bool {
-        guard dispatcher != nil else { throw Self.notLeading }
+        guard dispatcher != nil else { throw HTTPError.notLeading }
         return store.snapshot.get(Node.self, nodeID) != nil
     }
 
@@ -64,9 +64,7 @@ extension Manager {
 
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.
     public func knowsAllImages() async throws -> Bool {
-        guard let dispatcher else { throw Self.notLeading }
+        guard let dispatcher else { throw HTTPError.notLeading }
         return dispatcher.hasHeardOfAllImages
     }
-
-    static let notLeading = HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
 }

@@ -15,7 +15,7 @@ extension Manager {
     /// - Throws: `HTTPError` 503 on a manager that does not lead, or beside one of an earlier version; 504 while the copies
     ///   are still being made.
     public func change(_ change: RepositoryChange, by nodeID: String) async throws -> RepositoryState {
-        guard let dispatcher else { throw Self.notLeading }
+        guard let dispatcher else { throw HTTPError.notLeading }
         guard store.snapshot.get(Node.self, nodeID)?.spec.role == .manager else {
             throw HTTPError(.forbidden, "only managers can change the registry")
         }
@@ -50,7 +50,7 @@ extension Manager {
 
     /// The state that all managers must have reached to read everything written until now.
     public func repositoryState() throws -> RepositoryState {
-        guard dispatcher != nil else { throw Self.notLeading }
+        guard dispatcher != nil else { throw HTTPError.notLeading }
         return RepositoryState(revision: store.revision)
     }
 }

@@ -9,14 +9,11 @@ internal import Synchronization
 
 /// A manager's part above consensus: plans and dispatches while it leads, answers the API over the state, lets nodes in.
 public final class Manager: Sendable {
-    private struct Term {
-        let dispatcher: Dispatcher
-        let backups: BackupLoop?
-        let rolloutLogs: RolloutLogs
-        let alerts: AlertLoop
-        let images: ImageWatch?
-        let timeline: TimelineMerge?
-        let tasks: [Task<Void, Never>]
+    private struct Lead {
+        /// Nil while this manager does not lead.
+        var dispatcher: Dispatcher?
+        var features: [any LeaderFeature]
+        var tasks: [Task<Void, Never>] = []
     }
 
     private enum Limits {
@@ -36,15 +33,12 @@ public final class Manager: Sendable {
     let clock: any TimeSource
     private let identifiers: any IdentifierSource
     private let logs = LogBroker()
-    private let term = Mutex<Term?>(nil)
+    private let lead: Mutex<Lead>
     private let redirects = Mutex(RedirectRate())
     let standbys = StandbyAgents()
     private let admission: Admission
     private let acme: ACMEEnvironment?
-    private let alertSender: AlertSender
-    private let logins: LoginDesk
-    private let timeline: Timeline?
-    private let registries: RegistryQuestions?
+    private let equipment: Equipment
     public let findArchitectures: ArchitectureFinder
 
     /// - Parameters:
@@ -59,10 +53,8 @@ public final class Manager: Sendable {
     ) {
         self.findArchitectures = findArchitectures
         self.acme = acme
-        self.registries = registries
-        self.alertSender = alertSender
-        self.logins = logins
-        self.timeline = timeline
+        equipment = Equipment(alertSender: alertSender, logins: logins, timeline: timeline, registries: registries)
+        lead = Mutex(Lead(features: Self.features(in: nil, equipment)))
         self.store = store
         self.proposer = proposer
         self.members = members
@@ -79,10 +71,10 @@ public final class Manager: Sendable {
     }
 
     private func api(_ nodeClient: ClusterAPI.NodeClient?) -> ClusterAPI {
-        var api = ClusterAPI(store: store, proposer: proposer, operations: self, now: { [clock] in clock.wall })
+        var api = ClusterAPI(
+            store: store, proposer: proposer, operations: self, features: { self.lead.withLock { $0.features } },
+            now: { [clock] in clock.wall })
         (api.clock, api.nodeClient) = (clock, nodeClient)
-        api.logins = logins
-        api.timeline = { [weak self] in self?.term.withLock { $0?.timeline } }
         return api
     }
 
@@ -95,99 +87,56 @@ public final class Manager: Sendable {
     ///   - storage: nil makes no backups.
     public func startLeading(nodeClient: ClusterAPI.NodeClient? = nil, backingUpTo storage: (any BackupStorage)? = nil)
     {
-        let drillNodes = nodeClient.map { RemoteDrillNodes(store: store, client: $0) }
-        startLeading(nodeClient: nodeClient, backingUpTo: storage, drillingOn: drillNodes)
+        startLeading(nodeClient: nodeClient, backingUpTo: storage, drillingOn: nil)
     }
 
-    /// - Parameter drillNodes: nil runs no drills.
+    /// - Parameter drillNodes: stands in for the nodes in drills.
     func startLeading(
         nodeClient: ClusterAPI.NodeClient?, backingUpTo storage: (any BackupStorage)?,
         drillingOn drillNodes: (any DrillNodes)?
     ) {
         stopLeading()
         let dispatcher = Dispatcher(store: store, proposer: proposer, clock: clock, members: members, logs: logs)
+        let term = Term(api: api(nodeClient), dispatcher: dispatcher, members: members)
+        var equipment = equipment
+        (equipment.backupStorage, equipment.drillNodes) = (storage, drillNodes)
+        let features = Self.features(in: term, equipment)
+        let loops = coreLoops(of: term) + features.flatMap(\.loops)
+        lead.withLock {
+            // Ended by `stopLeading`: a term has no scope of its own.
+            $0 = Lead(dispatcher: dispatcher, features: features, tasks: loops.map { loop in Task { await loop() } })
+        }
+    }
+
+    /// The loops that plan and dispatch tasks, and that keep members, routes and certificates up to date.
+    private func coreLoops(of term: Term) -> [LeaderFeature.Loop] {
+        let (dispatcher, proxies) = (term.dispatcher, term.dispatcher.proxies)
         let controlPlane = ControlPlane(store: store, proposer: proposer, clock: clock, identifiers: identifiers)
         let rotation = RootRotationLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher)
-        let roles = RoleLoop(
-            store: store, proposer: proposer, clock: clock, dispatcher: dispatcher, members: members)
+        let roles = RoleLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher, members: members)
         let scaling = ScalingLoop(store: store, proposer: proposer, clock: clock, usage: dispatcher.usage) {
-            await dispatcher.proxyStatus?.requestsByService ?? [:]
+            proxies.status?.requestsByService ?? [:]
         }
-        let errors = ErrorRateLoop(store: store, proposer: proposer, clock: clock, traffic: dispatcher.traffic)
-        let proxies = CertificateLoop.Proxies(
-            changes: dispatcher.proxyChanges, wantedHosts: { await dispatcher.plan?.proxies.wantedHosts },
-            awaitState: dispatcher.awaitProxies)
+        let errors = ErrorRateLoop(store: store, proposer: proposer, clock: clock, traffic: proxies.traffic)
         let certificates = CertificateLoop(
-            store: store, proposer: proposer, clock: clock, proxies: proxies, environment: acme)
-        let nodes = BackupLoop.Nodes(
-            isConnected: { await dispatcher.sessions[$0] != nil },
-            lookUpImages: { [weak self] in await self?.lookUpImages(named: $0, digests: $1) ?? ImageLookup() },
-            registries: registries)
-        let backups = storage.map { BackupLoop($0, store: store, proposer: proposer, clock: clock, nodes: nodes) }
-        let controllers = nodeClient.map { client in
+            store: store, proposer: proposer, clock: clock, proxies: CertificateLoop.Proxies(proxies), environment: acme
+        )
+        let controllers = term.nodeClient.map { client in
             ControllerLoop(store: store, proposer: proposer, clock: clock) { [store] call, nodeID in
-                try await client(nodeID, store.snapshot.hostname(of: nodeID)).callNode(
-                    .post, ControllerCall.path, json: call
-                )
-                .decode(ControllerCall.Answer.self)
+                try await client(nodeID, store.snapshot.hostname(of: nodeID))
+                    .callNode(.post, ControllerCall.path, json: call).decode(ControllerCall.Answer.self)
             }
         }
-        let releases = ReleaseLoop(api: api(nodeClient), clock: clock, logs: RolloutLogs())
-        let (alerts, watches) = makeAlerts(dispatcher, nodeClient)
-        let drills = drillNodes.map {
-            DrillLoop(store: store, proposer: proposer, clock: clock, nodes: $0, verifier: backups?.verifier)
-        }
         let architectures = ImageArchitectures(store: store, proposer: proposer, clock: clock, find: findArchitectures)
-        let images = registries.map { ImageWatch(api: api(nodeClient), registries: $0, announce: alerts.announce) }
-        let merge = timeline.flatMap { timeline in
-            nodeClient.map { TimelineMerge(timeline, store: store, clock: clock, client: $0) }
-        }
-        timeline?.recorder.lead(waking: merge?.signal)
         let planning = { @Sendable in
             await dispatcher.markUnheardNodesUnknown()
             if !Task.isCancelled { await controlPlane.run() }
         }
-        let loops: [@Sendable () async -> Void] = [
-            planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run, releases.run,
-            { await backups?.run() }, { await controllers?.run() }, alerts.run, { await drills?.run() },
-            architectures.run, { await images?.run() }, { await merge?.run() },
-            LogRemovalLoop(api: api(nodeClient)).run,
+        return [
+            planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run,
+            { await controllers?.run() }, architectures.run,
             { [standbys, members] in await standbys.invite(naming: members.managers()) },
-            SleepLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher).run,
         ]
-        // Ended by `stopLeading`: a term has no scope of its own.
-        let tasks = (loops + watches).map { loop in Task { await loop() } }
-        term.withLock {
-            $0 = Term(
-                dispatcher: dispatcher, backups: backups, rolloutLogs: releases.logs, alerts: alerts, images: images,
-                timeline: merge, tasks: tasks)
-        }
-    }
-
-    /// The loop of alerts, and the loops that ask nodes for it.
-    private func makeAlerts(_ dispatcher: Dispatcher, _ nodeClient: ClusterAPI.NodeClient?) -> (
-        AlertLoop, watches: [@Sendable () async -> Void]
-    ) {
-        let prober = nodeClient.map { client in
-            RouteProber(store: store, clock: clock) { [store] in
-                try await dispatcher.proxyStatus(asOf: store.snapshot.revision)
-            } send: { probe, node in
-                try await client(node.id, node.description.hostname).callNode(.post, RouteProbe.path, json: probe)
-                    .decode(RouteProbe.Answer.self)
-            }
-        }
-        let logs = LogWatch(store: store, clock: clock) { [api = api(nodeClient)] in
-            await LogSearcher(api, $0, on: $1).collect()
-        }
-        let alerts = AlertLoop(store: store, proposer: proposer, members: members, clock: clock, sender: alertSender) {
-            [members, clock] in
-            await ClusterSurvey.Reports(
-                members: members.members(), failover: (dispatcher.failover, clock.monotonic),
-                proxies: dispatcher.proxyStatus, usage: dispatcher.usage.figures,
-                probes: prober?.results ?? ProbeResults(), logs: logs.matches,
-                brokenPaths: dispatcher.brokenPaths, excluded: dispatcher.excludedMachines, now: clock.monotonic)
-        }
-        return (alerts, [{ await prober?.run() }, logs.run])
     }
 
     /// Raises an alert about a machine that runs with the identity of a node. Returns false on a manager that does not lead.
@@ -197,20 +146,16 @@ public final class Manager: Sendable {
 
     /// Stops planning and sends the agents away; no task is touched.
     public func stopLeading() {
-        let ended = term.withLock { term in
-            defer { term = nil }
-            return term
-        }
-        timeline?.recorder.lead(waking: nil)
-        for task in ended?.tasks ?? [] { task.cancel() }
+        let idle = Lead(features: Self.features(in: nil, equipment))
+        for task in lead.withLock({ exchange(&$0, with: idle) }).tasks { task.cancel() }
     }
 
     /// See `ClusterOperations.awaitProxies(asOf:)`.
     public func awaitProxies(asOf revision: UInt64) async throws {
-        _ = try await dispatcher?.awaitProxies(asOf: revision)
+        _ = try await dispatcher?.proxies.waitForState(of: revision)
     }
 
-    var dispatcher: Dispatcher? { term.withLock { $0?.dispatcher } }
+    var dispatcher: Dispatcher? { lead.withLock { $0.dispatcher } }
 
     // MARK: Nodes
 
@@ -282,6 +227,17 @@ public final class Manager: Sendable {
     /// - Throws: `HTTPError` 4xx that says why not.
     public func admit(_ joiner: Joiner) async throws { try await admission.admit(joiner) }
 
+    /// Notes that a node leaves: its tasks are replaced at once, not after missing heartbeats. It stays in the list of nodes
+    /// until somebody removes it.
+    public func note(leaving nodeID: String) async throws {
+        try await store.update(through: proposer, at: clock.wall) { transaction in
+            guard var node = transaction.get(Node.self, nodeID) else { return }
+            node.status.state = .down
+            node.status.note(.left)
+            try transaction.put(node)
+        }
+    }
+
     /// Notes which roots a node says that it uses.
     public func note(_ certificate: NodeCertificate, of nodeID: String) async throws {
         try await store.update(through: proposer, at: clock.wall) { transaction in
@@ -310,26 +266,14 @@ extension Manager: ClusterOperations {
 
     /// The routes and the proxies; nil if this manager does not lead.
     public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? {
-        try await dispatcher?.proxyStatus(asOf: revision)
+        try await dispatcher?.proxies.status(asOf: revision)
     }
 
     /// What the leader knows of standby copies; nil if this manager does not lead.
     public func failoverState() async -> (failover: Failover, now: Duration)? {
-        guard let failover = await dispatcher?.failover else { return nil }
+        guard let failover = dispatcher?.volumes.failover else { return nil }
         return (failover, clock.monotonic)
     }
-
-    /// Nil if this manager does not lead.
-    public var backupLoop: BackupLoop? { term.withLock { $0?.backups } }
-
-    /// Nil if this manager does not lead.
-    public var rolloutLogs: RolloutLogs? { term.withLock { $0?.rolloutLogs } }
-
-    /// Nil if this manager does not lead.
-    public var alertLoop: AlertLoop? { term.withLock { $0?.alerts } }
-
-    /// Nil if this manager does not lead.
-    public var imageWatch: ImageWatch? { term.withLock { $0?.images } }
 
     /// How the group of managers is set.
     public var consensus: ConsensusSettings { members.consensus }

@@ -1,9 +1,8 @@
-internal import Access
 internal import DockerAPI
 public import HTTP
 internal import Model
-public import Platform
-public import Store
+internal import Platform
+internal import Store
 
 /// The Engine API's routes over the cluster's state; served by the leader.
 public struct ClusterAPI: Sendable {
@@ -16,76 +15,41 @@ public struct ClusterAPI: Sendable {
     var nodeClient: NodeClient?
     /// Answers `POST /cluster/services/plan` as for a client, with a lookup of the image. Nil where there are no images.
     var planWithImage: HTTPHandler?
-    var logins = LoginDesk()
-    /// The timeline of the present term; nil while there is none.
-    var timeline: @Sendable () -> TimelineMerge? = { nil }
+    /// The features of the present term. They have no loops while there is none.
+    var features: @Sendable () -> [any LeaderFeature]
     /// The name of the caller of the present request, for the events of its changes.
     var author: String?
 
     /// Gives the client for requests to a node, by the node's ID and its name for messages.
     public typealias NodeClient = @Sendable (_ nodeID: String, _ name: String) -> HTTPClient
 
-    public init(
+    init(
         store: Store, proposer: any Proposer, operations: any ClusterOperations,
+        features: @escaping @Sendable () -> [any LeaderFeature],
         now: @escaping @Sendable () -> Timestamp = { WallClock.now() }
     ) {
         self.store = store
         self.proposer = proposer
         self.operations = operations
+        self.features = features
         self.now = now
     }
 
-    /// The routes that the leader answers.
-    public static let routes: LeaderRoutes = {
-        var leader = LeaderRoutes()
-        ServiceRoutes.register(in: &leader)
-        ServiceVersionRoutes.register(in: &leader)
-        TaskRoutes.register(in: &leader)
-        JobRoutes.register(in: &leader)
-        ClusterUsageRoutes.register(in: &leader)
-        MetricsRoutes.register(in: &leader)
-        UsageHistoryRoute.register(in: &leader)
-        KeptLogRoutes.register(in: &leader)
-        AuditRoute.register(in: &leader)
-        DiagnosisRoute.register(in: &leader)
-        SessionRoutes.register(in: &leader)
-        UserRoutes.register(in: &leader)
-        ProviderRoutes.register(in: &leader)
-        LoginRoutes.register(in: &leader)
-        NodeRoutes.register(in: &leader)
-        NetworkRoutes.register(in: &leader)
-        PolicyRoutes.register(in: &leader)
-        DefaultNetworkRoutes.register(in: &leader)
-        ClusterRoutes.register(in: &leader)
-        ClientCertificateRoutes.register(in: &leader)
-        FileRoutes<SecretKind>.register(in: &leader)
-        FileRoutes<ConfigKind>.register(in: &leader)
-        TokenRoutes.register(in: &leader)
-        PlacementRoutes.register(in: &leader)
-        ClusterVolumeRoutes.register(in: &leader)
-        DataRoutes.register(in: &leader)
-        VolumeOperationRoutes.register(in: &leader)
-        CSIVolumeRoutes.register(in: &leader)
-        BackupRoutes.register(in: &leader)
-        DrillRoutes.register(in: &leader)
-        ProxyRoutes.register(in: &leader)
-        ReleaseRoutes.register(in: &leader)
-        StackSettingsRoutes.register(in: &leader)
-        GitRelayRoutes.register(in: &leader)
-        AppRoutes.register(in: &leader)
-        BuilderRoutes.register(in: &leader)
-        AlertRoutes.register(in: &leader)
-        AlertLimitRoutes.register(in: &leader)
-        TimelineRoutes.register(in: &leader)
-        TaskFailureRoute.register(in: &leader)
-        leader.get("/cluster/images", .read(.image, .all)) { api, request in
-            try .json(api.operations.clusterImages(named: request.query["name"]))
-        }
-        return leader
-    }()
+    /// The feature of this type in the present term.
+    func feature<Feature: LeaderFeature>(_ type: Feature.Type) -> Feature {
+        for case let feature as Feature in features() { return feature }
+        preconditionFailure("\(type) has a handler, and is not among the features")
+    }
+
+    /// The rules for writes of services by a caller.
+    ///
+    /// - Parameter takesRoutes: see `RouteRules.takesRoutes`.
+    func rules(_ view: AccessView, takesRoutes: Bool = false) -> ServiceRules {
+        ServiceRules(view: view, features: features(), takesRoutes: takesRoutes)
+    }
 
     /// Answers requests that a manager has admitted.
-    public func router() -> Router { Self.routes.router(over: self) }
+    public func router() -> Router { LeaderRoutes(with: features()).router(over: self) }
 
     var snapshot: Snapshot { store.snapshot }
 

@@ -40,18 +40,6 @@ public protocol ClusterOperations: Sendable {
     /// What the leader knows of standby copies, and its monotonic time; nil if this manager does not lead.
     func failoverState() async -> (failover: Failover, now: Duration)?
 
-    /// Runs the backups; nil if this manager does not lead.
-    var backupLoop: BackupLoop? { get }
-
-    /// The lines of the rollouts of stacks; nil if this manager does not lead.
-    var rolloutLogs: RolloutLogs? { get }
-
-    /// Keeps the list of alerts; nil if this manager does not lead.
-    var alertLoop: AlertLoop? { get }
-
-    /// Looks for newer images; nil if this manager does not lead.
-    var imageWatch: ImageWatch? { get }
-
     /// How the Raft group is set.
     var consensus: ConsensusSettings { get }
 
@@ -68,33 +56,4 @@ public protocol ClusterOperations: Sendable {
     func logs(
         of subject: LogSubject, _ options: LogOptions, while mayGoOn: @escaping @Sendable (Snapshot) -> Bool
     ) -> LogLines
-}
-
-extension ClusterOperations {
-    /// Without nodes there is no image.
-    public func imageDigest(of name: String) -> String? { nil }
-    /// The same.
-    public func clusterImages(named name: String?) -> [ClusterImage] { [] }
-    /// The same.
-    public func lookUpImages(named name: String, digests: Set<String>) async -> ImageLookup { ImageLookup() }
-    /// The same.
-    public var findArchitectures: ArchitectureFinder { { _, _, _ in nil } }
-    /// Without nodes there is no worker to wait for.
-    public func workersWithout(anonymous policy: AccessPolicy) async throws -> [String] { [] }
-    /// Without a term there are no proxies.
-    public func proxyStatus(asOf revision: UInt64) async throws -> ProxyStatus? { nil }
-    /// The same.
-    public func awaitProxies(asOf revision: UInt64) async throws {}
-    /// Without a term no node reports on its copies.
-    public func failoverState() async -> (failover: Failover, now: Duration)? { nil }
-    /// Without a term no backup runs.
-    public var backupLoop: BackupLoop? { nil }
-    /// Without a term no release is rolled out.
-    public var rolloutLogs: RolloutLogs? { nil }
-    /// Without a term there is no list of alerts.
-    public var alertLoop: AlertLoop? { nil }
-    /// Without a term no registry is asked.
-    public var imageWatch: ImageWatch? { nil }
-    /// Empty figures.
-    public var usage: UsageFigures { UsageFigures() }
 }

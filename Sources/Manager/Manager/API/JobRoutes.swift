@@ -38,7 +38,7 @@ struct JobRoutes: Sendable {
             try await Self(api: api).checkLevel(for: given)
             let level = await api.operations.commandLevel()
             let begun = try await api.update { transaction in
-                let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
+                let rules = api.rules(try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
                 let (changed, number) = try rules.run(
                     service, with: given.parameters ?? [:], key: given.key, at: transaction.now)
@@ -54,7 +54,7 @@ struct JobRoutes: Sendable {
                 throw HTTPError(.badRequest, "the number of a run must be a whole number")
             }
             try await api.update { transaction in
-                let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
+                let rules = api.rules(try AccessView(transaction.snapshot, for: request))
                 let service = try rules.view.find(Service.self, id, for: .write)
                 try transaction.put(try rules.stop(number, of: service, at: transaction.now))
             }

@@ -1,5 +1,7 @@
 public import Access
+internal import DockerAPI
 public import HTTP
+internal import Model
 
 /// The routes that the leader answers. Their handlers get the state as an argument, so that every node knows their rights, also
 /// one that has no state.
@@ -14,6 +16,35 @@ public struct LeaderRoutes: Sendable {
     }
 
     private var all: [Route] = []
+
+    /// The routes of the core, and those of the features.
+    init(with features: [any LeaderFeature]) {
+        ServiceRoutes.register(in: &self)
+        ServiceVersionRoutes.register(in: &self)
+        TaskRoutes.register(in: &self)
+        JobRoutes.register(in: &self)
+        ClusterUsageRoutes.register(in: &self)
+        AuditRoute.register(in: &self)
+        DiagnosisRoute.register(in: &self)
+        NodeRoutes.register(in: &self)
+        NetworkRoutes.register(in: &self)
+        PolicyRoutes.register(in: &self)
+        DefaultNetworkRoutes.register(in: &self)
+        ClusterRoutes.register(in: &self)
+        ClientCertificateRoutes.register(in: &self)
+        FileRoutes<SecretKind>.register(in: &self)
+        FileRoutes<ConfigKind>.register(in: &self)
+        TokenRoutes.register(in: &self)
+        PlacementRoutes.register(in: &self)
+        ClusterVolumeRoutes.register(in: &self)
+        VolumeOperationRoutes.register(in: &self)
+        CSIVolumeRoutes.register(in: &self)
+        ProxyRoutes.register(in: &self)
+        get("/cluster/images", .read(.image, .all)) { api, request in
+            try .json(api.operations.clusterImages(named: request.query["name"]))
+        }
+        for feature in features { feature.register(in: &self) }
+    }
 
     /// Adds a route whose rights depend on the request.
     mutating func on(

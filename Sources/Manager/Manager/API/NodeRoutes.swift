@@ -64,7 +64,7 @@ struct NodeRoutes: Sendable {
         let seen = try api.seenVersion(request)
         let spec = try await request.decode(NodeSpec.self)
         if let name = spec.name, !name.isEmpty { try ServiceValidation.checkName(name) }
-        try AlertLimits.check(spec)
+        for feature in api.features() { try feature.check(spec) }
         let (group, level) = (await api.operations.members(), await api.operations.commandLevel())
         try await api.update { transaction in
             let view = try AccessView(transaction.snapshot, for: request)

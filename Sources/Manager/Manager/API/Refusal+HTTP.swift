@@ -13,3 +13,8 @@ extension Refusal: HTTPErrorConvertible {
         return HTTPError(status, description, reason: reason)
     }
 }
+
+extension HTTPError {
+    /// The answer of a manager that has lost the lead, or has not begun its term yet.
+    static let notLeading = HTTPError(.serviceUnavailable, "the cluster's leader has just changed. Try again")
+}

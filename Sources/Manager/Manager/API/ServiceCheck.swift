@@ -48,7 +48,7 @@ enum ServiceCheck {
         let snapshot = api.snapshot
         let empty = Trial(
             transaction: Transaction(snapshot, at: api.now()), tokenID: request.headers[AccessToken.callerField],
-            level: await api.operations.commandLevel(), beforeServices: snapshot)
+            level: await api.operations.commandLevel(), features: api.features(), beforeServices: snapshot)
         // The ports of each service are compared with those of all others.
         return try await runOnThread(named: "service-check") {
             var trial = empty
@@ -65,6 +65,7 @@ extension ServiceCheck {
         /// Nil for a caller who may do everything.
         let tokenID: String?
         let level: Int
+        let features: [any LeaderFeature]
         /// The state with all changes but those of `accepted`.
         var beforeServices: Snapshot
         var accepted: [UpdateRehearsal.Change] = []
@@ -147,7 +148,7 @@ extension ServiceCheck {
         mutating func write(_ given: ServiceSpec) throws {
             try given.checkFeatures(level: level)
             var spec = try findingFiles(of: given)
-            let rules = ServiceRules(view: try view, takesRoutes: true)
+            let rules = ServiceRules(view: try view, features: features, takesRoutes: true)
             var service: Service
             let former = try existing(Service.self, spec.name ?? "")
             if let former {

@@ -9,6 +9,9 @@ internal import Store
 
 /// Engine API `/services`.
 struct ServiceRoutes: Sendable {
+    /// Marks the calls of a rollout, whose removals do not end the stack.
+    static let rolloutField = "X-Martlet-Rollout"
+
     let api: ClusterAPI
 
     private struct Created: Encodable {
@@ -60,7 +63,8 @@ struct ServiceRoutes: Sendable {
             try await api.update { transaction in
                 let service = try AccessView(transaction.snapshot, for: request).find(Service.self, id, for: .write)
                 try transaction.remove(service)
-                if request.headers[EngineClient.rolloutField] == nil { try transaction.noteRemoval(of: service) }
+                guard request.headers[Self.rolloutField] == nil else { return }
+                for feature in api.features() { try feature.noteRemoval(of: service, in: &transaction) }
             }
             return HTTPResponse(.ok)
         }
@@ -171,8 +175,8 @@ struct ServiceRoutes: Sendable {
         let architectures = await api.architectures(of: given.pinning(image), for: nil, login)
         let writer = await ServiceWriter(api, request)
         try await api.update { transaction in
-            let rules = ServiceRules(
-                view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
+            let rules = api.rules(
+                try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.create(given.pinning(image), id: id, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
             try VolumeCheck(service: service, former: nil, snapshot: transaction.snapshot).checkNewMounts()
@@ -228,8 +232,8 @@ struct ServiceRoutes: Sendable {
         // Sent with a number of replicas that is meant, not only repeated.
         let setsReplicas = request.query.flag("scale")
         return try await api.update { transaction in
-            let rules = ServiceRules(
-                view: try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
+            let rules = api.rules(
+                try AccessView(transaction.snapshot, for: request), takesRoutes: request.query.flag("takeRoutes"))
             let service = try rules.view.find(Service.self, reference, for: .write)
             try api.check(service, isAt: seen)
             try transaction.keep(login, of: service.id)

@@ -47,7 +47,7 @@ struct ServiceVersionRoutes: Sendable {
         let (reference, seen) = (try request.capture("id"), try api.seenVersion(request))
         let writer = await ServiceWriter(api, request)
         try await api.update { transaction in
-            let rules = ServiceRules(view: try AccessView(transaction.snapshot, for: request))
+            let rules = api.rules(try AccessView(transaction.snapshot, for: request))
             let service = try rules.view.find(Service.self, reference, for: .write)
             try api.check(service, isAt: seen)
             try writer.write(try body(rules, service, transaction.now), after: service, reason, rules, in: &transaction)
@@ -69,7 +69,7 @@ struct ServiceVersionRoutes: Sendable {
         for index in versions.indices {
             let isPresent = index == versions.count - 1
             versions[index].isPresent = isPresent
-            if isPresent, ServiceRules(view: view).hasSettled(service) { versions[index].worked = true }
+            if isPresent, api.rules(view).hasSettled(service) { versions[index].worked = true }
             versions[index].runningTasks = running[versions[index].number] ?? 0
             let missing = VersionHistory.missing(versions[index].spec, in: view.snapshot)
             versions[index].missing = missing.isEmpty ? nil : missing
@@ -98,7 +98,7 @@ struct ServiceVersionRoutes: Sendable {
     private func plan(_ request: HTTPRequest) async throws -> ServicePlan {
         let given = try await request.decode(ServiceSpec.self, upTo: ServiceSpec.byteLimit)
         let image = await ServiceRoutes(api: api).resolvedImage(for: request)
-        let rules = ServiceRules(view: try api.view(for: request))
+        let rules = api.rules(try api.view(for: request))
         let now = api.now()
         let former = try request.query["service"].map { try rules.view.find(Service.self, $0, for: .write) }
         let changed =

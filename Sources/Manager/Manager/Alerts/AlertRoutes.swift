@@ -54,8 +54,10 @@ struct AlertRoutes: Sendable {
 
     /// The loop of the present term.
     func loop() async throws -> AlertLoop {
-        try await api.clock.poll(every: Limits.termPoll, within: Limits.termWait) { api.operations.alertLoop != nil }
-        guard let loop = api.operations.alertLoop else { throw Manager.notLeading }
+        try await api.clock.poll(every: Limits.termPoll, within: Limits.termWait) {
+            api.feature(MonitoringFeature.self).alerts != nil
+        }
+        guard let loop = api.feature(MonitoringFeature.self).alerts else { throw HTTPError.notLeading }
         return loop
     }
 

@@ -32,7 +32,7 @@ struct BackupRoutes: VolumeRecordRoutes {
     }
 
     private func loop() throws(HTTPError) -> BackupLoop {
-        guard let loop = api.operations.backupLoop else { throw Manager.notLeading }
+        guard let loop = api.feature(BackupFeature.self).backups else { throw HTTPError.notLeading }
         return loop
     }
 
@@ -42,7 +42,7 @@ struct BackupRoutes: VolumeRecordRoutes {
         listing.unsavedPlaces = overview.unsavedPlaces
         listing.targetWarnings = targetWarnings.isEmpty ? nil : targetWarnings
         let failover = await api.operations.failoverState()?.failover
-        listing.steps = (await api.operations.backupLoop?.subjects ?? [:]).flatMap { nodeID, subjects in
+        listing.steps = (await api.feature(BackupFeature.self).backups?.subjects ?? [:]).flatMap { nodeID, subjects in
             subjects.map {
                 BackupListing.Step($0, bytes: subjects.count > 1 ? nil : failover?.activity(of: nodeID)?.backedUp)
             }

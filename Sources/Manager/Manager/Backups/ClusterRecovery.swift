@@ -5,7 +5,6 @@ public import Store
 /// Changes the state of a backup into that of a new cluster. Each change can be made again after a part of it was written.
 public struct ClusterRecovery: Sendable {
     private static let attempts = 20
-    static let warningLimit = 100
 
     private let backupID: String
     private let request: RecoveryRequest
@@ -107,7 +106,8 @@ public struct ClusterRecovery: Sendable {
                     + "from earlier backups, the oldest from \(Timestamp(seconds: oldest.seconds))")
         }
         warnings += Self.warningsAboutPaths(in: snapshot, saved: selection.volumes)
-        configuration.recoveryWarnings = warnings.isEmpty ? nil : Array(warnings.prefix(Self.warningLimit))
+        configuration.recoveryWarnings =
+            warnings.isEmpty ? nil : Array(warnings.prefix(BackupConfiguration.recoveryWarningLimit))
         try transaction.put(configuration)
     }
 

@@ -130,9 +130,6 @@ extension ClusterTask {
 }
 
 extension ClusterVolume {
-    /// The slots that are bound to it, and the one that an anonymous volume belongs to.
-    var slotsAndOwner: [String] { slots + [volume.owner].compactMap(\.self) }
-
     /// `the folder /srv/db on host1`. A share is on no node.
     var title: String {
         "the \(volume.isFolder ? "folder" : "volume") \(volume.shortName)"

@@ -77,7 +77,7 @@ struct CSIPlacement {
             volume.spec.scope == .single || !claim.isOpen && (sharing == .oneTask || sharing == .oneWriter && writes)
         guard !rivals.isEmpty || (isHere ? !claim.isOpen : excludesOthers) else { return nil }
         if claim.state != .detaching, !snapshot.isUp(claim.nodeID) {
-            return Wait(text: CSIVolumeOverview.lostNode(claim, of: volume), reason: .volumeNeedsPerson)
+            return Wait(text: volume.advice(onLostNodeOf: claim), reason: .volumeNeedsPerson)
         }
         let user = (rivals.isEmpty ? claim.tasks : rivals).keys.min().flatMap { snapshot.get(ClusterTask.self, $0) }
         let text =

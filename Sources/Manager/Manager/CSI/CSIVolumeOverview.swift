@@ -139,7 +139,7 @@ package struct CSIVolumeOverview {
 
     private func problem(of volume: CSIVolume) -> String? {
         if let claim = volume.claims.first(where: { $0.state != .detaching && !snapshot.isUp($0.nodeID) }) {
-            return Self.lostNode(claim, of: volume)
+            return volume.advice(onLostNodeOf: claim)
         }
         let advice = volume.isRemoved ? ". 'clusterctl volume rm --force' forgets it, and leaves its data" : ""
         if !volume.neededActions.isEmpty, snapshot.controllers(for: volume).isEmpty {
@@ -157,10 +157,5 @@ package struct CSIVolumeOverview {
         }
         let problem = volume.neededActions.lazy.compactMap { volume.problems[$0.name] }.first ?? ofNodes.first
         return problem.map { $0 + advice }
-    }
-
-    static func lostNode(_ claim: CSIVolume.Claim, of volume: CSIVolume) -> String {
-        "\(claim.hostname) is down, and may still write to it. Bring it back, or turn it off and run "
-            + "'clusterctl volume detach \(volume.volumeName) \(claim.hostname)'"
     }
 }

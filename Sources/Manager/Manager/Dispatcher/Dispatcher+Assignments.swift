@@ -16,18 +16,13 @@ extension Dispatcher {
             let current = AssignmentPlan(
                 store.snapshot, after: former, plansRoutes: proposer.reaches(level: CommandLevel.routes))
             plan = current
+            proxies.follow(current.proxies, asOf: current.revision)
             if current.sites.edition != former?.sites.edition { images.follow(current.sites.map) }
             let woken = concerned
             concerned = .none
             lookAtLeavingTasks()
             wakeSessions(of: woken, current, since: former)
-            if current.proxies.stamps != former?.proxies.stamps
-                || current.proxies.table.revision != former?.proxies.table.revision
-            {
-                proxyChanges.wake()
-            }
-            floatingChanges.wake()
-            noteForSleep()
+            floating.changes.wake()
             return nil
         }
     }
@@ -40,7 +35,7 @@ extension Dispatcher {
         // A task is told to stop when every node has considered that, also those that are not on its networks.
         if !plan.leaving.isSubset(of: former.leaving) { return wake(.all) }
         wake(nodes)
-        wake(proxyNodes(concernedBy: plan.proxies, since: former.proxies))
+        wake(ProxySessions.nodes(concernedBy: plan.proxies, since: former.proxies))
         wake(plan.nodesWithOtherNetworks(than: former)) { isUrgent || deliveries[$0.id]?.isWaiting != true }
     }
 
@@ -53,7 +48,10 @@ extension Dispatcher {
     }
 
     /// The tasks that are to stop, and whose nodes are not told so yet.
-    private var held: Set<String> { proxyDrain.held.isEmpty ? drain.held : drain.held.union(proxyDrain.held) }
+    private var held: Set<String> {
+        let routed = proxies.heldTasks
+        return routed.isEmpty ? drain.held : drain.held.union(routed)
+    }
 
     /// Tells nodes of tasks that are to stop once the others have heard that these take no more traffic.
     func lookAtLeavingTasks() {
@@ -65,7 +63,7 @@ extension Dispatcher {
                 plan.hasLeft($0.nodeID) || deliveries[$0.id]?.hasApplied(revision) ?? true
             } && !isAwaitingNodes
         }
-        let wait = [networkWait, updateProxyDrain(plan.proxies)].compactMap(\.self).min()
+        let wait = [networkWait, proxies.updateHeldTasks(plan.proxies)].compactMap(\.self).min()
         if held != before { wake(.all) }
         drainTimer?.cancel()
         guard let wait else { return }
@@ -81,7 +79,11 @@ extension Dispatcher {
     func deliver(to session: AgentSession) async {
         for await _ in session.signal.wakes {
             do {
-                if plan != nil { try await sendVolumeOrders(to: session) }
+                if plan != nil, deliveries[session.id]?.features.contains(.volumeOrders) == true,
+                    try await !volumes.sendOrders(to: session)
+                {
+                    resume(session, after: VolumeSessions.interval)
+                }
                 guard let plan else { continue }
                 guard plan.knows(session.nodeID) else {
                     // The plan may be older than the node. The next round wakes this session again.
@@ -98,7 +100,7 @@ extension Dispatcher {
                 case .send(let assignments): messages += assignments
                 }
                 // After the networks, so that the proxy reaches its new targets.
-                if step != nil { messages += proxyMessages(for: session.nodeID, plan.proxies) }
+                if step != nil { messages += proxies.messages(for: session.nodeID, plan.proxies) }
                 if let order = floating.takeOrder(for: session.nodeID) { messages.append(.floatingAddress(order)) }
                 for message in messages { try await session.connection.send(message) }
                 // It may be the last node that others wait for, with nothing to acknowledge.
@@ -113,7 +115,7 @@ extension Dispatcher {
         }
     }
 
-    func resume(_ session: AgentSession, after pause: Duration) {
+    private func resume(_ session: AgentSession, after pause: Duration) {
         // At most one for each session; one that outlives its session does nothing.
         Task { [clock] in
             try? await clock.sleep(for: pause)

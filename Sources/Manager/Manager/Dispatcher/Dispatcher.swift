@@ -16,9 +16,6 @@ actor Dispatcher {
         static let sweepPause = Liveness.spacing / 10
         /// Between two rounds of assignments, so that changes come together.
         static let assignmentRest = ControlLoop.Rest.times(3, within: .milliseconds(10)...(.seconds(2)))
-        /// How often and how long a request waits for the next round.
-        static let planPoll: Duration = .milliseconds(10)
-        static let planWait: Duration = .seconds(2)
     }
 
     let store: Store
@@ -32,20 +29,10 @@ actor Dispatcher {
     nonisolated let images: ImageBroker
     /// What nodes and tasks use.
     nonisolated let usage = UsageBoard()
-    /// The requests that proxies serve.
-    nonisolated let traffic = TrafficBoard()
-    /// Woken when the table of the proxies or their settings have changed.
-    nonisolated let proxyChanges = Signal()
-    /// Wakes the loop that puts stacks to sleep.
-    nonisolated let sleepChanges = Signal()
-    /// The proxy sessions of the connected agents that announce `.routes`, by node ID.
-    var proxies: [String: ProxySession] = [:]
-    var floating: FloatingHandover
-    /// Wakes the loop that places the floating address.
-    let floatingChanges = Signal()
-    /// The orders for its volumes that each agent was told, by session ID.
-    var volumeOrders: [String: VolumeOrders] = [:]
-    var failover: Failover
+    /// The parts of the sessions that are not about tasks. Each has its own state.
+    nonisolated let proxies: ProxySessions
+    nonisolated let floating: FloatingPlacement
+    nonisolated let volumes: VolumeSessions
     private(set) var brokenPaths = BrokenPaths()
     /// When each machine has sent its last notice.
     var excluded: [ExcludedMachine: Duration] = [:]
@@ -71,7 +58,6 @@ actor Dispatcher {
     /// Nodes that the next round may concern.
     var concerned = ConcernedNodes.all
     var drain = DrainPause()
-    var proxyDrain = ProxyDrain()
     var drainTimer: Task<Void, Never>?
     private var isOver = false
     private var arrivals: UInt64 = 0
@@ -86,8 +72,9 @@ actor Dispatcher {
         reports = StatusReports(store: store, proposer: proposer, clock: clock)
         registrations = Registrations(store: store, proposer: proposer, clock: clock)
         liveness = Liveness(store.snapshot, begin: clock.monotonic)
-        failover = Failover(termBegin: clock.monotonic)
-        floating = FloatingHandover(termBegin: clock.monotonic)
+        floating = FloatingPlacement(store: store, clock: clock)
+        proxies = ProxySessions(store: store, clock: clock, floating: floating)
+        volumes = VolumeSessions(store: store, proposer: proposer, clock: clock, members: members)
     }
 
     /// Until the task is cancelled: the term's end. Agents are sent away then; their tasks go on.
@@ -100,8 +87,8 @@ actor Dispatcher {
             group.addTask { await self.assign() }
             group.addTask { await self.keepImages() }
             group.addTask { await self.sweep() }
-            group.addTask { await self.promoteCopies() }
-            group.addTask { await self.placeFloatingAddress() }
+            group.addTask { await self.volumes.run() }
+            group.addTask { await self.floating.run(among: self.proxies) }
             await group.next()
             group.cancelAll()
         }
@@ -110,6 +97,7 @@ actor Dispatcher {
         for session in sessions.values {
             session.connection.close()
             logs.lost(session.nodeID)
+            volumes.disconnect(session.nodeID)
         }
         sessions = [:]
         deliveries = [:]
@@ -137,7 +125,7 @@ actor Dispatcher {
             return try await refuseCopy(of: nodeID, registration, on: connection)
         }
         heard(nodeID)
-        if let volumes = registration.volumes { try await record(volumes, of: nodeID, isFirst: true) }
+        if let report = registration.volumes { try await volumes.record(report, of: nodeID, isFirst: true) }
         try await register(nodeID, registration)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
@@ -173,11 +161,9 @@ actor Dispatcher {
         }
         let features = registration.features ?? []
         if !features.contains(.images) { images.expectNoReport(from: session.nodeID) }
-        if features.contains(.routes) {
-            proxies[session.nodeID] = ProxySession(
-                cameWithProxy: registration.runsProxy == true,
-                servesLogins: registration.level ?? 0 >= DispatchLevel.routeLogins)
-        }
+        proxies.connect(session.nodeID, registration)
+        floating.connect(session)
+        volumes.connect(session)
         deliveries[session.id] = AssignmentDelivery(
             features: features, level: registration.level ?? 0, held: registration.endpoints ?? [:])
         concerned.add(session.nodeID)
@@ -191,7 +177,6 @@ actor Dispatcher {
         log.info("agent disconnected", ["node": session.nodeID, "session": session.id])
         deliveries[session.id] = nil
         keptImages[session.id] = nil
-        volumeOrders[session.id] = nil
         guard sessions[session.nodeID]?.id == session.id else { return }
         sessions[session.nodeID] = nil
         forgetReports(of: session.nodeID)
@@ -201,11 +186,10 @@ actor Dispatcher {
         logs.lost(nodeID)
         images.forget(nodeID)
         usage.forget(nodeID)
-        traffic.forget(nodeID)
-        if proxies.removeValue(forKey: nodeID)?.report != nil { noteForSleep() }
+        proxies.disconnect(nodeID)
         floating.disconnect(nodeID)
+        volumes.disconnect(nodeID)
         brokenPaths.note(silent: [], from: nodeID, at: clock.monotonic)
-        failover.note(nil, from: nodeID, at: clock.monotonic)
     }
 
     private func listen(to session: AgentSession) async throws {
@@ -248,33 +232,21 @@ actor Dispatcher {
         case .logBatch(let batch): logs.deliver(batch, from: session.nodeID)
         case .logEnd(let subscription, let error):
             logs.end(subscription, from: session.nodeID, error: error)
-        case .images(let report):
-            guard sessions[session.nodeID]?.id == session.id else { return }
-            images.apply(report, from: session.nodeID)
         case .attach(let request): try await attach(request, from: session)
-        case .volumes(let report):
-            guard sessions[session.nodeID]?.id == session.id else { return }
-            try await record(report, of: session.nodeID, isFirst: false)
-        case .usage(let report):
-            guard sessions[session.nodeID]?.id == session.id else { return }
-            usage.apply(report, from: session.nodeID)
-        case .proxy(let report):
-            if sessions[session.nodeID]?.id == session.id { note(report, from: session.nodeID) }
-        case .traffic(let report):
-            // Only a proxy has traffic to tell of.
-            guard sessions[session.nodeID]?.id == session.id, plan?.proxies.nodeIDs.contains(session.nodeID) == true
-            else { return }
-            traffic.apply(report, from: session.nodeID)
-        case .volumeActivity(let activity):
-            if sessions[session.nodeID]?.id == session.id {
-                failover.note(activity, from: session.nodeID, at: clock.monotonic)
-            }
-        case .leaseRequest(let nanoseconds): try await grantLeases(to: session, askedAt: nanoseconds)
-        case .floatingAddress(let report): if sessions[session.nodeID]?.id == session.id { note(report, on: session) }
-        case .silentNodes(let nodeIDs):
-            guard sessions[session.nodeID]?.id == session.id else { return }
-            brokenPaths.note(silent: nodeIDs, from: session.nodeID, at: clock.monotonic)
+        case .leaseRequest(let nanoseconds): try await volumes.grantLeases(to: session, askedAt: nanoseconds)
         case .present(let number): session.challenges.withLock { $0.note(answer: number) }
+        // The reports below count only in the present session of their node.
+        case _ where sessions[session.nodeID] !== session: break
+        case .images(let report): images.apply(report, from: session.nodeID)
+        case .volumes(let report): try await volumes.record(report, of: session.nodeID, isFirst: false)
+        case .volumeActivity(let activity): volumes.note(activity, from: session.nodeID)
+        case .usage(let report): usage.apply(report, from: session.nodeID)
+        case .proxy(let report):
+            proxies.note(report, from: session.nodeID)
+            if !proxies.heldTasks.isEmpty { lookAtLeavingTasks() }
+        case .traffic(let report): proxies.note(report, from: session.nodeID)
+        case .floatingAddress(let report): floating.note(report, from: session.nodeID)
+        case .silentNodes(let nodeIDs): brokenPaths.note(silent: nodeIDs, from: session.nodeID, at: clock.monotonic)
         }
     }
 

@@ -1,4 +1,4 @@
-internal import Model
+public import Model
 
 extension NodeStatus {
     /// The message of a node that was admitted and has not registered yet.
@@ -25,4 +25,9 @@ extension NodeStatus {
 
     /// Whether the node was ready and is expected back soon: the leader has changed, or its daemon restarts.
     var isDoubted: Bool { isStopped || state == .unknown && reason == .leaderChanged }
+}
+
+extension NodeStatus {
+    /// Whether the node runs no tasks any more and does not come back.
+    public var hasLeft: Bool { state == .down && reason == .left }
 }

@@ -11,12 +11,14 @@ struct DrillLoop: Sendable {
         static let retry = Backoff(from: .milliseconds(250), to: .seconds(30))
     }
 
-    let store: Store
-    let proposer: any Proposer
-    let clock: any TimeSource
+    let api: ClusterAPI
     let nodes: any DrillNodes
     /// Nil if this manager cannot run restic.
     let verifier: BackupVerifier?
+
+    private var store: Store { api.store }
+    private var proposer: any Proposer { api.proposer }
+    private var clock: any TimeSource { api.clock }
 
     /// Runs until the term ends.
     func run() async {
@@ -37,7 +39,8 @@ struct DrillLoop: Sendable {
 
     private func round(from snapshot: Snapshot) async throws -> [DrillCall] {
         var transaction = Transaction(snapshot, at: clock.wall)
-        let calls = try DrillPlanner.plan(&transaction, newID: Identifier.randomHex(bytes: DrillName.idBytes))
+        let calls = try DrillPlanner.plan(
+            &transaction, newID: Identifier.randomHex(bytes: DrillName.idBytes), features: api.features())
         let undecided = transaction.snapshot.drills.filter { snapshot.get(Drill.self, $0.id)?.outcome == nil }
         for drill in undecided { try transaction.announce(drill) }
         try await store.commit(transaction, through: proposer)
@@ -82,5 +85,20 @@ struct DrillLoop: Sendable {
             }
         case .removeVolume(let name, let nodeID): try await nodes.removeVolume(name, on: nodeID)
         }
+    }
+}
+
+extension Transaction {
+    /// Tells the receivers that take news of drills the result of this one. Cancelled drills and second stacks are no news.
+    mutating func announce(_ drill: Drill) throws {
+        guard let outcome = drill.outcome, drill.keptName == nil else { return }
+        let result: String
+        switch outcome.result {
+        case .ok: result = "has passed"
+        case .partial: result = "has passed in part: \(drill.notes.joined(separator: "; "))"
+        case .failed: result = "has failed: \(outcome.reason ?? "")"
+        case .cancelled: return
+        }
+        try announce(.drill, of: drill.stack, key: drill.id, "the drill of \(drill.stack) \(result)")
     }
 }

@@ -20,7 +20,9 @@ enum DrillPlanner {
 
     /// - Parameter newID: the ID for a drill that is due.
     /// - Returns: the calls that should be under way.
-    static func plan(_ transaction: inout Transaction, newID: String) throws -> [DrillCall] {
+    static func plan(_ transaction: inout Transaction, newID: String, features: [any LeaderFeature]) throws
+        -> [DrillCall]
+    {
         let removal = try DrillRemoval(in: &transaction)
         var calls = removal.calls
         let open = transaction.snapshot.drills.filter { !$0.hasEnded }
@@ -29,7 +31,8 @@ enum DrillPlanner {
         for var drill in open where drill.keptName != nil || drill.id == present?.id || drill.outcome != nil {
             var (next, trial) = (drill, transaction)
             do {
-                calls += try advance(&next, in: &trial, isRemoved: !removal.unfinished.contains(drill.id))
+                calls += try advance(
+                    &next, in: &trial, isRemoved: !removal.unfinished.contains(drill.id), features: features)
                 drill = next
                 transaction = trial
             } catch {
@@ -78,7 +81,9 @@ enum DrillPlanner {
     }
 
     /// - Throws: the reason for which the drill fails.
-    private static func advance(_ drill: inout Drill, in transaction: inout Transaction, isRemoved: Bool) throws
+    private static func advance(
+        _ drill: inout Drill, in transaction: inout Transaction, isRemoved: Bool, features: [any LeaderFeature]
+    ) throws
         -> [DrillCall]
     {
         let (snapshot, now) = (transaction.snapshot, transaction.now)
@@ -90,7 +95,7 @@ enum DrillPlanner {
         let reading = try stateCalls(of: drill, snapshot)
         switch drill.phase {
         case .waiting:
-            drill = try StackCopy.write(for: drill, in: &transaction)
+            drill = try StackCopy.write(for: drill, in: &transaction, features: features)
             drill.phase = .restoring(since: now)
         case .restoring(let since):
             try DrillRestore.plan(&drill, since: since, in: &transaction)

@@ -27,7 +27,9 @@ enum DrillRoutes {
         leader.post("/cluster/stack-copies", .admin(.service, .all)) { api, request in
             try checkLevel(api)
             let body = try await request.decode(DrillRequest.self)
-            let drill = try await api.update { try DrillRules.beginCopy(body, id: newID(), in: &$0) }
+            let drill = try await api.update {
+                try DrillRules.beginCopy(body, id: newID(), in: &$0, features: api.features())
+            }
             return try answer([drill])
         }
     }

@@ -37,7 +37,9 @@ enum DrillRules {
     }
 
     /// Begins the restore of a stack as a second one.
-    static func beginCopy(_ request: DrillRequest, id: String, in transaction: inout Transaction) throws -> Drill {
+    static func beginCopy(
+        _ request: DrillRequest, id: String, in transaction: inout Transaction, features: [any LeaderFeature]
+    ) throws -> Drill {
         guard let stack = request.stack, let name = request.name else {
             throw Refusal(.invalid, "the members Stack and Name are needed")
         }
@@ -57,7 +59,7 @@ enum DrillRules {
         drill.backupID = request.backupID
         // The planner would find the same obstacles a moment later.
         var trial = transaction
-        _ = try StackCopy.write(for: drill, in: &trial)
+        _ = try StackCopy.write(for: drill, in: &trial, features: features)
         try transaction.put(drill)
         return drill
     }

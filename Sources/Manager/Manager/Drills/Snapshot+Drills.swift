@@ -20,20 +20,6 @@ extension Snapshot {
         Set(all(Service.self) { $0.spec.drillID == nil }.compactMap(\.spec.stack)).sorted()
     }
 
-    /// An alert for each stack whose last drill has failed.
-    var drillFindings: [Finding] {
-        Set(all(Drill.self) { $0.outcome?.result == .failed }.map(\.stack)).sorted().compactMap { stack in
-            guard let drill = lastDrill(of: stack), drill.result == .failed,
-                contains(Service.self, where: { $0.spec.stack == stack })
-            else { return nil }
-            let alert = Alert(
-                .drillFailed, about: Alert.Object("stack", name: stack, stack: stack),
-                reason: "the drill of \(stack) has failed: \(drill.reason ?? "")",
-                advice: ("Correct it, make a backup, and repeat the drill", "clusterctl backup drill \(stack)"))
-            return Finding(alert, for: .volume)
-        }
-    }
-
     /// The complete backup with this ID, or the newest one.
     ///
     /// - Parameter stack: the newest one is not a backup of another stack than this.

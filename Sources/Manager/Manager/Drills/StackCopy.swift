@@ -13,6 +13,7 @@ struct StackCopy {
     private var transaction: Transaction
     private let snapshot: Snapshot
     private let data: StackBackups
+    private let features: [any LeaderFeature]
     private var mounts: [String: CopyMounts.Result] = [:]
     private var restored: [String: VolumeBackup] = [:]
     private var networkNames: CopyNames
@@ -21,15 +22,18 @@ struct StackCopy {
     /// Writes the objects, and returns the drill with its sites and notes.
     ///
     /// - Throws: `Refusal` if the stack cannot be restored from the backup. Nothing is written then.
-    static func write(for drill: Drill, in transaction: inout Transaction) throws -> Drill {
-        var copy = try StackCopy(for: drill, in: transaction)
+    static func write(for drill: Drill, in transaction: inout Transaction, features: [any LeaderFeature]) throws
+        -> Drill
+    {
+        var copy = try StackCopy(for: drill, in: transaction, features: features)
         try copy.write()
         transaction = copy.transaction
         return copy.drill
     }
 
-    private init(for drill: Drill, in transaction: Transaction) throws {
+    private init(for drill: Drill, in transaction: Transaction, features: [any LeaderFeature]) throws {
         self.drill = drill
+        self.features = features
         self.transaction = transaction
         snapshot = transaction.snapshot
         data = StackBackups(
@@ -186,7 +190,7 @@ struct StackCopy {
         }
         let id = copyID(of: service)
         guard !transaction.snapshot.has(Service.self, id) else { return }
-        var created = try ServiceRules(view: AccessView(whole: transaction.snapshot))
+        var created = try ServiceRules(view: AccessView(whole: transaction.snapshot), features: features)
             .create(spec, id: id, at: transaction.now)
         // Network policies tell teams apart by it.
         created.team = service.team

@@ -100,12 +100,6 @@ extension ClusterAPI {
 }
 
 extension Service {
-    /// The platforms that a task with this spec may run on: those that its user has named, or else those of its image. Nil for any.
-    func platforms(for spec: TaskSpec) -> [NodeDescription.Platform]? {
-        if let named = spec.placement?.platforms, !named.isEmpty { return named }
-        return imageArchitectures?[spec.image.digest ?? ""]?.map { .init(architecture: $0, os: nil) }
-    }
-
     /// The service with the architectures of an image. It forgets those of images that it cannot return to.
     func noting(_ architectures: [String]?, of image: PinnedImage? = nil, _ snapshot: Snapshot) -> Service {
         guard let architectures, let digest = (image ?? spec.taskTemplate.image).digest else { return self }

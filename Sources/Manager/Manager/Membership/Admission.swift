@@ -175,10 +175,3 @@ struct Admission: Sendable {
         return subnet
     }
 }
-
-extension Duration {
-    var inNanoseconds: Int64 {
-        let (seconds, attoseconds) = components
-        return seconds &* 1_000_000_000 &+ attoseconds / 1_000_000_000
-    }
-}

@@ -34,9 +34,3 @@ struct PolicyPlan: Sendable {
         policies = current == former?.policies ? former?.policies : current
     }
 }
-
-extension Snapshot {
-    var policySettings: PolicySettings { all(Cluster.self).first?.networkPolicy ?? PolicySettings() }
-
-    var hasPolicies: Bool { policySettings != PolicySettings() || !services(with: .networkPolicy).isEmpty }
-}

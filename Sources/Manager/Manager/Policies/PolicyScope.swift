@@ -68,3 +68,9 @@ extension Snapshot {
 extension ServiceSpec {
     var deniesForStack: Bool { labels?[PolicyLabels.stackDenial].map { $0 != "none" } ?? false }
 }
+
+extension Snapshot {
+    var policySettings: PolicySettings { all(Cluster.self).first?.networkPolicy ?? PolicySettings() }
+
+    var hasPolicies: Bool { policySettings != PolicySettings() || !services(with: .networkPolicy).isEmpty }
+}

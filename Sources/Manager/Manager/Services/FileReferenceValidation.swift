@@ -105,10 +105,3 @@ struct FileReferenceValidation: Sendable {
                 + absent.map { $0.name ?? "" }.joined(separator: ", "))
     }
 }
-
-extension Snapshot {
-    /// Whether the secret or config with this ID is a template.
-    func isTemplate(_ id: String) -> Bool {
-        (get(Secret.self, id)?.spec ?? get(Config.self, id)?.spec)?.templating != nil
-    }
-}

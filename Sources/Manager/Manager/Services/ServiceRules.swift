@@ -6,6 +6,8 @@ internal import Store
 /// The rules for creating and changing services. Whoever writes a service follows them: the API, stacks, staged updates.
 struct ServiceRules: Sendable {
     let view: AccessView
+    /// Each adds its own checks.
+    let features: [any LeaderFeature]
     /// See `RouteRules.takesRoutes`.
     var takesRoutes = false
 
@@ -21,7 +23,8 @@ struct ServiceRules: Sendable {
         if given.name?.isEmpty != false {
             given.name = RandomName.make { view.snapshot.named(Service.self, $0).isEmpty }
         }
-        var service = Service(id: id, createdAt: now, spec: try ServiceValidation(view).checked(given, serviceID: id))
+        var service = Service(
+            id: id, createdAt: now, spec: try ServiceValidation(view, features).checked(given, serviceID: id))
         if service.spec.isJob { service.jobStatus = JobStatus() }
         return try checked(service, after: nil)
     }
@@ -33,7 +36,7 @@ struct ServiceRules: Sendable {
         var given = adopted(given, after: service.spec)
         if given.name?.isEmpty != false { given.name = service.spec.name }
         try ServiceReach(view: view).check(given, from: service.spec)
-        let spec = try ServiceValidation(view).checked(given, serviceID: service.id)
+        let spec = try ServiceValidation(view, features).checked(given, serviceID: service.id)
         guard spec.name == service.spec.name else {
             throw Refusal(.unsupported, "rpc error: code = Unimplemented desc = renaming services is not supported")
         }
@@ -78,7 +81,7 @@ struct ServiceRules: Sendable {
                 "version \(number) of service \(name) needs what was removed: \(missing.joined(separator: ", ")). Choose another "
                     + "version, or update the service")
         }
-        var spec = try ServiceValidation(view).checked(version.spec, serviceID: service.id)
+        var spec = try ServiceValidation(view, features).checked(version.spec, serviceID: service.id)
         spec.mode = service.spec.mode
         var result = try goBack(service, to: spec, isKnownGood: version.worked == true, at: now)
         if !hasSettled(service) { result.previousSpec = service.previousSpec }
@@ -171,22 +174,13 @@ struct ServiceRules: Sendable {
         return spec
     }
 
-    /// The checks of every write, including rollbacks: routes, teams, data, previews and policies.
+    /// The checks of every write, including rollbacks: routes, teams, those of the features, data and policies.
     private func checked(_ service: Service, after former: Service?) throws -> Service {
         var result = try limiting(
             routes.checked(service, after: former), after: former?.spec,
             changesContainers: !service.spec.hasSameContainers(as: former?.spec))
-        if try service.spec.backupTimeout()
-            > max(BackupCommands.usualTimeout, (try? former?.spec.backupTimeout()) ?? .zero)
-        {
-            try view.check(.admin, .service, with: service.spec.labels, for: "a \(BackupLabel.timeout) above 30m")
-        }
-        if !service.spec.isStopped, let stack = service.spec.stack {
-            try view.snapshot.refuseWhileRestoring(stack)
-            if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
-        }
+        for feature in features { try feature.check(service, after: former, in: view) }
         try DataGuard(service: result, former: former, snapshot: view.snapshot).check(for: view)
-        try PreviewRules.check(service.spec, view.snapshot)
         try PolicyValidation(snapshot: view.snapshot).check(result, after: former?.spec)
         result.wakeForChange(in: view.snapshot, isNew: former == nil)
         return result

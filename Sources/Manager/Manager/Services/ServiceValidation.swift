@@ -7,6 +7,7 @@ internal import Store
 /// Whether a service can be what its spec says; with Docker's words where users know them.
 struct ServiceValidation: Sendable {
     private let view: AccessView
+    private let features: [any LeaderFeature]
     private var snapshot: Snapshot { view.snapshot }
 
     enum Limits {
@@ -14,12 +15,11 @@ struct ServiceValidation: Sendable {
 
         /// Of one variable or argument: what execve(2) takes, its end included (MAX_ARG_STRLEN).
         static let argumentBytes = 128 << 10
-        static let replicas: UInt64 = 100_000
         static let ports = 256
         static let networks = 32
     }
 
-    init(_ view: AccessView) { self.view = view }
+    init(_ view: AccessView, _ features: [any LeaderFeature]) { (self.view, self.features) = (view, features) }
 
     /// The spec with networks named by their ids, and a mode.
     ///
@@ -36,11 +36,8 @@ struct ServiceValidation: Sendable {
         }
         try spec.checkUpdateLabels()
         try spec.checkPluginLabels()
-        try spec.checkSleepLabel()
         try JobTimeLimit.check(spec)
-        try AlertLimits.check(spec)
-        _ = try MetricsPage(spec)
-        try ImageUpdatePolicy.check(spec)
+        for feature in features { try feature.check(spec) }
         do {
             _ = try spec.schedule()
             _ = try spec.jobParameters()
@@ -90,12 +87,14 @@ struct ServiceValidation: Sendable {
         guard modes.count(where: { $0 }) <= 1 else {
             throw Refusal(.invalid, "must specify either replicated mode or global mode")
         }
-        guard (mode.replicated?.replicas ?? 0) <= Limits.replicas else {
-            throw invalid("replicas must be at most \(Limits.replicas)")
+        guard (mode.replicated?.replicas ?? 0) <= ServiceMode.replicaLimit else {
+            throw invalid("replicas must be at most \(ServiceMode.replicaLimit)")
         }
         if let job = mode.replicatedJob {
-            guard (job.totalCompletions ?? 0) <= Limits.replicas, (job.maxConcurrent ?? 0) <= Limits.replicas else {
-                throw invalid("TotalCompletions and MaxConcurrent must be at most \(Limits.replicas)")
+            guard (job.totalCompletions ?? 0) <= ServiceMode.replicaLimit,
+                (job.maxConcurrent ?? 0) <= ServiceMode.replicaLimit
+            else {
+                throw invalid("TotalCompletions and MaxConcurrent must be at most \(ServiceMode.replicaLimit)")
             }
             guard job.maxConcurrent != 0 else { throw invalid("MaxConcurrent must be at least 1") }
         }

@@ -24,17 +24,3 @@ struct ProxyUse: Sendable {
         }
     }
 }
-
-extension Dispatcher {
-    /// Nil before the first plan of this term.
-    var proxyUse: ProxyUse? {
-        plan.map {
-            ProxyUse($0.proxies, asOf: $0.revision, proxies.compactMapValues(\.report), store.snapshot, at: clock.wall)
-        }
-    }
-
-    /// Wakes `SleepLoop`, unless no stack may sleep.
-    func noteForSleep() {
-        if !store.snapshot.services(with: .sleep).isEmpty { sleepChanges.wake() }
-    }
-}

@@ -59,24 +59,26 @@ struct SleepLoop: Sendable {
     let store: Store
     let proposer: any Proposer
     let clock: any TimeSource
-    let dispatcher: Dispatcher
+    let proxies: ProxySessions
 
     /// Runs until the term ends.
     func run() async {
         var stacks = Stacks()
+        let changes = Signal()
+        // This includes each change of services, tasks and nodes.
+        proxies.onChange { [store] in if !store.snapshot.services(with: .sleep).isEmpty { changes.wake() } }
         let loop = ControlLoop(
-            to: "change the sleep of stacks", on: clock, wokenBy: dispatcher.sleepChanges, rest: Limits.rest,
-            retry: Limits.retry)
-        // The dispatcher wakes it after each change of services, tasks and nodes, if any stack may sleep.
+            to: "change the sleep of stacks", on: clock, wokenBy: changes, rest: Limits.rest, retry: Limits.retry)
         await loop.run(watching: [ClusterBackup.self, StackRelease.self], in: store) {
             guard !store.snapshot.services(with: .sleep).isEmpty, proposer.reaches(level: CommandLevel.sleep),
-                let proxies = await dispatcher.proxyUse
+                let status = proxies.status
             else {
                 stacks = Stacks()
                 return nil
             }
             var transaction = Transaction(store.snapshot, at: clock.wall)
-            let wait = try stacks.plan(&transaction, proxies, at: clock.monotonic)
+            let use = ProxyUse(status.plan, asOf: status.revision, status.reports, store.snapshot, at: clock.wall)
+            let wait = try stacks.plan(&transaction, use, at: clock.monotonic)
             guard !transaction.isEmpty else { return wait }
             try await store.commit(transaction, through: proposer)
             return .zero

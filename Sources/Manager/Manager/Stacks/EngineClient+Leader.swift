@@ -5,14 +5,11 @@ internal import Platform
 internal import Store
 
 extension EngineClient {
-    /// Marks the calls of a rollout, whose removals do not end the stack.
-    static let rolloutField = "X-Martlet-Rollout"
-
     /// A client of the leader's own routes, which checks each call against the present rights of a release's author.
     ///
     /// - Parameter mayWrite: asked before each change. The call is cancelled if it returns false.
     init(_ api: ClusterAPI, as author: ReleaseAuthor, mayWrite: @escaping @Sendable () -> Bool = { true }) {
-        var headers = [Self.rolloutField: "1"]
+        var headers = [ServiceRoutes.rolloutField: "1"]
         headers[AccessToken.callerField] = author.tokenID
         headers[CallerName.field] = author.name
         let router = api.router()

@@ -30,7 +30,7 @@ struct ReleaseRoutes: Sendable {
         leader.get("/cluster/stacks/{name}/releases/{number}", read) { api, request in
             let release = try await Self(api, request).find(request.capture("number"))
             return try .json(
-                api.operations.rolloutLogs?.progress(of: release, after: request.query["after"])
+                api.feature(ReleaseFeature.self).rolloutLogs?.progress(of: release, after: request.query["after"])
                     ?? ReleaseProgress(release))
         }
         leader.get("/cluster/stacks/{name}/releases/{number}/spec", read) { api, request in

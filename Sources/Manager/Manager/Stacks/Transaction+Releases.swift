@@ -20,11 +20,6 @@ enum ReleaseDataStep {
 }
 
 extension Snapshot {
-    /// The releases of a stack, the oldest first.
-    func releases(of stack: String) -> [StackRelease] {
-        indexed(StackRelease.self, by: ReleaseIndex.stack, stack).sorted { $0.number < $1.number }
-    }
-
     /// Refuses to start or remove anything in a stack while a rollback replaces its data.
     func refuseWhileRestoring(_ stack: String) throws(Refusal) {
         let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
@@ -32,23 +27,6 @@ extension Snapshot {
             return
         }
         throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
-    }
-
-    /// Refuses to remove snapshots of a volume that a rollback has yet to restore.
-    func refuseWhileRollingBack(_ record: ClusterVolume) throws(Refusal) {
-        for release in indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay) {
-            guard let rollback = release.dataRollback, let lineage = record.volume.lineage else { continue }
-            let isWaiting = rollback.snapshots.contains {
-                if case .snapshot(_, lineage) = $0.source { true } else { false }
-            }
-            let isRunning = rollback.operationIDs.contains {
-                get(VolumeOperation.self, $0)?.concerns(lineage: lineage) == true
-            }
-            guard isWaiting || isRunning else { continue }
-            throw Refusal(
-                .invalid,
-                "release \(release.number) of \(release.stack) is restoring \(record.volume.name). Wait for its end")
-        }
     }
 
     /// The failed rollback that has left a stack stopped with a part of its data restored. A user who starts the services has accepted
@@ -68,13 +46,6 @@ extension Snapshot {
             .invalid,
             "release \(rollback.number) may have restored only a part of the data of \(stack). Repeat it with "
                 + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(stack)'")
-    }
-
-    func spec(of release: StackRelease) throws -> ReleaseSpec {
-        guard let content = get(ReleaseContent.self, release.id) else {
-            throw Refusal(.notFound, "release \(release.number) of \(release.stack) is not kept any more")
-        }
-        return try HTTPJSON.decode(ReleaseSpec.self, from: content.spec.bytes)
     }
 
     /// The release that returns a stack to an earlier one.
@@ -204,6 +175,16 @@ extension Transaction {
             try snapshot.spec(of: newest).stack.services.contains(where: { $0.name == service.name })
         else { return }
         try end(newest, as: .failed, failure: "the service \(service.name ?? service.id) was removed in the meantime")
+    }
+
+    /// Tells the receivers that take news of releases that this one has succeeded or failed.
+    mutating func announce(_ release: StackRelease) throws {
+        let commit = release.source.map { "commit \($0.commit.prefix(12))" }
+        let facts = [release.reason + (release.author.map { " by \($0)" } ?? ""), commit].compactMap(\.self)
+        let result = release.state == .failed ? "has failed: \(release.failure?.lines.first ?? "")" : "is deployed"
+        try announce(
+            .release, of: release.stack, key: release.id,
+            "release \(release.number) of \(release.stack) (\(facts.joined(separator: ", "))) \(result)")
     }
 
     private mutating func remove(_ release: StackRelease) throws {

@@ -32,7 +32,7 @@ enum AppRoutes {
             for service in view.snapshot.all(Service.self, where: { $0.spec.stack == stack }) {
                 try view.check(.write, service)
             }
-            guard let watch = api.operations.imageWatch else { throw Manager.notLeading }
+            guard let watch = api.feature(ReleaseFeature.self).imageWatch else { throw HTTPError.notLeading }
             if request.query.flag("detach") { await watch.request(stack) } else { try await watch.look(at: stack) }
             return try findings(api, request)
         }

@@ -16,8 +16,6 @@ enum UserLimits {
     /// The hosts that one session is logged in to, and the browsers that one user is known by.
     static let visits = 100
     static let browsers = 20
-    /// The stacks, and the domains, of one role.
-    static let roleEntries = 50
     static let secretBytes = 32
 }
 
@@ -77,27 +75,6 @@ extension Snapshot {
     /// A user as the API shows it.
     func detail(of user: User, at now: Timestamp) -> UserDetail {
         UserDetail(user, roles: get(AccessToken.self, user.id)?.roles ?? [], at: now)
-    }
-}
-
-extension Role {
-    /// - Throws: `Refusal` for limits that the role cannot have.
-    func check() throws(Refusal) {
-        guard stacks == nil || name == .viewer || name == .deployer else {
-            throw Refusal(.invalid, "only a viewer or a deployer can be limited to stacks")
-        }
-        guard domains == nil || name == .deployer && stacks != nil else {
-            throw Refusal(.invalid, "only a deployer of single stacks has domains. Other deployers may use all")
-        }
-        guard [stacks, domains].allSatisfy({ (1...UserLimits.roleEntries).contains($0?.count ?? 1) }) else {
-            throw Refusal(.invalid, "a role can have 1 to \(UserLimits.roleEntries) stacks, and as many domains")
-        }
-        if let wrong = stacks?.first(where: { !Stack.isName($0) }) {
-            throw Refusal(.invalid, "'\(wrong.prefix(64))' is no name of a stack")
-        }
-        if let wrong = domains?.first(where: { RouteHost($0)?.isPattern != false }) {
-            throw Refusal(.invalid, "'\(wrong.prefix(64))' is no domain such as example.com")
-        }
     }
 }
 

@@ -78,3 +78,13 @@ extension Node {
     /// Whether the managers know all of its volumes. A node of an earlier version may have any.
     var reportsVolumes: Bool { features?.contains(.volumes) == true }
 }
+
+extension ClusterVolume {
+    /// The slots that are bound to it, and the one that an anonymous volume belongs to.
+    var slotsAndOwner: [String] { slots + [volume.owner].compactMap(\.self) }
+}
+
+extension VolumeSettings {
+    /// The time that the leader waits after a lease. It covers clocks that run at different rates, and the time that a kill takes.
+    static let leaseMargin: Duration = .seconds(5)
+}

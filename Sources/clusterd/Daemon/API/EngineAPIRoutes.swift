@@ -45,7 +45,7 @@ enum EngineAPIRoutes {
         }
         let containers = own.container.all.map(ContainerForwarding(node: node).forwarded)
         var routes = RouteList(
-            own.node.all + containers + ClusterAPI.routes.forwarded { try await cluster.respond(to: $0) })
+            own.node.all + containers + Manager.routes.forwarded { try await cluster.respond(to: $0) })
         let commands = TokenCommands(
             calls: node.discovery.calls, tokens: { node.discovery.tokens }, containers: Router(unchecked: containers),
             time: node.time)

@@ -163,14 +163,14 @@ import Testing
             .post, "/receivers", #"{"Name": "a", "Type": "discord", "URL": "https://x.test/", "News": ["releases"]}"#)
         try await leader.call(.post, "/silences", #"{"Match": "wiki", "Seconds": 60}"#)
         try await leader.cluster.write { transaction in
-            for number in 0...AlertNotifier.Limits.news {
+            for number in 0...AlertJournal.newsLimit {
                 for stack in ["shop", "wiki"] {
                     try transaction.announce(StackRelease(stack: stack, number: number, reason: "push", at: start))
                 }
             }
         }
         let reasons = leader.cluster.snapshot.alertJournal.entries.map(\.alert.reason)
-        #expect(reasons == (1...AlertNotifier.Limits.news).map { "release \($0) of shop (push) is deployed" })
+        #expect(reasons == (1...AlertJournal.newsLimit).map { "release \($0) of shop (push) is deployed" })
     }
 
     @Test func aSilencedAlertStaysInTheList() async throws {

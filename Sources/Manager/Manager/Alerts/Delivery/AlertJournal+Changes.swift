@@ -15,16 +15,6 @@ extension AlertJournal {
         if entries.count < limit { entries.append(Entry(alert)) }
     }
 
-    /// Adds news for the receivers with these names. Like the end of an alert, it stays until all of them have it.
-    mutating func add(news: Alert, for names: [String], limit: Int) {
-        let earlier = entries.indices.filter { entries[$0].alert.news != nil }
-        if earlier.count >= limit, let oldest = earlier.first { entries.remove(at: oldest) }
-        var entry = Entry(news)
-        entry.endedAt = news.since
-        for name in names { entry.isDelivered[name] = false }
-        entries.append(entry)
-    }
-
     /// Makes the open alerts that are not silenced due for the receivers that do not have them yet.
     mutating func addReceivers(of settings: AlertSettings, at now: Timestamp) {
         for index in entries.indices where entries[index].endedAt == nil {

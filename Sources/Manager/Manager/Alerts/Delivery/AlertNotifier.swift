@@ -16,8 +16,6 @@ struct AlertNotifier {
         static let reports: Duration = .seconds(90)
         /// The entries of the journal. Further alerts are listed, and are sent when there is room.
         static let entries = 300
-        /// The news in the journal. A receiver that fails for long loses the oldest.
-        static let news = 100
         /// The most alerts in one message, except for Alertmanager. What does not fit into a message stays due.
         static let batch = 20
         /// The pauses after failed deliveries.

@@ -11,17 +11,6 @@ extension AlertReceiver {
         static let stacks = 100
     }
 
-    /// The key of the alert that says that the receiver of this name fails.
-    static func failureKey(of name: String) -> String { "receiver \(name)" }
-
-    /// Whether it gets this alert or news. No receiver is told of its own failure.
-    func wants(_ alert: Alert) -> Bool {
-        guard format != .ping, stacks?.contains(where: { $0 == alert.object.stack }) ?? true else { return false }
-        if let kind = alert.news { return news?.contains(kind) == true }
-        return alert.severity >= severity ?? .warning
-            && alert.id != Alert(.receiverFailing, about: .cluster, key: Self.failureKey(of: name), reason: "").id
-    }
-
     /// Without its secrets: the password, the text of its template, and the path and the query of its URL.
     var shown: AlertReceiver {
         var shown = self

@@ -4,37 +4,15 @@ internal import Store
 
 /// News enters the journal in the transaction that stores its cause, so that no change of the leader loses or repeats it.
 extension Transaction {
-    /// Tells the receivers that take news of releases that this one has succeeded or failed.
-    mutating func announce(_ release: StackRelease) throws {
-        let commit = release.source.map { "commit \($0.commit.prefix(12))" }
-        let facts = [release.reason + (release.author.map { " by \($0)" } ?? ""), commit].compactMap(\.self)
-        let result = release.state == .failed ? "has failed: \(release.failure?.lines.first ?? "")" : "is deployed"
-        try announce(
-            .release, of: release.stack, key: release.id,
-            "release \(release.number) of \(release.stack) (\(facts.joined(separator: ", "))) \(result)")
-    }
-
-    /// Tells the receivers that take news of drills the result of this one. Cancelled drills and second stacks are no news.
-    mutating func announce(_ drill: Drill) throws {
-        guard let outcome = drill.outcome, drill.keptName == nil else { return }
-        let result: String
-        switch outcome.result {
-        case .ok: result = "has passed"
-        case .partial: result = "has passed in part: \(drill.notes.joined(separator: "; "))"
-        case .failed: result = "has failed: \(outcome.reason ?? "")"
-        case .cancelled: return
-        }
-        try announce(.drill, of: drill.stack, key: drill.id, "the drill of \(drill.stack) \(result)")
-    }
-
-    private mutating func announce(_ kind: Alert.Kind, of stack: String, key: String, _ text: String) throws {
+    /// Tells the receivers that take this kind of news.
+    mutating func announce(_ kind: Alert.Kind, of stack: String, key: String, _ text: String) throws {
         var news = Alert(kind, about: .init("stack", name: stack, stack: stack), key: "news \(key)", reason: text)
         news.since = Timestamp(seconds: now.seconds)
         let settings = snapshot.alertSettings
         let names = settings.receivers.filter { $0.wants(news) }.map(\.name)
         guard !names.isEmpty, settings.endOfSilence(of: news, at: now) == nil else { return }
         var journal = snapshot.alertJournal
-        journal.add(news: news, for: names, limit: AlertNotifier.Limits.news)
+        journal.add(news: news, for: names, limit: AlertJournal.newsLimit)
         try put(journal)
     }
 }
@@ -48,4 +26,32 @@ extension Alert {
         default: nil
         }
     }
+}
+
+extension AlertJournal {
+    /// The most news in the journal. A receiver that fails for long loses the oldest.
+    static let newsLimit = 100
+
+    /// Adds news for the receivers with these names. Like the end of an alert, it stays until all of them have it.
+    mutating func add(news: Alert, for names: [String], limit: Int) {
+        let earlier = entries.indices.filter { entries[$0].alert.news != nil }
+        if earlier.count >= limit, let oldest = earlier.first { entries.remove(at: oldest) }
+        var entry = Entry(news)
+        entry.endedAt = news.since
+        for name in names { entry.isDelivered[name] = false }
+        entries.append(entry)
+    }
+}
+
+extension AlertReceiver {
+    /// Whether it gets this alert or news. No receiver is told of its own failure.
+    func wants(_ alert: Alert) -> Bool {
+        guard format != .ping, stacks?.contains(where: { $0 == alert.object.stack }) ?? true else { return false }
+        if let kind = alert.news { return news?.contains(kind) == true }
+        return alert.severity >= severity ?? .warning
+            && alert.id != Alert(.receiverFailing, about: .cluster, key: Self.failureKey(of: name), reason: "").id
+    }
+
+    /// The key of the alert that says that the receiver of this name fails.
+    static func failureKey(of name: String) -> String { "receiver \(name)" }
 }

@@ -40,3 +40,14 @@ struct Finding: Sendable, Equatable {
         effect.delay = nil
     }
 }
+
+extension AlertLimits {
+    /// The finding with the delay that a user has set for its kind; nil if the kind is turned off.
+    func applied(to found: Finding) -> Finding? {
+        guard let text = AlertLimit.delays[found.alert.kind].flatMap(given) else { return found }
+        guard let delay = Quantity.nanoseconds(text) else { return nil }
+        var finding = found
+        if finding.delay != nil { finding.delay = .nanoseconds(delay) }
+        return finding
+    }
+}

@@ -158,3 +158,7 @@ struct RouteFindings {
         return found + undecided.map { Finding($0, for: .service, after: nil) }
     }
 }
+
+extension RouteOverview {
+    var findings: [Finding] { openAlerts.map { Finding($0, for: .service) } }
+}

@@ -129,8 +129,3 @@ struct ServiceFindings {
         return warnings.isEmpty ? nil : finding(.portTaken, .warning, warnings.joined(separator: "; "))
     }
 }
-
-extension Service {
-    /// The service as the object of an alert.
-    var alertObject: Alert.Object { Alert.Object("service", id: id, name: name ?? id, stack: spec.stack) }
-}

@@ -55,3 +55,19 @@ enum StackFindings {
         alert.object.stack == release.stack && alert.kind == Alert.Kind.updateFailed.rawValue
     }
 }
+
+extension Snapshot {
+    /// An alert for each stack whose last drill has failed.
+    var drillFindings: [Finding] {
+        Set(all(Drill.self) { $0.outcome?.result == .failed }.map(\.stack)).sorted().compactMap { stack in
+            guard let drill = lastDrill(of: stack), drill.result == .failed,
+                contains(Service.self, where: { $0.spec.stack == stack })
+            else { return nil }
+            let alert = Alert(
+                .drillFailed, about: Alert.Object("stack", name: stack, stack: stack),
+                reason: "the drill of \(stack) has failed: \(drill.reason ?? "")",
+                advice: ("Correct it, make a backup, and repeat the drill", "clusterctl backup drill \(stack)"))
+            return Finding(alert, for: .volume)
+        }
+    }
+}

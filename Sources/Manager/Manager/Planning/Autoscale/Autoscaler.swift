@@ -117,6 +117,6 @@ struct Autoscaler {
     }
 
     private static func whole(_ value: Double) -> Int {
-        value.isNaN ? 0 : Int(min(max(0, value), Double(ServiceValidation.Limits.replicas)).rounded(.up))
+        value.isNaN ? 0 : Int(min(max(0, value), Double(ServiceMode.replicaLimit)).rounded(.up))
     }
 }

@@ -1,3 +1,4 @@
+internal import Model
 internal import Platform
 
 /// Numbers of replicas at certain times: `0 8 * * mon-fri = 10; 0 18 * * * = 2`. Each holds until the next one is due.
@@ -11,7 +12,7 @@ struct ReplicaSchedule {
         for part in text.split(byte: ";") where !String(part).trimmed.isEmpty {
             let (times, number) = part.cut(byte: "=")
             guard let replicas = number.flatMap({ Int(String($0).trimmed) }),
-                (0...Int(ServiceValidation.Limits.replicas)).contains(replicas)
+                (0...Int(ServiceMode.replicaLimit)).contains(replicas)
             else {
                 throw JobSchedule.Failure(
                     description:

@@ -115,7 +115,7 @@ extension ServiceSpec {
         return ScalePolicy(bounds: lowest...highest, targets: targets, schedule: schedule, cooldown: cooldown)
     }
 
-    private static let mostReplicas = Int(ServiceValidation.Limits.replicas)
+    private static let mostReplicas = Int(ServiceMode.replicaLimit)
 
     static func wrong(_ label: String, _ rule: String) -> JobSchedule.Failure {
         JobSchedule.Failure(description: "the label \(label.prefix(60)) \(rule)")

@@ -53,3 +53,8 @@ extension TaskState {
     /// States in which the task's container exists or is being made, as far as the managers know.
     var isOnNode: Bool { self >= .assigned && self <= .running }
 }
+
+extension ServiceMode {
+    /// The most replicas or completions of a service.
+    static let replicaLimit: UInt64 = 100_000
+}

@@ -121,3 +121,10 @@ extension Optional where Wrapped: Equatable {
 extension Optional where Wrapped: Collection {
     fileprivate var orAbsent: Wrapped? { self?.isEmpty == true ? nil : self }
 }
+
+extension Duration {
+    var inNanoseconds: Int64 {
+        let (seconds, attoseconds) = components
+        return seconds &* 1_000_000_000 &+ attoseconds / 1_000_000_000
+    }
+}

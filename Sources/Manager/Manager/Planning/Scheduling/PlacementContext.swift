@@ -118,3 +118,20 @@ struct PlacementContext {
         return Companions.Member(id: (own ?? snapshot.named(Service.self, name).first)?.id, name: name)
     }
 }
+
+extension Service {
+    /// The platforms that a task with this spec may run on: those that its user has named, or else those of its image. Nil for any.
+    func platforms(for spec: TaskSpec) -> [NodeDescription.Platform]? {
+        if let named = spec.placement?.platforms, !named.isEmpty { return named }
+        return imageArchitectures?[PinnedImage(spec.containerSpec?.image ?? "").digest ?? ""]?.map {
+            .init(architecture: $0, os: nil)
+        }
+    }
+}
+
+extension Snapshot {
+    /// Whether the secret or config with this ID is a template.
+    func isTemplate(_ id: String) -> Bool {
+        (get(Secret.self, id)?.spec ?? get(Config.self, id)?.spec)?.templating != nil
+    }
+}

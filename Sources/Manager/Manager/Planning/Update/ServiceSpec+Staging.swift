@@ -72,7 +72,7 @@ extension ServiceSpec {
                 .invalid, "the label \(first) must be set at \(main.prefix(60)), whose tasks this service follows")
         }
         if let text = labels?[UpdateLabel.canary] {
-            guard let number = Int(text), (0...Int(ServiceValidation.Limits.replicas)).contains(number) else {
+            guard let number = Int(text), (0...Int(ServiceMode.replicaLimit)).contains(number) else {
                 throw Refusal(
                     .invalid,
                     "the label \(UpdateLabel.canary) must be a number of tasks, such as 1, not '\(text.prefix(60))'")

@@ -44,11 +44,9 @@ struct RouteOverview {
     }
 
     /// The warnings of the listing. The proxy of a node that is down is left out, because the node has an alert.
-    var findings: [Finding] {
+    var openAlerts: [Alert] {
         let services = services
-        return alerts(about: services, routes(of: services) + dashboard, withDownNodes: false).map {
-            Finding($0, for: .service)
-        }
+        return alerts(about: services, routes(of: services) + dashboard, withDownNodes: false)
     }
 
     private var services: [RoutedService] {

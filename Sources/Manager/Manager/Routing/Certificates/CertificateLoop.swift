@@ -137,3 +137,11 @@ actor CertificateLoop {
         pauses[host] = clock.monotonic + (ordered ? RenewalPolicy.temporaryPauses.present / 2 : Limits.lookupInterval)
     }
 }
+
+extension CertificateLoop.Proxies {
+    init(_ sessions: ProxySessions) {
+        self.init(
+            changes: sessions.tableChanges, wantedHosts: { sessions.plan?.wantedHosts },
+            awaitState: sessions.waitForState)
+    }
+}

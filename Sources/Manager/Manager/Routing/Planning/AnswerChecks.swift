@@ -98,3 +98,12 @@ struct AnswerChecks {
             || task.status.containerStatus?.answer != nil && (!task.answersWithError || routing.acceptsErrors == true)
     }
 }
+
+extension Service {
+    /// Whether an update is under way that too many errors would take back.
+    var watchesErrors: Bool {
+        guard let status = updateStatus, status.errorRate == nil, spec.maxErrorShare != nil else { return false }
+        return status.state == UpdateState.updating
+            || status.state == UpdateState.paused && status.awaitsPromotion == true
+    }
+}

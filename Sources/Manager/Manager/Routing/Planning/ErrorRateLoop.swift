@@ -48,12 +48,3 @@ struct ErrorRateLoop: Sendable {
         traffic.forgetTasks(besides: watched)
     }
 }
-
-extension Service {
-    /// Whether an update is under way that too many errors would take back.
-    var watchesErrors: Bool {
-        guard let status = updateStatus, status.errorRate == nil, spec.maxErrorShare != nil else { return false }
-        return status.state == UpdateState.updating
-            || status.state == UpdateState.paused && status.awaitsPromotion == true
-    }
-}

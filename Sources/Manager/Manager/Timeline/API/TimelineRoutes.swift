@@ -22,8 +22,10 @@ struct TimelineRoutes: Sendable {
 
     /// The leader's records, and a warning if it could not complete them with those of other managers.
     func history() async throws -> (history: TimelineHistory, warnings: [String]) {
-        try await api.clock.poll(every: Limits.termPoll, within: Limits.termWait) { api.timeline() != nil }
-        guard let merge = api.timeline() else { throw Manager.notLeading }
+        try await api.clock.poll(every: Limits.termPoll, within: Limits.termWait) {
+            api.feature(MonitoringFeature.self).timeline != nil
+        }
+        guard let merge = api.feature(MonitoringFeature.self).timeline else { throw HTTPError.notLeading }
         let warning = try await merge.awaitFirstExchange()
         return (try await merge.timeline.present(), warning.map { [$0] } ?? [])
     }

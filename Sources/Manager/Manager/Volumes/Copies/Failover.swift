@@ -6,8 +6,6 @@ internal import Store
 ///
 /// A node counts its lease from before it asked, and the leader from after it made sure that it leads. So the node's lease ends first.
 public struct Failover: Sendable {
-    /// Covers clocks that run at different rates, and the time that a kill takes.
-    static let margin: Duration = .seconds(5)
     /// Before a node is tried again on which a promotion has failed.
     static let retryDelay: Duration = .seconds(20)
 
@@ -58,7 +56,8 @@ public struct Failover: Sendable {
 
     private func hasLeaseEnded(_ volume: NodeVolume, at now: Duration) -> Bool {
         !VolumeSettings(stored: volume.options).failsOver
-            || now >= (volume.lineage.flatMap { granted[$0] } ?? termBegin) + VolumeSettings.lease + Self.margin
+            || now >= (volume.lineage.flatMap { granted[$0] } ?? termBegin) + VolumeSettings.lease
+                + VolumeSettings.leaseMargin
     }
 
     // MARK: Promotions

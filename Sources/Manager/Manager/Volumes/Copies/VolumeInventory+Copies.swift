@@ -105,7 +105,7 @@ extension VolumeInventory {
         let host = transaction.snapshot.hostname(of: nodeID)
         let lines = warnings.map { "on \(host), \($0.prefix(Limits.errorCharacters))" }
         configuration.recoveryWarnings = Array(
-            (lines + (configuration.recoveryWarnings ?? [])).prefix(ClusterRecovery.warningLimit))
+            (lines + (configuration.recoveryWarnings ?? [])).prefix(BackupConfiguration.recoveryWarningLimit))
         try transaction.put(configuration)
         return true
     }

@@ -77,7 +77,7 @@ enum OperationPlanner {
         guard let source = snapshot.get(Node.self, operation.sourceID) else { return true }
         let hasLeases = operation.volumes.contains { VolumeSettings(stored: $0.options).failsOver }
         return source.status.state == .down
-            && (!hasLeases || now - source.updatedAt > VolumeSettings.lease + Failover.margin)
+            && (!hasLeases || now - source.updatedAt > VolumeSettings.lease + VolumeSettings.leaseMargin)
     }
 
     private static func objection(to move: VolumeOperation, _ snapshot: Snapshot) -> String? {
