@@ -19,9 +19,10 @@ let sources: [[Target]] = [
         module(
             "Daemon",
             on: [
-                "Dashboard", "Doctor", "Manager", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes",
-                "Engine", "Images", "Proxy", "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy",
-                "Model", "DockerAPI", "HTTP", "Channels", "Platform", "CArchive",
+                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "Dispatcher",
+                "Planning", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes", "Engine", "Images", "Proxy",
+                "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
+                "Channels", "Platform", "CArchive",
             ])),
     // The web page, and the site that serves it.
     folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"])),
@@ -38,11 +39,54 @@ let sources: [[Target]] = [
         module(
             "Manager",
             on: [
-                "Logins", "Stacks", "Compose", "LogStore", "Proxy", "Overlay", "Scheduler", "APIClient", "Access",
-                "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Curl", "GoTemplate",
-                "Platform",
+                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning", "Proxy", "Store",
+                "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
-        module("Logins", on: ["APIClient", "Model", "HTTP", "Curl", "Platform", "COpenSSL"])),
+        // The features. The modules below them know none of them.
+        module(
+            "Monitoring",
+            on: [
+                "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Compose", "LogStore", "Proxy",
+                "APIClient", "Access", "Store", "Model", "DockerAPI", "HTTP", "Curl", "GoTemplate", "Platform",
+            ]),
+        module(
+            "Releases",
+            on: [
+                "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient",
+                "Access", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+            ]),
+        module(
+            "Backups",
+            on: [
+                "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose", "Scheduler", "APIClient", "Access",
+                "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Platform",
+            ]),
+        module(
+            "Users",
+            on: [
+                "Logins", "ControlAPI", "Dispatcher", "Planning", "Compose", "Access", "Store", "Model", "DockerAPI",
+                "HTTP", "Channels", "Curl", "Platform",
+            ]),
+        module("Logins", on: ["APIClient", "Model", "HTTP", "Curl", "Platform", "COpenSSL"]),
+        // The core.
+        module(
+            "ControlAPI",
+            on: [
+                "Dispatcher", "Planning", "Stacks", "Compose", "Proxy", "Scheduler", "APIClient", "Access", "Store",
+                "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+            ]),
+        module(
+            "Dispatcher",
+            on: [
+                "Planning", "Proxy", "Overlay", "APIClient", "Store", "RouteLabels", "NetworkPolicy", "Model",
+                "DockerAPI", "HTTP", "Channels", "Platform",
+            ]),
+        module(
+            "Planning",
+            on: [
+                "Overlay", "Scheduler", "Store", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
+                "Platform",
+            ])),
     // Runs the tasks of this node.
     folder(
         "Agent",
@@ -141,8 +185,9 @@ let testTargets: [[Target]] = [
         tests(
             "DaemonTests",
             of: [
-                "Daemon", "Manager", "Agent", "Registry", "Engine", "Images", "Overlay", "Discovery", "DNS", "Raft",
-                "Access", "Store", "Model", "HTTP", "Channels", "Platform", "ContainerTestSupport", "RaftSimulation",
+                "Daemon", "Manager", "Dispatcher", "Planning", "Agent", "Registry", "Engine", "Images", "Overlay",
+                "Discovery", "DNS", "Raft", "Access", "Store", "Model", "HTTP", "Channels", "Platform",
+                "ContainerTestSupport", "RaftSimulation",
             ], besides: ["Golden", "Access/rights.txt"]),
         tests("DashboardTests", of: ["Dashboard", "HTTP", "Platform"]),
         tests(
@@ -162,11 +207,59 @@ let testTargets: [[Target]] = [
         tests(
             "ManagerTests",
             of: [
-                "Daemon", "Manager", "Logins", "Agent", "Stacks", "Compose", "Volumes", "Engine", "Images", "Proxy",
-                "Raft", "APIClient", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Curl",
-                "Platform", "RaftSimulation",
+                "Daemon", "Manager", "Backups", "ControlAPI", "Dispatcher", "Planning", "Agent", "Volumes", "Engine",
+                "Images", "Raft", "Store", "Model", "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
+                "RaftSimulation",
+            ]),
+        tests(
+            "MonitoringTests",
+            of: [
+                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Proxy", "APIClient",
+                "Store", "Model", "HTTP", "Curl", "Platform", "ManagerTestSupport",
+            ]),
+        tests(
+            "ReleasesTests",
+            of: [
+                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose",
+                "APIClient", "Store", "Model", "HTTP", "Platform", "ManagerTestSupport",
+            ]),
+        tests(
+            "BackupsTests",
+            of: [
+                "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Store", "Model",
+                "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
+            ]),
+        tests(
+            "UsersTests",
+            of: [
+                "Users", "Logins", "ControlAPI", "Dispatcher", "Store", "Model", "HTTP", "Curl", "Platform",
+                "ManagerTestSupport",
             ]),
         tests("LoginsTests", of: ["Logins", "APIClient", "Platform"]),
+        tests(
+            "ControlAPITests",
+            of: [
+                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Store",
+                "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform", "ManagerTestSupport",
+            ]),
+        tests(
+            "DispatcherTests",
+            of: [
+                "Manager", "Users", "ControlAPI", "Dispatcher", "Planning", "Proxy", "Store", "Model", "DockerAPI",
+                "HTTP", "Channels", "Platform", "ManagerTestSupport",
+            ]),
+        tests(
+            "PlanningTests",
+            of: [
+                "Monitoring", "ControlAPI", "Dispatcher", "Planning", "Volumes", "Engine", "Store", "Model",
+                "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
+            ]),
+        helper(
+            "ManagerTestSupport",
+            on: [
+                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
+                "Compose", "APIClient", "Store", "Model", "DockerAPI", "HTTP", "Platform", "TestSupport",
+            ]),
         // Nodes without hosts, for `make bench-scale`.
         tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
     testFolder(
@@ -308,7 +401,8 @@ func settings(of name: String) -> [SwiftSetting] {
     // These wait for other programs, disks and networks most of the time. Optimised for size, they take a quarter less time to compile.
     let waiting: Set = [
         "APIClient", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay", "Curl",
-        "RouteLabels", "Proxy", "Volumes", "GoTemplate", "Compose",
+        "RouteLabels", "Proxy", "Volumes", "GoTemplate", "Compose", "Manager", "Monitoring", "Releases", "Backups",
+        "Users",
     ]
     // These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
     let rare: Set = [

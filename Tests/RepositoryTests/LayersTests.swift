@@ -38,6 +38,19 @@ import Testing
         expectNone(wrong)
     }
 
+    @Test func modulesOfTheManagerAreSmall() {
+        let modules = Dictionary(grouping: Repository.sources.filter { $0.folder == "Manager" }, by: \.module)
+        let sizes = modules.mapValues { files in files.reduce(0) { $0 + $1.lines.count - 1 } }
+        #expect(sizes.count > 1)
+        #expect(sizes.filter { $0.value > Limits.managerModuleLines } == [:])
+    }
+
+    @Test func managerAndAgentDoNotImportEachOther() {
+        let agent = Set(Repository.sources.filter { $0.folder == "Agent" }.map(\.module))
+        let imported = Repository.sources.filter { $0.folder == "Manager" }.flatMap(\.imports).map(\.module)
+        #expect(!agent.isEmpty && agent.isDisjoint(with: imported))
+    }
+
     @Test func packageNamesOnlyModulesBelow() throws {
         let declared = Layers.declared(in: try Repository.text("Package.swift"))
         #expect(declared.count == Layers.levels.dropFirst().joined().count)

@@ -2,6 +2,8 @@
 enum Limits {
     /// Folders directly below `Sources`.
     static let sourceFolders = 16
+    /// Lines in a module of `Sources/Manager`.
+    static let managerModuleLines = 12_000
     /// Lines in a Swift file; the aim is 400.
     static let fileLines = 800
     static let fileLinesAim = 400

@@ -1,8 +1,11 @@
-internal import DockerAPI
-internal import HTTP
+public import ControlAPI
+import Dispatcher
+import DockerAPI
+import HTTP
 public import Model
-internal import Platform
-internal import Store
+import Planning
+import Platform
+import Store
 
 /// Commands about containers of tasks, wherever these are; for the leader.
 extension Manager {

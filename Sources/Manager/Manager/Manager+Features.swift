@@ -1,4 +1,9 @@
-internal import Platform
+import Backups
+public import ControlAPI
+import Monitoring
+import Platform
+import Releases
+import Users
 
 extension Manager {
     /// What the features get from the daemon.
@@ -15,7 +20,7 @@ extension Manager {
     public static let routes = LeaderRoutes(with: features(in: nil, Equipment()))
 
     /// The one list of the features. Their checks run in this order.
-    static func features(in term: Term?, _ equipment: Equipment) -> [any LeaderFeature] {
+    static func features(in term: LeaderTerm?, _ equipment: Equipment) -> [any LeaderFeature] {
         let monitoring = MonitoringFeature(term, sender: equipment.alertSender, timeline: equipment.timeline)
         return [
             UserFeature(desk: equipment.logins),

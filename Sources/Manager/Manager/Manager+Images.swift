@@ -1,7 +1,10 @@
-internal import HTTP
+import ControlAPI
+import Dispatcher
+import HTTP
 public import Model
-internal import Platform
-internal import Store
+import Platform
+import Releases
+import Store
 
 /// Images of the nodes, for the leader.
 extension Manager {

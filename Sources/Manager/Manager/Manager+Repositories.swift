@@ -1,8 +1,10 @@
-internal import DockerAPI
-internal import HTTP
+import ControlAPI
+import Dispatcher
+import DockerAPI
+import HTTP
 public import Model
-internal import Platform
-internal import Store
+import Platform
+import Store
 
 /// The cluster's own registry, for the leader.
 extension Manager {

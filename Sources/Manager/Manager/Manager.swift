@@ -1,11 +1,17 @@
+public import Backups
 public import Channels
+public import ControlAPI
+public import Dispatcher
 public import DockerAPI
 public import HTTP
 public import Model
+public import Monitoring
+public import Planning
 public import Platform
 public import Proxy
 public import Store
-internal import Synchronization
+import Synchronization
+public import Users
 
 /// A manager's part above consensus: plans and dispatches while it leads, answers the API over the state, lets nodes in.
 public final class Manager: Sendable {
@@ -97,7 +103,7 @@ public final class Manager: Sendable {
     ) {
         stopLeading()
         let dispatcher = Dispatcher(store: store, proposer: proposer, clock: clock, members: members, logs: logs)
-        let term = Term(api: api(nodeClient), dispatcher: dispatcher, members: members)
+        let term = LeaderTerm(api: api(nodeClient), dispatcher: dispatcher, members: members)
         var equipment = equipment
         (equipment.backupStorage, equipment.drillNodes) = (storage, drillNodes)
         let features = Self.features(in: term, equipment)
@@ -109,7 +115,7 @@ public final class Manager: Sendable {
     }
 
     /// The loops that plan and dispatch tasks, and that keep members, routes and certificates up to date.
-    private func coreLoops(of term: Term) -> [LeaderFeature.Loop] {
+    private func coreLoops(of term: LeaderTerm) -> [LeaderFeature.Loop] {
         let (dispatcher, proxies) = (term.dispatcher, term.dispatcher.proxies)
         let controlPlane = ControlPlane(store: store, proposer: proposer, clock: clock, identifiers: identifiers)
         let rotation = RootRotationLoop(store: store, proposer: proposer, clock: clock, dispatcher: dispatcher)

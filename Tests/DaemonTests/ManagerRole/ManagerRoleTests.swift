@@ -9,7 +9,9 @@ import TestSupport
 import Testing
 
 @testable import Daemon
+@testable import Dispatcher
 @testable import Manager
+@testable import Planning
 
 /// A real manager over real connections.
 @Suite(.timeLimit(.minutes(15)), .enabled(if: TestManager.canRun, "needs root, runc and conmon"))

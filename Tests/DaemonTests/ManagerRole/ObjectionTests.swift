@@ -1,5 +1,4 @@
 import Channels
-import Manager
 import Model
 import Platform
 import Store

@@ -3,7 +3,6 @@ import Channels
 import Engine
 import FoundationEssentials
 import HTTP
-import Manager
 import Model
 import Platform
 import Raft

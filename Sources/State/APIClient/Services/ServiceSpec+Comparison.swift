@@ -2,12 +2,6 @@ package import Model
 import Platform
 
 extension ServiceSpec {
-    /// The beginning of the labels that let managers choose the number of replicas.
-    package static let scalePrefix = "martlet.scale."
-
-    /// Whether the managers choose the number of replicas.
-    package var isScaled: Bool { labels?.keys.contains { $0.hasPrefix(bytes: Self.scalePrefix) } ?? false }
-
     /// The spec as managers keep it after a deployment: a number of replicas that they have chosen stays.
     package func keepingScale(of former: ServiceSpec) -> ServiceSpec {
         guard isScaled, former.isScaled, mode?.replicated != nil, former.mode?.replicated != nil else { return self }

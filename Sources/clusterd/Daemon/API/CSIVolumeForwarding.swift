@@ -1,8 +1,8 @@
 import Access
 import Agent
+import ControlAPI
 import Engine
 import HTTP
-import Manager
 import Model
 import Platform
 import Store

@@ -1,6 +1,8 @@
 import Access
 import Agent
+import Backups
 import Builder
+import ControlAPI
 import Discovery
 import Engine
 import HTTP

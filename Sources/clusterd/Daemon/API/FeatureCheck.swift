@@ -1,4 +1,5 @@
 import Access
+import ControlAPI
 import DockerAPI
 import HTTP
 import Manager

@@ -3,8 +3,8 @@ import Agent
 import Builder
 import Engine
 import HTTP
-import Manager
 import Model
+import Monitoring
 import NetworkPolicy
 import Platform
 import Proxy

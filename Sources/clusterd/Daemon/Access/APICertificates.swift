@@ -1,6 +1,6 @@
 import Channels
+import Dispatcher
 import HTTP
-import Manager
 import Model
 import Platform
 import Store

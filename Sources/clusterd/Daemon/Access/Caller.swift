@@ -1,9 +1,9 @@
 import Access
 import Channels
+import ControlAPI
 import Discovery
 import DockerAPI
 import HTTP
-import Manager
 import Model
 import Platform
 

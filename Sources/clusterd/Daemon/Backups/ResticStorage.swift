@@ -1,6 +1,7 @@
+import Backups
+import ControlAPI
 import Engine
 import HTTP
-import Manager
 import Model
 import Platform
 import Registry

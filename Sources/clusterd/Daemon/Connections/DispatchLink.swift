@@ -1,5 +1,5 @@
 import Channels
-import Manager
+import Dispatcher
 import Model
 
 /// The manager's end of a dispatch channel.

@@ -1,7 +1,8 @@
 import Channels
+import Dispatcher
 import HTTP
-import Manager
 import Model
+import Planning
 import Platform
 import Raft
 import Store

@@ -1,4 +1,5 @@
 import Access
+import ControlAPI
 import HTTP
 import Manager
 import Model

@@ -2,6 +2,7 @@ import Discovery
 import HTTP
 import Manager
 import Model
+import Planning
 import Platform
 import Store
 

@@ -1,12 +1,14 @@
 import Agent
 import Builder
 import DNS
+import Dispatcher
 import DockerAPI
 import Engine
 import HTTP
 import Images
 import Manager
 import Model
+import Monitoring
 import Overlay
 import Platform
 import Registry

@@ -1,6 +1,6 @@
 import HTTP
-import Manager
 import Model
+import Monitoring
 import Platform
 import Raft
 import Store

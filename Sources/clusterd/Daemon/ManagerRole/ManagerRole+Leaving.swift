@@ -1,6 +1,6 @@
+import Dispatcher
 import DockerAPI
 import HTTP
-import Manager
 import Model
 import Platform
 import Raft

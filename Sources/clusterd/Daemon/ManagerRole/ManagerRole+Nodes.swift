@@ -1,4 +1,5 @@
 import Channels
+import Dispatcher
 import HTTP
 import Manager
 import Model

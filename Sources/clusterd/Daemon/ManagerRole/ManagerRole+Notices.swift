@@ -1,7 +1,9 @@
 import Channels
+import Dispatcher
 import HTTP
 import Manager
 import Model
+import Planning
 import Platform
 import Raft
 import Store

@@ -1,5 +1,6 @@
 import Channels
 import Discovery
+import Dispatcher
 import HTTP
 import Manager
 import Model

@@ -1,16 +1,20 @@
 import Agent
 import Channels
+import ControlAPI
 import Discovery
+import Dispatcher
 import Engine
 import HTTP
 import Images
 import Manager
 import Model
+import Monitoring
 import Platform
 import Proxy
 import Raft
 import Registry
 import Store
+import Users
 import Volumes
 
 /// A manager: its member of the Raft group, the replicated state, what plans over it while this one leads, and the port

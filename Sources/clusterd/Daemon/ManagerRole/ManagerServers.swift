@@ -3,6 +3,7 @@ import Discovery
 import Engine
 import HTTP
 import Manager
+import Planning
 import Platform
 import Registry
 import Store

@@ -1,6 +1,6 @@
+import ControlAPI
 import DockerAPI
 import Images
-import Manager
 import Registry
 
 extension RegistryQuestions {

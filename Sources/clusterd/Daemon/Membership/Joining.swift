@@ -1,7 +1,6 @@
 import Channels
 import FoundationEssentials
 import HTTP
-import Manager
 import Model
 import Overlay
 import Platform

@@ -1,5 +1,6 @@
 import Agent
 import Channels
+import Dispatcher
 import HTTP
 import Manager
 import Model

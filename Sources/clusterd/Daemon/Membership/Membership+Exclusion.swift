@@ -1,4 +1,5 @@
 import Channels
+import Dispatcher
 import Manager
 import Model
 import Overlay

@@ -1,6 +1,6 @@
 import Agent
 import HTTP
-import Manager
+import Monitoring
 import Platform
 import Registry
 import Volumes

@@ -4,7 +4,9 @@ import Store
 import TestSupport
 import Testing
 
-@testable import Manager
+@testable import Dispatcher
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// Single stories of the planners, told over the simulated world without disturbance.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct ScenarioTests {

@@ -4,7 +4,9 @@ import Store
 import TestSupport
 import Testing
 
-@testable import Manager
+@testable import ControlAPI
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// Random updates of all kinds, promotions, scaling, pauses and rollbacks of one service, held against what its user expects of it.
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct ServiceModelTests {

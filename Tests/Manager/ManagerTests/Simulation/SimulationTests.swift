@@ -5,7 +5,8 @@ import Store
 import TestSupport
 import Testing
 
-@testable import Manager
+@testable import ManagerTestSupport
+@testable import Planning
 
 @Suite(.timeLimit(.minutes(10)), .besideOthers) struct SimulationTests {
     /// Twelve, and what has found something: 31, a rollback that stopped a task of the spec that it went back to. Or as many as

@@ -1,10 +1,13 @@
 import Agent
 import Glibc
-import Manager
+import ManagerTestSupport
 import Model
+import Planning
 import Synchronization
 import TestSupport
 
+@testable import Manager
+@testable import ManagerTestSupport
 @testable import Platform
 
 /// One machine that runs tasks: its containers and its disk, what its agent has written down, and the agent while there is one. @unchecked: of the

@@ -1,7 +1,7 @@
 import Model
 import Store
 
-@testable import Manager
+@testable import Planning
 
 /// Holds what runs on the machines against what the managers want at that moment.
 struct ContainerWatch {

@@ -4,7 +4,10 @@ import Raft
 import RaftSimulation
 import Store
 
+@testable import ControlAPI
 @testable import Manager
+@testable import ManagerTestSupport
+@testable import Planning
 
 extension ControlPlaneSimulation {
     /// The manager that plans.

@@ -4,7 +4,9 @@ import Raft
 import RaftSimulation
 import Store
 
-@testable import Manager
+@testable import ControlAPI
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// What users and the world do.
 extension ControlPlaneSimulation {

@@ -2,7 +2,7 @@ import Model
 import Platform
 import Store
 
-@testable import Manager
+@testable import Planning
 
 /// What a cluster without faults must come to.
 extension ControlPlaneSimulation {

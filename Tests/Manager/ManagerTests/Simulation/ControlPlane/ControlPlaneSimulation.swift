@@ -5,7 +5,8 @@ import RaftSimulation
 import Store
 import TestSupport
 
-@testable import Manager
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// The control plane under one seed. Managers run consensus, store, planners and dispatcher as `clusterd` does; agents run session and
 /// worker; machines, clocks, links and disks are simulated, and containers only pretend. `StateSimulation` has more faults below the store.

@@ -1,5 +1,5 @@
 import Agent
-import Manager
+import Dispatcher
 import Model
 import Platform
 

@@ -6,6 +6,7 @@ import Platform
 import Raft
 
 @testable import Engine
+@testable import ManagerTestSupport
 
 /// What containers of an image do.
 enum PretendImage: String, CaseIterable {

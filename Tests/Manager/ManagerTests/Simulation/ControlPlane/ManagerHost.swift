@@ -4,8 +4,12 @@ import Raft
 import RaftSimulation
 import Store
 
+@testable import ControlAPI
 @testable import Daemon
+@testable import Dispatcher
 @testable import Manager
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// One manager: what outlives its process, and its process while there is one. The state is in memory alone, so that a start reads
 /// snapshot and log. @unchecked: of the simulation's thread alone.

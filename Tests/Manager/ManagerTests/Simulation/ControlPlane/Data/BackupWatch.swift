@@ -1,7 +1,9 @@
 import Model
 import Store
 
-@testable import Manager
+@testable import Backups
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// Keeps the target of the backups, and compares each backup that is `ok` with what tasks had written when it began.
 final class BackupWatch {

@@ -3,8 +3,10 @@ import Platform
 import Raft
 import Store
 
+@testable import Backups
 @testable import Engine
-@testable import Manager
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// Moves, drains, backups, restores and drills, as users ask for them.
 extension ControlPlaneSimulation {

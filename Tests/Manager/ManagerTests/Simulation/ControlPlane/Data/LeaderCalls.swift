@@ -3,8 +3,9 @@ import Model
 import Platform
 import Raft
 
+@testable import Backups
 @testable import Engine
-@testable import Manager
+@testable import ManagerTestSupport
 
 /// The calls of one leader to the target of backups and to nodes. Each takes time, so that faults fall into it.
 ///

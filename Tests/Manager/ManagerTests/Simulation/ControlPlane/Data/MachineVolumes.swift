@@ -5,6 +5,7 @@ import Platform
 import Raft
 
 @testable import Engine
+@testable import ManagerTestSupport
 @testable import Volumes
 
 /// Stands in for `NodeVolumeWork` in one process of an agent: reports its disk, and does the steps of moves and restores on it.

@@ -1,8 +1,9 @@
 import Model
 import Store
 
+@testable import Backups
 @testable import Engine
-@testable import Manager
+@testable import Planning
 
 /// Lets containers write to the disks, and follows what each place of data must contain, whatever the managers believe.
 ///

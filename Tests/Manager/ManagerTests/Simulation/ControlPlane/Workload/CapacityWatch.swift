@@ -1,7 +1,7 @@
 import Model
 import Store
 
-@testable import Manager
+@testable import Planning
 
 /// Checks what limits the number of tasks: the memory of nodes, priorities, and the bounds of autoscaling.
 struct CapacityWatch {

@@ -3,7 +3,9 @@ import Platform
 import Raft
 import Store
 
-@testable import Manager
+@testable import ControlAPI
+@testable import ManagerTestSupport
+@testable import Planning
 
 /// What users do with the kinds of workload of this seed.
 extension ControlPlaneSimulation {

@@ -1,8 +1,6 @@
 import Model
 import Store
 
-@testable import Manager
-
 /// Checks groups: members are on the node of their main task, init tasks complete before it starts, and sidecars start after it.
 struct GroupWatch {
     /// What an init task runs for.

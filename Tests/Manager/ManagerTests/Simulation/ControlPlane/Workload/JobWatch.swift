@@ -2,7 +2,7 @@ import Model
 import Platform
 import Store
 
-@testable import Manager
+@testable import Planning
 
 /// Checks the runs of jobs: each does its work once and completely, and a schedule begins one run for each of its times.
 struct JobWatch {

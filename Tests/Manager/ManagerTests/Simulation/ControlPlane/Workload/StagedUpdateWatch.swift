@@ -1,7 +1,7 @@
 import Model
 import Store
 
-@testable import Manager
+@testable import Planning
 
 /// Checks canaries and blue-green updates of replicated services. Global ones make exceptions for nodes that are away.
 struct StagedUpdateWatch {

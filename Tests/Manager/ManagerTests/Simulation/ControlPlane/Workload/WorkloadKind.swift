@@ -2,7 +2,7 @@ import DockerAPI
 import Model
 import Raft
 
-@testable import Manager
+@testable import Planning
 
 /// What a simulated cluster runs besides the replicated and global services that all of them have.
 enum WorkloadKind: CaseIterable {

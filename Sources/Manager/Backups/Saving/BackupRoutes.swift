@@ -1,0 +1,171 @@
+import Access
+import ControlAPI
+import Dispatcher
+import HTTP
+import Model
+import Planning
+import Platform
+import Store
+
+/// `/cluster/backups` and `/cluster/volume-backups`. Docker has no such routes.
+struct BackupRoutes: VolumeRecordRoutes {
+    private static let auditedCharacters = 1_000
+
+    let api: ClusterAPI
+    let request: HTTPRequest
+
+    static func register(in leader: inout LeaderRoutes) {
+        let all = RouteRights.write(.volume, .all, reach: .never)
+        leader.get("/cluster/backups", .read(.volume, .all)) { try await Self($0, $1).list() }
+        leader.post("/cluster/backups", all) { try await Self($0, $1).begin() }
+        leader.post("/cluster/backups/update", .admin(.cluster, .all)) { try await Self($0, $1).update() }
+        leader.post("/cluster/backups/{id}/verify", all) { try await Self($0, $1).verifyState() }
+        leader.get("/cluster/volume-backups", .read(.volume, .byLabels)) { try Self($0, $1).listVolumes() }
+        leader.post("/cluster/volume-backups/{id}/verify", all) { try await Self($0, $1).verifyVolume() }
+        leader.post("/cluster/volume-backups/{id}/restore", .write(.volume, .byLabels, reach: .never)) {
+            try await Self($0, $1).restore()
+        }
+        leader.post("/cluster/volume-backups/restore", .write(.volume, .byLabels, reach: .never)) {
+            try await Self($0, $1).restoreAll()
+        }
+        // Whoever may read a volume's files may also change them, as with the files of a container.
+        leader.get("/cluster/volume-backups/{id}/file", .write(.volume, .byLabels, reach: .never)) {
+            try await Self($0, $1).download()
+        }
+    }
+
+    private func loop() throws(HTTPError) -> BackupLoop {
+        guard let loop = api.feature(BackupFeature.self).backups else { throw HTTPError.notLeading }
+        return loop
+    }
+
+    private func list(targetWarnings: [String] = []) async throws -> HTTPResponse {
+        let overview = BackupOverview(snapshot: api.snapshot, now: api.now())
+        var listing = overview.listing
+        listing.unsavedPlaces = overview.unsavedPlaces
+        listing.targetWarnings = targetWarnings.isEmpty ? nil : targetWarnings
+        let failover = await api.operations.failoverState()?.failover
+        listing.steps = (await api.feature(BackupFeature.self).backups?.subjects ?? [:]).flatMap { nodeID, subjects in
+            subjects.map {
+                BackupListing.Step($0, bytes: subjects.count > 1 ? nil : failover?.activity(of: nodeID)?.backedUp)
+            }
+        }.sorted { $0.subject < $1.subject }
+        return try .json(listing)
+    }
+
+    /// The query's `name`, `stack`, `service` and `backup` narrow the list.
+    private func listVolumes() throws -> HTTPResponse {
+        let view = try api.view(for: request)
+        let ids = try request.query["backup"].map { Set(try backup($0).volumeBackups) }
+        let name = request.query["name"]
+        let rows = view.all(VolumeBackup.self).filter { row in
+            guard ids?.contains(row.id) ?? view.snapshot.isListed(row) else { return false }
+            return name.map(row.isCalled) ?? true && scope.includes(row)
+        }
+        return try .json(
+            rows.sorted { ($0.createdAt, $0.volume.name, $0.hostname) < ($1.createdAt, $1.volume.name, $1.hostname) })
+    }
+
+    private var scope: BackupScope { BackupScope(stack: request.query["stack"], service: request.query["service"]) }
+
+    private func backup(_ id: String) throws(Refusal) -> ClusterBackup {
+        guard let backup = api.snapshot.get(ClusterBackup.self, id), backup.phase == .done else {
+            throw Refusal(.notFound, "there is no complete backup \(id.prefix(40)). 'clusterctl backup ls' lists them")
+        }
+        return backup
+    }
+
+    private func begin() async throws -> HTTPResponse {
+        let backup = try await api.update { transaction in
+            let rules = OperationRules(view: try AccessView(transaction.snapshot, for: request), now: transaction.now)
+            let record = try request.query["volume"].map {
+                try rules.record(named: $0, on: request.query["node"], for: .write)
+            }
+            if let record, record.awaitedBackup != nil || !BackupSelection(transaction.snapshot).hasData(record) {
+                throw Refusal(
+                    .invalid,
+                    "the volume \(record.volume.name) cannot be backed up. It is set aside or released, or its data is not on its node"
+                )
+            }
+            let stack = request.query["stack"]
+            if let stack,
+                record != nil || StackPlaces(of: stack, BackupSelection(transaction.snapshot)).backupGroups.isEmpty
+            {
+                throw Refusal(
+                    .invalid, "give a volume or a stack with data that backups save. 'clusterctl data' lists it")
+            }
+            return try BackupLoop.begin(in: &transaction, volumeID: record?.id, stack: stack)
+        }
+        return try .json(BackupListing.Entry(backup, saved: []), status: .created)
+    }
+
+    private func update() async throws -> HTTPResponse {
+        let change = BackupSetup(api: api, storage: try loop().storage, takesOver: request.query.flag("takeOver"))
+        return try await list(targetWarnings: try await change.apply(try await request.decode(BackupSettings.self)))
+    }
+
+    private func verifyState() async throws -> HTTPResponse {
+        let backup = try backup(try request.capture("id"))
+        try await loop().verifier.verifyState(of: backup)
+        return HTTPResponse(.noContent)
+    }
+
+    private func verifyVolume() async throws -> HTTPResponse {
+        try await loop().verifier.verify(try api.view(for: request).find(VolumeBackup.self, try request.capture("id")))
+        return HTTPResponse(.noContent)
+    }
+
+    private func download() async throws -> HTTPResponse {
+        let view = try api.view(for: request)
+        let backup = try view.find(VolumeBackup.self, try request.capture("id"), for: .write)
+        if backup.volume.isFolder {
+            try view.check(.admin, .service, with: backup.volume.labels, for: "the files of a folder of a node")
+        }
+        guard let path = request.query["path"].flatMap(backup.relativePath) else {
+            throw Refusal(.invalid, "give the path of a file, without '..'")
+        }
+        // A backup has a single file as the only entry of a folder.
+        let file = try await loop().storage.file(
+            backup.volume.folderKind == .file ? "file" : path, in: backup.id,
+            of: try api.snapshot.backupRepository(.volumes))
+        let body = HTTPBody.stream(length: file.length) { [api] writer in
+            do { try await file.copy(to: writer) } catch let error where error.isDamagedBackup {
+                try await api.update { try $0.noteReading(of: VolumeBackup.self, backup.id, damage: "\(error)") }
+                throw error
+            }
+        }
+        var headers: HTTPHeaders = ["Content-Type": "application/octet-stream"]
+        headers[RouteRights.auditedObjectHeader] = PercentCoding.encodePath("\(backup.volume.name)/\(path)")
+        return HTTPResponse(.ok, headers: headers, body: body)
+    }
+
+    private func restore() async throws -> HTTPResponse {
+        try await restore { rules, body in
+            try RestorePlan(try rules.view.find(VolumeBackup.self, try request.capture("id"), for: .write), body, rules)
+        }
+    }
+
+    /// Restores all data of the query's `stack` or `service`, from its `backup` or the newest one that has all of it.
+    private func restoreAll() async throws -> HTTPResponse {
+        let chosen = try request.query["backup"].map { try backup($0) }
+        return try await restore { rules, body in try RestorePlan(scope, from: chosen, body, rules) }
+    }
+
+    private func restore(_ make: (OperationRules, OperationRequest) throws -> RestorePlan) async throws -> HTTPResponse
+    {
+        let body = try await request.decode(OperationRequest.self)
+        let plan = try await api.update { transaction in
+            let view = try AccessView(transaction.snapshot, for: request)
+            let plan = try make(OperationRules(view: view, now: transaction.now), body)
+            for operation in plan.operations where body.isPlan != true { try transaction.put(operation) }
+            return plan
+        }
+        var response = try HTTPResponse.json(plan.summaries(await api.volumeOverview()))
+        let places = plan.operations.map {
+            "\($0.volumes.map { PercentCoding.encodePath($0.name) }.joined(separator: ", ")) on \(api.snapshot.hostname(of: $0.targetID))"
+        }
+        response.headers[RouteRights.auditedObjectHeader] =
+            (body.isPlan == true ? "plan for " : "") + places.joined(separator: "; ").prefix(Self.auditedCharacters)
+        return response
+    }
+}

@@ -1,0 +1,156 @@
+import ControlAPI
+package import Model
+package import Planning
+import Platform
+import Store
+
+/// The operations that restore a volume, or all data of a stack or a service, with warnings about data from another time. Pure.
+package struct RestorePlan {
+    private static let warningLimit = 20
+
+    package private(set) var operations: [VolumeOperation] = []
+    private let backupID: String
+    private var warnings: [String] = []
+
+    /// Restores one volume. On another node, the other volumes of its tasks come with it.
+    init(_ backup: VolumeBackup, _ request: OperationRequest, _ rules: OperationRules) throws {
+        backupID = backup.backupID
+        operations = [try rules.recovery(of: backup, request)]
+        warnOfEarlierBackups(in: rules.view.snapshot)
+    }
+
+    /// - Parameter chosen: nil for the newest backup that has all data of the scope.
+    init(_ scope: BackupScope, from chosen: ClusterBackup?, _ request: OperationRequest, _ rules: OperationRules) throws
+    {
+        guard let title = scope.title, request.name == nil, request.target == nil else {
+            throw Refusal(.invalid, "give a stack or a service, and neither a new name nor a node")
+        }
+        let (view, snapshot) = (rules.view, rules.view.snapshot)
+        let selection = BackupSelection(snapshot)
+        let places = snapshot.all(ClusterVolume.self) { record in
+            selection.coverage(of: record) != .noData
+                && scope.includes(record.volume, slots: record.slots, uses: selection.services.savedUses(of: record))
+        }
+        let rows = { (backup: ClusterBackup) in
+            backup.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter { scope.includes($0) }
+        }
+        let candidates = (chosen.map { [$0] } ?? snapshot.backups).filter { backup in
+            // The backup of another stack lists only earlier data of this one.
+            let isOwn = { (row: VolumeBackup) in chosen != nil || backup.stack == nil || row.backupID == backup.id }
+            return backup.phase == .done && rows(backup).contains { view.shows($0) && isOwn($0) }
+        }
+        guard let newest = candidates.last else {
+            throw Refusal(
+                .notFound,
+                (chosen.map { "the backup \($0.id) has no data" } ?? "there is no backup") + " of \(title.prefix(300))")
+        }
+        guard let backup = chosen ?? candidates.last(where: { Self.hasAll(of: places, $0, rows($0)) }) else {
+            throw Refusal(
+                .invalid,
+                "no backup has all data of \(title). With '--backup \(newest.id)', the plan shows what the newest one lacks"
+            )
+        }
+        backupID = backup.id
+        if backup.id != newest.id { warnings.append("the newer backup \(newest.id) lacks some data of \(title)") }
+        let restored = rows(backup)
+        // The backup of another stack's data is no reason to leave this one's own data as it is.
+        let shared = places.filter { view.shows($0) && snapshot.isUp($0.nodeID) }.compactMap { record in
+            rules.sharing(of: record).map { (record: record, reason: $0) }
+        }
+        let own = restored.filter { row in !shared.contains { row.isOf($0.record) } }
+        try add(own.isEmpty ? restored : own, request, rules)
+        warnings += shared.map { "\($0.reason), so it is not restored" }
+        warnOfEarlierBackups(in: snapshot)
+        let kept = places.filter { record in view.shows(record) && !restored.contains { $0.isOf(record) } }
+        warnings += kept.map { "\($0.volume.shortName) on \($0.hostname) is not in the backup, and is not restored" }
+    }
+
+    /// Restores these volumes of one backup.
+    package init(_ rows: [VolumeBackup], _ rules: OperationRules) throws {
+        backupID = rows.first?.backupID ?? ""
+        try add(rows, OperationRequest(), rules)
+    }
+
+    private mutating func add(_ rows: [VolumeBackup], _ request: OperationRequest, _ rules: OperationRules) throws {
+        // The lack of a right must not be hidden by another refusal.
+        for row in rows { try rules.view.check(.write, row) }
+        // Newest first: a restore on another node takes the other volumes of its tasks from the same backup or an earlier one.
+        for row in rows.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
+            try add(row, request, rules)
+        }
+    }
+
+    /// Whether a backup has saved these rows itself, and has not skipped one of the places.
+    private static func hasAll(of places: [ClusterVolume], _ backup: ClusterBackup, _ rows: [VolumeBackup]) -> Bool {
+        let lacking = places.filter { record in !rows.contains { $0.isOf(record) } }
+        let failedNames = backup.failures.flatMap(\.volumeIDs).map { String($0.cut(byte: "/").after ?? "") }
+        return rows.allSatisfy { $0.backupID == backup.id }
+            && (backup.isWhole ? !lacking.contains { failedNames.contains($0.volume.name) } : lacking.isEmpty)
+    }
+
+    /// Volumes with the same two nodes share an operation, so that their tasks stop once and never run with a part of the data.
+    private mutating func add(_ row: VolumeBackup, _ wanted: OperationRequest, _ rules: OperationRules) throws {
+        let isCovered = { (operation: VolumeOperation) in
+            operation.backupIDs.values.contains(row.id)
+                || operation.backupIDs[row.volume.name] == nil
+                    && operation.volumes.contains { $0.name == row.volume.name }
+        }
+        guard !operations.contains(where: isCovered) else { return }
+        let snapshot = rules.view.snapshot
+        var request = wanted
+        if !snapshot.volumes(named: row.volume.name).contains(where: { row.isOf($0) && $0.isReleased != true }) {
+            // The volume was removed, and the other volumes of its tasks may have moved since.
+            let others = row.slots.flatMap { snapshot.volumes(boundTo: $0) }
+            request.target = others.first { $0.hostname != row.hostname && snapshot.isUp($0.nodeID) }?.nodeID
+        }
+        var next = try rules.recovery(of: row, request)
+        for other in operations where other.targetID == next.targetID {
+            guard let name = next.volumes.map(\.name).first(where: { other.backupIDs[$0] != nil }) else { continue }
+            throw Refusal(
+                .invalid,
+                "two volumes \(name) would go to \(snapshot.hostname(of: next.targetID)). Restore each with "
+                    + "'clusterctl backup restore \(name) NODE --node HOST'")
+        }
+        if let place = operations.firstIndex(where: { $0.sourceID == next.sourceID && $0.targetID == next.targetID }) {
+            let other = operations.remove(at: place)
+            let volumes = (other.volumes + next.volumes).sorted {
+                ($0.owner ?? "", $0.name) < ($1.owner ?? "", $1.name)
+            }
+            next = VolumeOperation(
+                id: other.id, .recovery(backups: other.backupIDs.merging(next.backupIDs) { first, _ in first }),
+                volumes,
+                from: next.sourceID, to: next.targetID, at: next.createdAt)
+        }
+        operations.append(next)
+    }
+
+    private mutating func warnOfEarlierBackups(in snapshot: Snapshot) {
+        let rows = operations.flatMap { $0.backupIDs.values.sorted() }.compactMap {
+            snapshot.get(VolumeBackup.self, $0)
+        }
+        for row in rows where row.backupID != backupID { warnings.append(row.ageWarning(against: backupID)) }
+    }
+
+    /// The operations as the API shows them, with anonymous volumes under their paths. The last one has the warnings.
+    func summaries(_ overview: VolumeOverview) -> [OperationSummary] {
+        var summaries = operations.map { operation in
+            var summary = overview.summary(of: operation)
+            summary.backupID = backupID
+            summary.volumes = operation.volumes.map { volume in
+                let row = operation.backupIDs[volume.name].flatMap { overview.snapshot.get(VolumeBackup.self, $0) }
+                return volume.owner == nil ? volume.name : row?.displayName ?? volume.shortName
+            }
+            return summary
+        }
+        if !warnings.isEmpty, let last = summaries.indices.last {
+            let more = warnings.count - Self.warningLimit
+            summaries[last].warnings = warnings.prefix(Self.warningLimit) + (more > 0 ? ["and \(more) more"] : [])
+        }
+        return summaries
+    }
+}
+
+extension VolumeOperation {
+    /// For a recovery: the ID of a `VolumeBackup` for the name of each volume.
+    fileprivate var backupIDs: [String: String] { if case .recovery(let backups) = kind { backups } else { [:] } }
+}

@@ -1,0 +1,104 @@
+import Compose
+import HTTP
+package import Model
+import Planning
+import RouteLabels
+package import Stacks
+import Store
+
+/// A feature that all managers must know, because an older leader would ignore its settings.
+package struct ManagerFeature: Sendable {
+    let name: String
+    /// The `CommandLevel` that brought it.
+    let level: Int
+
+    fileprivate static func used(of features: [(isUsed: Bool, level: Int, name: String)]) -> [Self] {
+        features.filter(\.isUsed).map { Self(name: $0.name, level: $0.level) }
+    }
+}
+
+/// The body of a request that older managers accept, although they may not know all its settings.
+package protocol ManagerFeatureUser {
+    var managerFeatures: [ManagerFeature] { get }
+}
+
+extension ManagerFeatureUser {
+    /// - Parameters:
+    ///   - level: the lowest `CommandLevel` of all managers.
+    ///   - lagging: the managers with that level, for the message.
+    /// - Throws: `HTTPError` that names the first feature above the level.
+    package func checkFeatures(level: Int, lagging: String = "all managers") throws {
+        guard let lacking = managerFeatures.first(where: { $0.level > level }) else { return }
+        throw HTTPError(
+            .serviceUnavailable, "not all managers support \(lacking.name) yet. Upgrade clusterd on \(lagging) first")
+    }
+}
+
+extension ServiceSpec: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] {
+        ManagerFeature.used(of: [
+            (placementNeedsNewManagers, CommandLevel.workloads, "these constraints, labels or resources"),
+            (isJob, CommandLevel.jobs, "jobs"),
+            (labels?[ServiceSleep.label] != nil, CommandLevel.sleep, "stacks that sleep"),
+            (isStopped || isOneTimeCommand, CommandLevel.releases, "stopped services and one-time commands"),
+            (
+                taskTemplate.containerSpec?.mounts?.contains(where: \.hasSnapshots) == true, CommandLevel.volumes,
+                "the volume driver martlet"
+            ),
+            (
+                !taskTemplate.clusterMounts.isEmpty || labels?[CSILabel.plugin] != nil, CommandLevel.volumes,
+                "CSI"
+            ),
+            (!taskTemplate.mountedImages.isEmpty, CommandLevel.releases, "mounts of images"),
+            (taskTemplate.hasSeeds, CommandLevel.folders, "volumes for relative paths"),
+            (labels?[JobTimeLimit.label] != nil, CommandLevel.gitHosts, "time limits of jobs"),
+            (taskTemplate.hasSecretVariables, CommandLevel.gitHosts, "secrets as variables"),
+            (isScaled, CommandLevel.workloads, "numbers of replicas that follow the load"),
+            (labels?[JobParameters.label] != nil, CommandLevel.workloads, "jobs with parameters"),
+            (hasStagedUpdates, CommandLevel.workloads, "canaries and blue-green updates"),
+            (group != nil, CommandLevel.workloads, "groups of services"),
+            (labels?[PortAddresses.localLabel] != nil, CommandLevel.workloads, "ports on 127.0.0.1"),
+            (labels?[PortAddresses.label] != nil, CommandLevel.addresses, "ports on single addresses"),
+            (isOnHostNetwork, CommandLevel.workloads, "the network 'host' for services"),
+            (hasNoNetwork, CommandLevel.noNetwork, "the network 'none' for services"),
+            (taskTemplate.requestsDevices, CommandLevel.devices, "GPUs and other CDI devices for services"),
+            (taskTemplate.containerSpec?.hasHooks == true, CommandLevel.workloads, "PostStart and PreStop"),
+            (taskTemplate.mountsVolumeParts, CommandLevel.workloads, "parts of volumes"),
+            (
+                [labels, taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
+                CommandLevel.routes, "routes"
+            ),
+            (
+                [labels, taskTemplate.containerSpec?.labels].contains(where: RouteLabels.needLevelOne),
+                CommandLevel.routeLogins, "logins in front of routes, and routes for TCP"
+            ),
+            (isConfined, CommandLevel.isolation, "network policies and labels of isolation"),
+        ])
+    }
+}
+
+extension Deployment: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] { (services ?? []).flatMap(\.managerFeatures) }
+}
+
+extension ReleaseSpec: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] {
+        stack.services.flatMap(\.spec.managerFeatures)
+            + ManagerFeature.used(of: [(stack.savesData == true, CommandLevel.folders, "x-martlet.save_data")])
+    }
+}
+
+extension ProxySettings: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] {
+        ManagerFeature.used(of: [
+            ((floatingAddress ?? floatingCommand) != nil, CommandLevel.addresses, "a floating address"),
+            (true, CommandLevel.routes, "routes"),
+        ])
+    }
+}
+
+extension GitSettings: ManagerFeatureUser {
+    package var managerFeatures: [ManagerFeature] {
+        ManagerFeature.used(of: [(submoduleHosts != nil, CommandLevel.gitHosts, "hosts of submodules")])
+    }
+}

@@ -1,0 +1,79 @@
+import Access
+import Dispatcher
+import HTTP
+import Model
+import Planning
+import Platform
+import Store
+
+/// Why tasks are where they are, and moves to other nodes: `/cluster/explain` and `/cluster/rebalance`. Docker has neither.
+struct PlacementRoutes: Sendable {
+    let api: ClusterAPI
+
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/explain/{name}", .read(.service, .byLabels)) { api, request in
+            let explanation = try PlacementExplanation(try api.view(for: request), try request.capture("name"))
+            return try .json(try explanation.report(scalingNotes: api.operations.usage.notes))
+        }
+        leader.get("/cluster/rebalance", .read(.cluster, .all)) { api, _ in
+            try .json(api.snapshot.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: api.now()))
+        }
+        leader.get("/cluster/rebalance/plan", .read(.cluster, .all)) { api, _ in
+            let snapshot = api.snapshot
+            return try .json(try await runOnThread(named: "rebalance-plan") { RebalancePlan.moves(snapshot) })
+        }
+        leader.post("/cluster/rebalance", .admin(.cluster, .all)) { api, request in
+            try await Self(api: api).change(try await request.decode(RebalanceRequest.self))
+            return HTTPResponse(.ok)
+        }
+        leader.delete("/cluster/rebalance", .admin(.cluster, .all)) { api, _ in
+            try await Self(api: api).stop()
+            return HTTPResponse(.ok)
+        }
+    }
+
+    private func change(_ wish: RebalanceRequest) async throws {
+        guard await api.operations.commandLevel() >= CommandLevel.workloads else {
+            throw HTTPError(
+                .serviceUnavailable, "not all managers support rebalancing yet. Upgrade clusterd on all managers first")
+        }
+        guard wish.moves?.count ?? 0 <= RebalancePlan.Limits.moves else {
+            throw HTTPError(.badRequest, "at most \(RebalancePlan.Limits.moves) tasks can be moved at once")
+        }
+        try await api.update { transaction in
+            var rebalance =
+                transaction.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: transaction.now)
+            if let isAutomatic = wish.isAutomatic { rebalance.isAutomatic = isAutomatic }
+            if let moves = wish.moves {
+                guard !rebalance.moves.contains(where: { !$0.isOver }) else {
+                    throw HTTPError(.conflict, "tasks are being moved already. 'clusterctl rebalance --stop' ends that")
+                }
+                rebalance.moves = try moves.map { try planned($0, transaction.snapshot) }
+            }
+            try transaction.put(rebalance)
+        }
+    }
+
+    /// The move as its beginning: nothing but the task, its new node and the reason is the caller's to say.
+    private func planned(_ move: TaskMove, _ snapshot: Snapshot) throws -> TaskMove {
+        guard let task = snapshot.get(ClusterTask.self, move.taskID), let nodeID = task.nodeID else {
+            throw HTTPError(.notFound, "task \(move.taskID.prefix(60)) not found")
+        }
+        let target = try snapshot.findNode(move.to)
+        return TaskMove(
+            taskID: task.id, taskName: task.placeName(in: snapshot), serviceID: task.serviceID, from: nodeID,
+            to: target.id, reason: String(move.reason.prefix(200)))
+    }
+
+    /// The move under way is still brought to its end.
+    private func stop() async throws {
+        try await api.update { transaction in
+            guard var rebalance = transaction.get(Rebalance.self, Rebalance.onlyID) else { return }
+            for index in rebalance.moves.indices where rebalance.moves[index].state == .planned {
+                rebalance.moves[index].state = .failed
+                rebalance.moves[index].message = "stopped"
+            }
+            try transaction.put(rebalance)
+        }
+    }
+}

@@ -1,0 +1,52 @@
+import HTTP
+import Model
+import Planning
+import RouteLabels
+import Store
+
+/// Writes services as a caller of the API changes them, and notes the change among their versions.
+struct ServiceWriter {
+    /// In a call to the leader: who calls, as the manager knows it that was asked.
+    private let author: String?
+    /// The command level that all managers have.
+    private let level: Int
+
+    init(_ api: ClusterAPI, _ request: HTTPRequest) async {
+        author = request.headers[CallerName.field]
+        level = await api.operations.commandLevel()
+    }
+
+    /// - Parameters:
+    ///   - former: the service before; nil for a new one.
+    ///   - reason: see `ServiceVersion`.
+    func write(
+        _ service: Service, after former: Service?, _ reason: String, _ rules: ServiceRules,
+        in transaction: inout Transaction
+    ) throws {
+        try ServiceRoutes.checkLevel(ofLimitIn: service, level)
+        var service = service
+        if level >= CommandLevel.traefikRedirect,
+            TraefikRedirect.begins(for: service, after: former, stack: { transaction.snapshot.stack(of: service) })
+        {
+            service.redirectsHTTP = true
+        }
+        try transaction.put(service)
+        // Managers of earlier versions know no versions of services.
+        guard level >= CommandLevel.workloads else { return }
+        let worked = former.map(rules.hasSettled) ?? false
+        try VersionHistory.note(service, after: former, by: author, reason, formerWorked: worked, in: &transaction)
+    }
+}
+
+extension Snapshot {
+    /// The services of the stack that a service belongs to.
+    fileprivate func stack(of service: Service) -> [Service] {
+        service.spec.stack.map { name in all(Service.self) { $0.spec.stack == name } } ?? []
+    }
+}
+
+/// The caller's name, as one manager tells it another, for people to read.
+public enum CallerName {
+    /// Clients' own are taken off.
+    public static let field = "X-Martlet-Caller"
+}

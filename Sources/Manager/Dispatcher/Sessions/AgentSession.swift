@@ -1,0 +1,24 @@
+import Model
+import Platform
+import Synchronization
+
+/// One agent's session.
+final class AgentSession: Sendable {
+    let id = Identifier.random()
+    let nodeID: String
+    /// The number of its registration. A later session of the node replaces an earlier one.
+    let arrival: UInt64
+    /// The agent's `DispatchLevel`.
+    let level: Int
+    let connection: any DispatchConnection
+    /// Wakes its delivery.
+    let signal = Signal()
+    let challenges = Mutex(Challenges())
+
+    init(nodeID: String, arrival: UInt64, level: Int = 0, connection: any DispatchConnection) {
+        self.nodeID = nodeID
+        self.arrival = arrival
+        self.level = level
+        self.connection = connection
+    }
+}

@@ -1,0 +1,216 @@
+import Model
+import NetworkPolicy
+import Platform
+
+/// Assignments that one agent was told, and the next messages for it. Pure.
+struct AssignmentDelivery {
+    enum Step {
+        /// The agent was told everything, or waits already.
+        case rest
+        /// There is news that can wait so long, so that more comes with it; then `resume`.
+        case wait(Duration)
+        /// In this order.
+        case send([ManagerMessage])
+    }
+
+    let features: DispatchFeatures
+    /// The agent's `DispatchLevel`.
+    let level: Int
+    /// The edition of the `SitePlan` that the agent was told.
+    private var toldSites: UInt64?
+    /// The managers at which the agent was told to stand by.
+    private var toldStandby: [ManagerEndpoint] = []
+    /// As the agent was told it last; its network state is the last that was sent.
+    private var told: AssignmentPlan.Assignment?
+    private var sequence: UInt64 = 0
+    /// See `Registration.endpoints`.
+    private var heldEndpoints: [String: EndpointDigests]
+    /// From when on the agent gets networks whose changes can wait.
+    private var nextNetworks: Duration = .zero
+    /// Whether the agent gets what is new when a pause is over, with everything that comes until then.
+    private(set) var isWaiting = false
+    /// Revision up to which the agent was told what cannot wait.
+    private var considered: UInt64 = 0
+    /// Revision of the network state that the agent applied last.
+    private var applied: UInt64 = 0
+
+    /// - Parameter features: what the agent takes.
+    init(features: DispatchFeatures, level: Int = 0, held: [String: EndpointDigests] = [:]) {
+        (self.features, self.level, heldEndpoints) = (features, level, held)
+    }
+
+    /// The map of the sites, if the agent lacks it. It counts as sent, and has to arrive before the networks of the same plan.
+    mutating func sites(in plan: AssignmentPlan) -> [ManagerMessage] {
+        guard level >= DispatchLevel.sites, toldSites != plan.sites.edition else { return [] }
+        toldSites = plan.sites.edition
+        return [.sites(plan.sites.map)]
+    }
+
+    /// The order to stand by at the managers of a large cluster, if the agent lacks it. It counts as sent.
+    mutating func standby(at managers: [ManagerEndpoint], nodeCount: Int) -> ManagerMessage? {
+        guard level >= DispatchLevel.standbyChannels, nodeCount > DispatchLimits.nodesWithoutStandby,
+            toldStandby != managers
+        else { return nil }
+        toldStandby = managers
+        return .standBy(managers)
+    }
+
+    /// Compares the node's assignment with what it was told. What is returned counts as sent.
+    mutating func next(
+        _ plan: AssignmentPlan, for nodeID: String, holding held: Set<String> = [], at now: Duration
+    ) -> Step {
+        var assignment = plan.assignment(of: nodeID, holding: held)
+        // They would be open to everybody.
+        if !features.contains(.localPorts) { assignment.networks.publishedPorts.removeAll { $0.isLocal == true } }
+        if level < DispatchLevel.portAddresses { assignment.networks.publishedPorts.removeAll { $0.addresses != nil } }
+        // Their packets would not be encrypted.
+        if !features.contains(.encryption) {
+            assignment.networks.parts.removeAll { $0.entry.content.network.isEncrypted }
+        }
+        // Their containers would have IPv4 only.
+        if !features.contains(.ipv6) {
+            assignment.networks.parts.removeAll { $0.entry.content.network.ipv6Subnet != nil }
+        }
+        // Every task could connect to the others there.
+        if !features.contains(.routes) {
+            assignment.networks.parts.removeAll { $0.entry.content.network.isForProxy == true }
+        }
+        // It would let everybody through to the services that have a policy.
+        if !features.contains(.policies), let policies = assignment.networks.policies.take() {
+            assignment.networks.publishedPorts.removeAll { policies[$0.serviceID].incoming?.isEnforced == true }
+        }
+        defer { considered = plan.revision }
+        let files = plan.messages(with: assignment.files.filter { told?.files.contains($0) != true })
+            .map { ManagerMessage.files($0) }
+        guard let told else {
+            self.told = assignment
+            noteNetworks(of: assignment, at: now)
+            return .send(files + first(assignment, plan.taskSizes))
+        }
+        assignment.networks.keepAcquaintances(of: told.networks)
+        var changes = assignment.taskChanges(since: told, sequence: sequence + 1)
+        if changes.isEmpty { self.told?.adoptTasks(of: assignment) }
+        if assignment.networks.says(told.networks) {
+            // What it keeps of them is then what all others have.
+            assignment.networks.revision = told.networks.revision
+            if changes.isEmpty {
+                self.told?.networks = assignment.networks
+                return .rest
+            }
+        } else {
+            if changes.isEmpty, now < nextNetworks, Self.mayWait(assignment.networks, since: told.networks) {
+                if isWaiting { return .rest }
+                isWaiting = true
+                return .wait(nextNetworks - now)
+            }
+            if features.contains(.networkChanges) {
+                changes.networkChanges = assignment.networks.changes(
+                    since: told.networks, packs: features.contains(.packedEndpoints))
+            } else {
+                changes.networkState = assignment.networks.state
+            }
+            noteNetworks(of: assignment, at: now)
+        }
+        self.told = assignment
+        return .send(files + inParts(changes, plan.taskSizes))
+    }
+
+    /// The pause is over that `next` asked for.
+    mutating func resume() { isWaiting = false }
+
+    /// The agent says that its node holds the network state of this revision.
+    mutating func acknowledge(_ revision: UInt64) { applied = max(applied, revision) }
+
+    /// Whether the node's network is as the state of this revision wants it, as far as anybody can know: earlier versions do not
+    /// say so.
+    func hasApplied(_ revision: UInt64) -> Bool {
+        guard features.contains(.networkChanges) else { return true }
+        let sent = told?.networks.revision ?? 0
+        return applied >= revision || considered >= revision && sent < revision
+    }
+
+    private mutating func noteNetworks(of assignment: AssignmentPlan.Assignment, at now: Duration) {
+        nextNetworks =
+            now + min(DispatchLimits.endpointPause * assignment.networks.size, DispatchLimits.networkInterval)
+        isWaiting = false
+    }
+
+    /// Whether all that is new in the node's networks can wait.
+    private static func mayWait(_ networks: NodeNetworks, since told: NodeNetworks) -> Bool {
+        networks.publishedPorts == told.publishedPorts && networks.policies == told.policies
+            && networks.parts.map(\.id) == told.parts.map(\.id)
+            && networks.parts.allSatisfy { $0.entry.urgent <= told.revision }
+    }
+
+    // MARK: Messages of a bounded size
+
+    private mutating func first(_ assignment: AssignmentPlan.Assignment, _ sizes: TaskSizes) -> [ManagerMessage] {
+        // An agent of an earlier version would stop the tasks that are not in the first message.
+        let tasks = spelled(assignment.tasks)
+        let parts = features.contains(.networkChanges) ? Self.parts(of: tasks, sizes) : [tasks]
+        sequence += 1
+        let (state, kept) = assignment.networks.state(without: heldEndpoints)
+        heldEndpoints = [:]
+        var set = AssignmentSet(
+            sequence: sequence, tasks: parts.first ?? [], networkState: state,
+            files: assignment.files, laterTasks: parts.dropFirst().flatMap { $0.map(\.id) })
+        set.keptEndpoints = kept.isEmpty ? nil : kept
+        return [.assignments(set)] + later(parts.dropFirst())
+    }
+
+    /// The tasks as the agent's version understands them.
+    private func spelled(_ tasks: [ClusterTask]) -> [ClusterTask] {
+        // Versions that announce one of these know digests.
+        features.isDisjoint(with: [.images, .attachments]) ? tasks.map(\.withoutImageDigest) : tasks
+    }
+
+    private mutating func inParts(_ changes: AssignmentChanges, _ sizes: TaskSizes) -> [ManagerMessage] {
+        let parts = Self.parts(of: spelled(changes.updatedTasks), sizes)
+        var first = changes
+        first.updatedTasks = parts.first ?? []
+        sequence += 1
+        return [.assignmentChanges(first)] + later(parts.dropFirst())
+    }
+
+    private mutating func later(_ parts: ArraySlice<[ClusterTask]>) -> [ManagerMessage] {
+        parts.map { tasks in
+            sequence += 1
+            return .assignmentChanges(AssignmentChanges(sequence: sequence, updatedTasks: tasks))
+        }
+    }
+
+    /// The tasks in their order, in parts of at most `DispatchLimits.taskBytesPerMessage` unless one alone is more.
+    private static func parts(of tasks: [ClusterTask], _ sizes: TaskSizes) -> [[ClusterTask]] {
+        guard tasks.count > 1 else { return [tasks] }
+        var parts: [[ClusterTask]] = [[]]
+        var room = DispatchLimits.taskBytesPerMessage
+        for task in tasks {
+            // Nearly: a frame has room for four times as much.
+            let size = sizes.size(of: task)
+            if size > room, parts.last?.isEmpty == false {
+                parts.append([])
+                room = DispatchLimits.taskBytesPerMessage
+            }
+            parts[parts.count - 1].append(task)
+            room -= size
+        }
+        return parts
+    }
+}
+
+extension AssignmentChanges {
+    fileprivate var isEmpty: Bool {
+        updatedTasks.isEmpty && removedTasks.isEmpty && removedFiles == nil && networkState == nil
+            && networkChanges == nil
+    }
+}
+
+extension ClusterTask {
+    /// As agents take it that know images by tags and IDs only.
+    fileprivate var withoutImageDigest: ClusterTask {
+        guard let container = spec.containerSpec, container.image.utf8.contains(UInt8(ascii: "@")) else { return self }
+        var task = self
+        task.spec.containerSpec?.image = PinnedImage(container.image).withoutManifest
+        return task
+    }
+}

@@ -1,0 +1,230 @@
+import Model
+import Planning
+import Platform
+import Store
+
+/// The assignments of all nodes, computed from one snapshot: their tasks, and the networks, secrets and configs that
+/// these need. Pure.
+struct AssignmentPlan: Sendable {
+    struct Assignment: Sendable {
+        /// All tasks of the node, as the state has them: who keeps an assignment keeps no copies.
+        fileprivate(set) var all: TaskSet
+        /// Those of them that are to stop, and are told to run on for now.
+        fileprivate(set) var held: Set<String>
+        var networks: NodeNetworks
+        /// The IDs of the secrets, configs and logins of tasks that have not ended, sorted. Deleted ones are left out.
+        var files: [String] = []
+
+        /// What the node is told of them, sorted by id.
+        var tasks: [ClusterTask] { all.filter(\.isAssigned).map(told) }
+
+        fileprivate func told(_ task: ClusterTask) -> ClusterTask {
+            guard held.contains(task.id) else { return task }
+            var task = task
+            task.desiredState = .running
+            return task
+        }
+    }
+
+    private static let joinsBetweenLooks = 512
+
+    private let snapshot: Snapshot
+    private let services: ServiceOutlines
+    private let endpoints: NetworkEndpoints
+    let networks: SharedNetworks
+    let taskSizes: TaskSizes
+    let proxies: ProxyPlan
+    let sites: SitePlan
+    private let policyPlan: PolicyPlan
+    /// Ports in ingress mode, which are open on every node.
+    private let ingressPorts: [PublishedPort]
+    /// Running tasks that are to stop and that others may still send traffic to.
+    let leaving: Set<String>
+
+    /// - Parameters:
+    ///   - former: the plan of an earlier snapshot, of which this one shares what did not change. There may be ten thousand nodes,
+    ///     and most changes are of a few tasks.
+    ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
+    init(_ snapshot: Snapshot, after former: AssignmentPlan? = nil, plansRoutes: Bool = true) {
+        self.snapshot = snapshot
+        taskSizes = former?.taskSizes ?? TaskSizes()
+        services = ServiceOutlines(snapshot, after: former?.services)
+        endpoints = NetworkEndpoints(snapshot, after: former?.endpoints)
+        leaving = endpoints.leaving(in: snapshot)
+        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services.byNetwork, after: former?.networks)
+        proxies = ProxyPlan(
+            snapshot, services: plansRoutes ? services.routedIDs.compactMap { snapshot.get(Service.self, $0) } : [],
+            endpoints: endpoints, after: former?.proxies)
+        sites = SitePlan(snapshot, after: former?.sites)
+        policyPlan = PolicyPlan(snapshot, after: former?.policyPlan)
+        let ports = Self.ingressPorts(of: snapshot.services(with: .ports))
+        ingressPorts = ports == former?.ingressPorts ? former?.ingressPorts ?? ports : ports
+    }
+
+    /// Of the state that it was computed from.
+    var revision: UInt64 { snapshot.revision }
+
+    /// Whether the node is in the cluster.
+    func knows(_ nodeID: String) -> Bool { snapshot.has(Node.self, nodeID) }
+
+    /// Whether the node has said that it leaves the cluster. It ends its tasks itself.
+    func hasLeft(_ nodeID: String) -> Bool { snapshot.read(Node.self, nodeID, \.status.hasLeft) == true }
+
+    /// The nodes whose networks, published ports, policies or sites may differ from those of the former plan.
+    func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
+        guard ingressPorts == former.ingressPorts, policyPlan.policies == former.policyPlan.policies,
+            networks.ingressIDs == former.networks.ingressIDs, sites.edition == former.sites.edition
+        else { return .all }
+        var ids: Set<String> = []
+        for id in networks.changed {
+            snapshot.taskSet(onNetwork: id).each { if let nodeID = $0.nodeID { ids.insert(nodeID) } }
+            if networks.ingressIDs.contains(id) {
+                // All sessions look now and then, so that they release the former lists of peers.
+                let steps = [networks, former.networks].map {
+                    ($0[id]?.content.peers.count ?? 0) / Self.joinsBetweenLooks
+                }
+                guard let newcomers = networks[id]?.newcomers, !newcomers.isEmpty, steps[0] == steps[1], steps[0] > 0
+                else { return .all }
+                ids.formUnion(newcomers)
+                continue
+            }
+            for entry in [networks[id], former.networks[id]] {
+                ids.formUnion((entry?.content.nodeAddresses ?? [:]).keys)
+            }
+        }
+        return .some(ids)
+    }
+
+    /// Whether networks, published ports, policies or sites have changed since another plan in a way that nodes have to hear of at once.
+    func hasUrgentNews(since other: AssignmentPlan) -> Bool {
+        networks.urgent != other.networks.urgent || ingressPorts != other.ingressPorts
+            || policyPlan.policies != other.policyPlan.policies || sites.edition != other.sites.edition
+    }
+
+    /// - Parameter held: tasks that are not told yet that they are to stop.
+    func assignment(of nodeID: String, holding held: Set<String> = []) -> Assignment {
+        let all = snapshot.taskSet(onNode: nodeID)
+        var (needed, files, ports) = (Set<String>(), Set<String>(), [PublishedPort]())
+        all.each { task in
+            guard task.isAssigned, !task.status.state.isTerminal else { return }
+            for attachment in task.networksAttachments ?? [] { needed.insert(attachment.network.id) }
+            files.formUnion(self.files(of: task))
+            ports += hostPorts(of: task)
+        }
+        let parts = needed.union(networks.ingressIDs).union(networks.ids(withProxyOf: nodeID)).sorted().compactMap {
+            id in
+            networks[id].map { NodeNetworks.Part(entry: $0, hasTasks: needed.contains(id)) }
+        }
+        return Assignment(
+            all: all, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
+            networks: NodeNetworks(
+                nodeID: nodeID, revision: snapshot.revision, parts: parts,
+                publishedPorts: ports.isEmpty ? ingressPorts : Self.sorted(ingressPorts + ports),
+                policies: policyPlan.policies),
+            files: files.sorted())
+    }
+
+    /// The IDs of a task's secrets, configs and login. Only the tasks' own specifications decide which files a node gets.
+    private func files(of task: ClusterTask) -> [String] {
+        var ids = (task.spec.containerSpec?.files ?? []).compactMap(\.id).filter { content($0) != nil }
+        if let login = snapshot.get(ServiceLogin.self, task.serviceID)?.fileID { ids.append(login) }
+        return ids
+    }
+
+    /// The data of these secrets and configs, in messages of a bounded size.
+    func messages(with files: [String]) -> [[AssignedFile]] {
+        var messages: [[AssignedFile]] = []
+        var room = 0
+        for id in files {
+            guard let content = content(id) else { continue }
+            if content.bytes.count > room {
+                messages.append([])
+                room = DispatchLimits.fileBytesPerMessage
+            }
+            messages[messages.count - 1].append(
+                AssignedFile(id: id, content: content, isTemplate: snapshot.isTemplate(id)))
+            room -= content.bytes.count
+        }
+        return messages
+    }
+
+    private func content(_ id: String) -> Base64Bytes? {
+        if let serviceID = ServiceLogin.serviceID(ofFile: id) {
+            return snapshot.get(ServiceLogin.self, serviceID)?.credentials
+        }
+        return snapshot.get(Secret.self, id)?.spec.data ?? snapshot.get(Config.self, id)?.spec.data
+    }
+
+    private static func ingressPorts(of services: [Service]) -> [PublishedPort] {
+        var ports: [PublishedPort] = []
+        for service in services {
+            let addresses = PortAddresses(of: service.spec)
+            for port in service.endpoint.ports ?? [] where (port.publishMode ?? .ingress) == .ingress {
+                if let port = Self.port(port, of: service.id, host: nil, addresses) { ports.append(port) }
+            }
+        }
+        return sorted(ports)
+    }
+
+    /// A task's ports in host mode, which are open on its node alone.
+    private func hostPorts(of task: ClusterTask) -> [PublishedPort] {
+        guard let ports = task.ports?.filter({ $0.publishMode == .host }), !ports.isEmpty,
+            task.status.state.isOnNode, task.desiredState <= .running
+        else { return [] }
+        // The task that it replaces may still have the same ports.
+        if task.replaces != nil, task.desiredState == .ready { return [] }
+        let addresses = snapshot.get(Service.self, task.serviceID).map { PortAddresses(of: $0.spec) }
+        return ports.compactMap { Self.port($0, of: task.serviceID, host: task.id, addresses) }
+    }
+
+    private static func sorted(_ ports: [PublishedPort]) -> [PublishedPort] {
+        ports.sorted { ($0.transport.rawValue, $0.port) < ($1.transport.rawValue, $1.port) }
+    }
+
+    private static func port(
+        _ port: PortConfig, of serviceID: String, host taskID: String?, _ addresses: PortAddresses?
+    ) -> PublishedPort? {
+        guard let published = port.publishedPort, published != 0, let number = UInt16(exactly: published),
+            let target = UInt16(exactly: port.targetPort)
+        else { return nil }
+        var result = PublishedPort(
+            serviceID: serviceID, transport: port.transport ?? .tcp, port: number, targetPort: target,
+            hostTaskID: taskID)
+        if addresses?.isLocal(port) == true { result.isLocal = true } else { result.addresses = addresses?[port] }
+        return result
+    }
+}
+
+extension AssignmentPlan.Assignment {
+    /// The changes for an agent that has `previous`, networks aside; empty if nothing changed for it. A task's status
+    /// comes from the agent itself and changes nothing.
+    func taskChanges(since previous: AssignmentPlan.Assignment, sequence: UInt64) -> AssignmentChanges {
+        let removedFiles = previous.files.filter { !files.contains($0) }
+        if all.stamp == previous.all.stamp, held == previous.held {
+            return AssignmentChanges(sequence: sequence, removedFiles: removedFiles)
+        }
+        // A task that is held, or was, differs for the node though the state has it unchanged.
+        let (old, new) = all.difference(from: previous.all, including: held.symmetricDifference(previous.held))
+        let before = Dictionary(old.filter(\.isAssigned).map { ($0.id, previous.told($0)) }) { first, _ in first }
+        let after = new.filter(\.isAssigned).map(told)
+        let removed = Set(before.keys).subtracting(after.map(\.id)).sorted()
+        return AssignmentChanges(
+            sequence: sequence, updatedTasks: after.filter { before[$0.id]?.isToldAlike($0) != true },
+            removedTasks: removed, removedFiles: removedFiles)
+    }
+
+    /// Takes over tasks that are the same for the node, so that it keeps none that the state has no more.
+    mutating func adoptTasks(of other: AssignmentPlan.Assignment) { (all, held) = (other.all, other.held) }
+}
+
+extension ClusterTask {
+    fileprivate var isAssigned: Bool { status.state >= .assigned }
+
+    /// Whether both are the same but for what changes while an agent works on it.
+    fileprivate func isToldAlike(_ other: ClusterTask) -> Bool {
+        if version == other.version, desiredState == other.desiredState { return true }
+        var task = other
+        (task.version, task.updatedAt, task.status) = (version, updatedAt, status)
+        return task == self
+    }
+}

@@ -1,0 +1,162 @@
+import Model
+import Planning
+import Platform
+import Store
+
+/// The places of tasks on networks in one snapshot. Only networks with changes are read again: there may be a hundred thousand tasks. Pure.
+struct NetworkEndpoints: Sendable {
+    /// What the endpoints on a node take from it.
+    struct Host: Sendable, Equatable {
+        /// Where its end of the networks is.
+        let tunnel: IPv4Address?
+        let isDown: Bool
+        let site: String?
+
+        init(_ node: Node) {
+            site = node.site
+            tunnel = node.dataPathAddress.flatMap { IPv4Address($0) }
+            isDown = node.status.state == .down
+        }
+    }
+
+    /// The tasks of one network.
+    private struct Members {
+        let stamp: UInt64
+        /// Sorted by task id.
+        var endpoints: [Endpoint] = []
+        /// Of the task of each endpoint.
+        var versions: [ObjectVersion] = []
+        var leaving: [(taskID: String, serviceID: String)] = []
+        /// See `OverlayNetwork.lostAddresses`.
+        var lost: [IPv4Address] = []
+    }
+
+    /// Whether a task gets requests, where that depends on more than the task and its node.
+    private struct Serving {
+        /// Services with tasks on standby. There are few.
+        let split: [String: Service]
+        let groups: ServiceGroups
+
+        init(_ snapshot: Snapshot) {
+            split = Dictionary(snapshot.services(with: .standby).map { ($0.id, $0) }) { first, _ in first }
+            groups = ServiceGroups(snapshot)
+        }
+
+        /// The services that it may say no of.
+        var serviceIDs: Set<String> { Set(split.keys).union(groups.accompanied) }
+
+        func serves(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+            split[task.serviceID]?.serves(task) != false && !groups.isMissing(beside: task, in: snapshot)
+        }
+    }
+
+    let hosts: Projection<Node, Host>
+    private var networks: [String: Members] = [:]
+    /// See `Serving.serviceIDs`.
+    private let dependent: Set<String>
+
+    /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
+    init(_ snapshot: Snapshot, after former: NetworkEndpoints?) {
+        var hosts = former?.hosts ?? Projection { Host($0) }
+        hosts.follow(snapshot)
+        self.hosts = hosts
+        let serving = Serving(snapshot)
+        dependent = serving.serviceIDs
+        // Their endpoints may be others though their tasks are the same.
+        let doubtful = dependent.union(former?.dependent ?? [])
+        var doubtfulNetworks: Set<String> = []
+        for id in doubtful {
+            snapshot.taskSet(ofService: id).each { task in
+                for attachment in task.networksAttachments ?? [] { doubtfulNetworks.insert(attachment.network.id) }
+            }
+        }
+        let hasSameHosts = former?.hosts.edition == hosts.edition
+        for (id, tasks) in snapshot.taskSetsByNetwork {
+            let old = former?.networks[id]
+            if let old, hasSameHosts, old.stamp == tasks.stamp, !doubtfulNetworks.contains(id) {
+                networks[id] = old
+                continue
+            }
+            var members = Self.members(of: id, tasks, snapshot, serving, known: hasSameHosts ? old : nil, doubtful)
+            // Arrays that share their memory are compared at once.
+            if let old, old.endpoints == members.endpoints { members.endpoints = old.endpoints }
+            networks[id] = members
+        }
+    }
+
+    /// Sorted by task id.
+    subscript(networkID: String) -> [Endpoint] { networks[networkID]?.endpoints ?? [] }
+
+    /// See `OverlayNetwork.lostAddresses`.
+    func lostAddresses(on networkID: String) -> [IPv4Address]? {
+        networks[networkID].flatMap { $0.lost.isEmpty ? nil : $0.lost.sorted() }
+    }
+
+    /// The task's place on a network.
+    func endpoint(of taskID: String, on networkID: String) -> Endpoint? {
+        var range = self[networkID][...]
+        while let first = range.first, first.taskID != taskID {
+            let middle = range.startIndex + range.count / 2
+            if range[middle].taskID == taskID { return range[middle] }
+            range = range[middle].taskID < taskID ? range[(middle + 1)...] : range[..<middle]
+        }
+        return range.first
+    }
+
+    /// Whether the readiness of a service's tasks can change while these tasks and their nodes do not.
+    func dependsOnOthers(_ serviceID: String) -> Bool { dependent.contains(serviceID) }
+
+    /// Running tasks of existing services that are to stop, and that others may still send traffic to.
+    func leaving(in snapshot: Snapshot) -> Set<String> {
+        Set(networks.values.flatMap(\.leaving).filter { snapshot.has(Service.self, $0.serviceID) }.map(\.taskID))
+    }
+
+    /// - Parameters:
+    ///   - known: has the endpoints of tasks that did not change.
+    ///   - doubtful: the services whose endpoints are made anew in any case.
+    private static func members(
+        of networkID: String, _ tasks: TaskSet, _ snapshot: Snapshot, _ serving: Serving, known: Members?,
+        _ doubtful: Set<String>
+    ) -> Members {
+        var members = Members(stamp: tasks.stamp)
+        let (endpoints, versions) = (known?.endpoints ?? [], known?.versions ?? [])
+        var next = 0
+        tasks.each { task in
+            guard task.status.state.isOnNode, let nodeID = task.nodeID else { return }
+            let host = { snapshot.read(Node.self, nodeID, Host.init) }
+            if task.status.state == .running, task.desiredState > .running, host()?.isDown == false {
+                members.leaving.append((task.id, task.serviceID))
+            }
+            while next < endpoints.count, endpoints[next].taskID < task.id { next += 1 }
+            let isKnown =
+                next < endpoints.count && endpoints[next].taskID == task.id && versions[next] == task.version
+                && !doubtful.contains(task.serviceID)
+            let endpoint =
+                isKnown
+                ? endpoints[next]
+                : host().flatMap { Self.endpoint(task, on: networkID, $0, serves: serving.serves(task, snapshot)) }
+            guard let endpoint else { return }
+            members.endpoints.append(endpoint)
+            members.versions.append(task.version)
+            if task.desiredState > .running, host()?.isDown == true { members.lost.append(endpoint.address) }
+        }
+        return members
+    }
+
+    private static func endpoint(_ task: ClusterTask, on networkID: String, _ host: Host, serves: Bool) -> Endpoint? {
+        guard let attachment = task.networksAttachments?.first(where: { $0.network.id == networkID }),
+            let address = attachment.prefixes.first?.address, let nodeID = task.nodeID, let tunnel = host.tunnel
+        else { return nil }
+        return Endpoint(
+            taskID: task.id, taskName: task.containerName, serviceID: task.serviceID, serviceName: task.serviceName,
+            nodeID: nodeID, tunnelAddress: tunnel, address: address, aliases: names(of: task, attachment),
+            isReady: serves && task.isServing && !host.isDown)
+    }
+
+    /// A service's own aliases stand for all of its tasks.
+    private static func names(of task: ClusterTask, _ attachment: NetworkAttachment) -> [String] {
+        let hostname = [task.spec.containerSpec?.hostname].compactMap(\.self)
+        guard let container = task.spec.attachment?.containerID else { return hostname }
+        return hostname + [String(container.prefix(12))] + (attachment.aliases ?? [])
+    }
+}

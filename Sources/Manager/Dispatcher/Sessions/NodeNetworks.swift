@@ -1,0 +1,114 @@
+import Model
+
+/// The networks as one node sees them. Who keeps them keeps no copies: they are shared with all other nodes until they are sent.
+struct NodeNetworks: Sendable {
+    struct Part: Sendable {
+        let entry: SharedNetworks.Entry
+        /// Whether the node has tasks on it.
+        let hasTasks: Bool
+        /// The peers that the node keeps in place of the current choice: see `keepAcquaintances`.
+        var acquaintances: [NodePeer]?
+
+        var id: String { entry.content.network.id }
+    }
+
+    let nodeID: String
+    /// Of the state that they were computed from. The one that the node was told last stays what it is while they say the same.
+    var revision: UInt64
+    /// Sorted by id.
+    var parts: [Part]
+    var publishedPorts: [PublishedPort]
+    var policies: NetworkPolicies?
+
+    /// As the node is told of them.
+    var state: NetworkState {
+        NetworkState(
+            revision: revision, networks: parts.map(network), publishedPorts: publishedPorts, policies: policies)
+    }
+
+    /// The state without the endpoints that the node has already, and their groups.
+    func state(without held: [String: EndpointDigests]) -> (NetworkState, kept: [String: UInt64]) {
+        var (result, kept) = (state, [String: UInt64]())
+        for (place, part) in parts.enumerated() {
+            guard let groups = held[part.id]?.commonGroups(with: part.entry.digests), groups != 0 else { continue }
+            kept[part.id] = groups
+            result.networks[place].endpoints =
+                groups == .max
+                ? [] : part.entry.content.network.endpoints.filter { !EndpointDigests.contains($0, in: groups) }
+        }
+        return (result, kept)
+    }
+
+    /// How many places on them the node is told of.
+    var size: Int {
+        parts.reduce(0) {
+            $0 + $1.entry.content.network.endpoints.count
+                + $1.entry.content.peerCount(for: nodeID, hasTasks: $1.hasTasks)
+        }
+    }
+
+    /// Keeps a full list of acquaintances while nodes only join. Each new node would otherwise change the lists of 32 others.
+    mutating func keepAcquaintances(of told: NodeNetworks) {
+        for (place, new) in parts.enumerated() where new.entry.content.network.isIngress && !new.hasTasks {
+            guard let old = told.part(new.id), !old.hasTasks, old.entry.lastDeparture == new.entry.lastDeparture,
+                old.entry.content.peers.count > SharedNetworks.Content.acquaintances
+            else { continue }
+            parts[place].acquaintances = old.acquaintances ?? old.entry.content.acquaintances(of: nodeID)
+        }
+    }
+
+    /// Whether both say the same, whatever their revisions are.
+    func says(_ other: NodeNetworks) -> Bool {
+        guard publishedPorts == other.publishedPorts, policies == other.policies, parts.count == other.parts.count
+        else { return false }
+        return zip(parts, other.parts).allSatisfy { new, old in new.id == old.id && changes(from: old, to: new) == nil }
+    }
+
+    /// What a node is told that has the other ones.
+    func changes(since other: NodeNetworks, packs: Bool) -> NetworkStateChanges? {
+        outline.changes(since: other.outline) { _, network in
+            let old = other.part(network.id)
+            guard let new = part(network.id), var changes = changes(from: old, to: new) else { return nil }
+            if packs, !changes.endpoints.isEmpty {
+                changes.packedEndpoints = old.map { new.entry.difference(from: $0.entry).packed } ?? new.entry.packed
+                changes.endpoints = []
+            }
+            return changes
+        }
+    }
+
+    /// Without what differs from node to node, which takes long to write out.
+    private var outline: NetworkState {
+        NetworkState(
+            revision: revision, networks: parts.map(\.entry.content.network), publishedPorts: publishedPorts,
+            policies: policies)
+    }
+
+    private func part(_ id: String) -> Part? { parts.first { $0.id == id } }
+
+    /// Most changes are the same for all nodes, and are computed once.
+    private func changes(from old: Part?, to new: Part) -> OverlayNetworkChanges? {
+        if let old {
+            // Most networks of a node are as they were.
+            if old.entry === new.entry, old.hasTasks == new.hasTasks, old.acquaintances == new.acquaintances {
+                return nil
+            }
+            let shared = new.entry.difference(from: old.entry)
+            let keepsPeers =
+                new.acquaintances == nil
+                ? shared.hasSamePeers && old.acquaintances == nil
+                : old.entry.content.nodeAddresses[nodeID] == new.entry.content.nodeAddresses[nodeID]
+            let isShared =
+                !new.entry.content.hasNodes && !old.entry.content.hasNodes
+                || keepsPeers && shared.changes?.settings == nil && old.hasTasks == new.hasTasks
+            if isShared { return shared.changes }
+        }
+        return OverlayNetworkChanges(from: old.map(network), to: network(new))
+    }
+
+    private func network(_ part: Part) -> OverlayNetwork {
+        var network = part.entry.content.network(for: nodeID, hasTasks: part.hasTasks)
+        if let kept = part.acquaintances { network.nodePeers = kept }
+        return network
+    }
+}

@@ -1,0 +1,95 @@
+public import Model
+import Platform
+public import Store
+
+/// Questions about backups.
+extension Snapshot {
+    package var backupConfiguration: BackupConfiguration? {
+        self.get(BackupConfiguration.self, BackupConfiguration.onlyID)
+    }
+
+    /// - Throws: `Refusal` if backups are not set up.
+    package func backupRepository(_ name: BackupRepository.Name) throws(Refusal) -> BackupRepository {
+        guard let configuration = backupConfiguration, let target = configuration.settings.target,
+            let key = name == .volumes
+                ? configuration.nodeKey : configuration.settings.passphrase.map({ .init(password: $0) })
+        else { throw Refusal(.invalid, "backups are not set up. Run 'clusterctl backup configure'") }
+        return BackupRepository(name, of: target, key: key, clusterID: all(Cluster.self).first?.id ?? "")
+    }
+
+    /// The repository of volumes as a node gets it. Managers know the credentials in any case.
+    ///
+    /// - Throws: `Refusal` if backups are not set up, or the node cannot use the gateway that the settings ask for.
+    package func backupRepository(for nodeID: String) throws(Refusal) -> BackupRepository {
+        let (repository, node) = (try backupRepository(.volumes), get(Node.self, nodeID))
+        guard backupConfiguration?.settings.isAppendOnly == true, !repository.target.isFolder,
+            node?.currentRole != .manager
+        else { return repository }
+        guard node?.reaches(dispatchLevel: DispatchLevel.backupGateway) == true else {
+            throw Refusal(
+                .invalid,
+                "the node runs an earlier version of clusterd, which needs the credentials of the target. Upgrade it")
+        }
+        return repository.throughLeader
+    }
+
+    /// What the gateway lets a node do; nil if nothing. A node with volumes may remove its stale locks at any time.
+    ///
+    /// - Returns: with `isOrdered` while a backup runs, or the node is fetching one.
+    public func backupAccess(of nodeID: String) -> (repository: BackupRepository, isOrdered: Bool)? {
+        let hasVolumes = !volumes(onNode: nodeID).isEmpty
+        let isRestoring = operations.contains { $0.fetchesBackup(on: nodeID) }
+        guard hasVolumes || isRestoring, has(Node.self, nodeID), let repository = try? backupRepository(.volumes) else {
+            return nil
+        }
+        return (repository, isRestoring || contains(ClusterBackup.self) { $0.phase == .running })
+    }
+
+    /// Oldest first.
+    package var backups: [ClusterBackup] {
+        all(ClusterBackup.self).sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+    }
+
+    /// False for the backup of a volume that only expired backups name.
+    package func isListed(_ row: VolumeBackup) -> Bool {
+        get(ClusterBackup.self, row.backupID)?.phase != .expired
+            || contains(ClusterBackup.self) { $0.phase == .done && $0.volumeBackups.contains(row.id) }
+    }
+
+    /// The backups of a volume, oldest first.
+    package func backups(of record: ClusterVolume) -> [VolumeBackup] {
+        indexed(VolumeBackup.self, by: VolumeIndex.name, record.volume.name).filter { $0.isOf(record) && isListed($0) }
+            .sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
+    }
+
+    /// The newest backup of a volume among those with these IDs. Another volume of its name may have been on its host, so slots count first.
+    package func backup(of record: ClusterVolume, among ids: Set<String>) -> VolumeBackup? {
+        let all = backups(of: record).filter { ids.contains($0.id) }
+        return all.last { $0.slots.contains(where: record.slots.contains) } ?? all.last
+    }
+
+    /// The volumes that wait to be restored after the restore of the cluster.
+    package var awaitedVolumes: [ClusterVolume] {
+        indexed(ClusterVolume.self, by: VolumeIndex.awaited, VolumeIndex.awaited)
+    }
+}
+
+extension VolumeOperation {
+    /// Whether this node has to read a backup for it now.
+    package func fetchesBackup(on nodeID: String) -> Bool {
+        course.origin == .backup && targetID == nodeID && phase == .copying
+    }
+}
+
+extension VolumeBackup {
+    /// The warning that it is restored in the place of a later backup.
+    package func ageWarning(against laterID: String) -> String {
+        "\(displayName) of \(hostname) gets its data of \(Timestamp(seconds: createdAt.seconds)) from the earlier backup "
+            + "\(backupID), because the backup \(laterID) has not saved it"
+    }
+}
+
+extension BackupConfiguration {
+    /// The most warnings that the recovery of a cluster leaves.
+    package static let recoveryWarningLimit = 100
+}

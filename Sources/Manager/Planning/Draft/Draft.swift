@@ -1,0 +1,115 @@
+package import Model
+package import Platform
+package import Store
+
+/// The work of one round of planners: the state as of a revision, with the writes they add to it. A draft that is
+/// thrown away leaves nothing behind.
+package struct Draft {
+    package private(set) var transaction: Transaction
+    /// The time of day, for what objects say.
+    let now: Timestamp
+    /// The leader's monotonic clock, for what it remembers itself.
+    let monotonic: Duration
+    /// As of the beginning of the round.
+    package let groups: ServiceGroups
+    /// What the leader has seen stopping.
+    var stops = StopTimes()
+    /// False while a manager of an earlier version is left. Records of volumes then last for this round only.
+    var storesVolumes = true
+    /// Whether all managers know `ClusterTask.serviceLabels`.
+    var labelsLogs = true
+    var folders = FolderSurvey.Mode.asking
+    private let identifiers: any IdentifierSource
+    /// When a service is to be looked at again though nothing changed; by service id.
+    package private(set) var deadlines: [String: Timestamp] = [:]
+    /// The IDs of the services whose tasks this round has told to stop.
+    private(set) var stoppedServices: Set<String> = []
+    /// Of the last task that was made.
+    private var lastSpec: Shared<TaskSpec>?
+
+    package init(_ snapshot: Snapshot, now: Timestamp, monotonic: Duration, identifiers: any IdentifierSource) {
+        self.transaction = Transaction(snapshot, at: now)
+        self.now = now
+        self.monotonic = monotonic
+        groups = ServiceGroups(snapshot)
+        self.identifiers = identifiers
+    }
+
+    /// With the writes so far.
+    package var snapshot: Snapshot { transaction.snapshot }
+
+    /// The service's tasks that `isIncluded` takes, sorted by id. Planners mostly need a few of thousands, and the others are not copied.
+    package func tasks(of serviceID: String, where isIncluded: (ClusterTask) -> Bool) -> [ClusterTask] {
+        snapshot.taskSet(ofService: serviceID).filter(isIncluded)
+    }
+
+    /// The round is over: its writes in the order in which they are proposed.
+    mutating func finish() { transaction.orderNewTasksByNode() }
+
+    func newID() -> String { identifiers.next() }
+
+    /// The same specification as one value with that of the task before, where both say the same: it is then encoded once for a thousand
+    /// tasks.
+    mutating func sharing(_ spec: Shared<TaskSpec>) -> Shared<TaskSpec> {
+        if let lastSpec, lastSpec == spec { return lastSpec }
+        lastSpec = spec
+        return spec
+    }
+
+    package mutating func put(_ object: some ClusterObject) {
+        // Planners give no names, so none can be taken.
+        do { try transaction.put(object) } catch { preconditionFailure("a planner renamed \(object.id): \(error)") }
+    }
+
+    package mutating func put(volume: ClusterVolume) {
+        if storesVolumes { put(volume) } else { transaction.assume(volume, for: volume.id) }
+    }
+
+    mutating func delete(volume id: String) {
+        if storesVolumes {
+            transaction.delete(ClusterVolume.self, id)
+        } else {
+            transaction.assume(ClusterVolume?.none, for: id)
+        }
+    }
+
+    mutating func delete<Object: ClusterObject>(_ object: Object) { transaction.delete(Object.self, object.id) }
+
+    mutating func delete(task id: String) {
+        guard let task = snapshot.get(ClusterTask.self, id) else { return }
+        do { try transaction.remove(task) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
+    mutating func delete(service: Service) {
+        do { try transaction.remove(service) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
+    /// Notes that addresses are given up.
+    mutating func rest(_ addresses: [(networkID: String, address: String)]) {
+        do { try transaction.rest(addresses) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
+    /// Notes a change of a service's specification among its versions. Where there are none, managers of earlier versions may be left, which
+    /// know no such table.
+    mutating func noteVersion(
+        of service: Service, after former: Service, _ reason: String, failure: ServiceVersion.UpdateFailure? = nil
+    ) {
+        guard !snapshot.versions(ofService: service.id).isEmpty else { return }
+        do {
+            try VersionHistory.note(service, after: former, by: nil, reason, failure: failure, in: &transaction)
+        } catch { preconditionFailure("versions have no names: \(error)") }
+    }
+
+    /// Has the service looked at again at `instant`, or earlier if others asked for that.
+    mutating func wake(_ serviceID: String, at instant: Timestamp) {
+        deadlines[serviceID] = min(deadlines[serviceID] ?? instant, instant)
+    }
+
+    /// Sets the task's desired state; it never goes back.
+    mutating func desire(_ state: TaskState, of task: ClusterTask) {
+        guard var current = snapshot.get(ClusterTask.self, task.id), current.desiredState < state else { return }
+        current.desiredState = state
+        if state > .running { stoppedServices.insert(task.serviceID) }
+        put(current)
+    }
+}

@@ -1,0 +1,84 @@
+import Model
+import Store
+
+/// Keeps as many slots filled as a replicated service asks for.
+enum ReplicatedOrchestrator {
+    static func plan(_ service: Service, _ draft: inout Draft) {
+        guard let replicas = service.spec.replicas else { return }
+        let wanted = Int(clamping: replicas)
+        let tasks = draft.snapshot.taskSet(ofService: service.id)
+        // Most slots have an active task, and need no closer look.
+        var active: Set<SlotKey> = []
+        tasks.each { task in
+            if task.desiredState <= .running, let key = Slot.key(of: task) { active.insert(key) }
+        }
+        let idle = Slot.group(
+            tasks.filter { $0.desiredState > .running && Slot.key(of: $0).map(active.contains) != true })
+        let empty = idle.filter { !$0.isSettled(for: service) }
+        let occupied = active.count + idle.count - empty.count
+        if occupied < wanted {
+            let known = Set(active.compactMap(\.number) + idle.compactMap(\.number))
+            fill(service, empty: empty, known: known, missing: wanted - occupied, &draft)
+        } else if occupied > wanted {
+            let slots = Slot.group(Array(tasks.tasks)).filter { $0.hasActive || $0.isSettled(for: service) }
+            let canaries = surplusCanaries(slots, in: service, draft).prefix(occupied - wanted)
+            let keys = Set(canaries.map(\.key))
+            let others = slots.filter { !keys.contains($0.key) }
+            // Slots with data go from the highest number down, so that slot 1 of a later deployment finds the data that was in use.
+            let hasData = !service.spec.leavesDataBehind && others.contains { $0.newest?.spec.hasLocalVolume == true }
+            for slot in canaries + (hasData ? others.dropFirst(wanted) : surplus(others, wanted: wanted)) {
+                for task in slot.tasks { draft.desire(.remove, of: task) }
+            }
+        }
+    }
+
+    /// Fills the empty slots first, then new ones.
+    ///
+    /// - Parameter known: the numbers of all slots.
+    private static func fill(_ service: Service, empty: [Slot], known: Set<Int>, missing: Int, _ draft: inout Draft) {
+        var missing = missing
+        let former = FormerVersion(of: service, draft)
+        for slot in empty where missing > 0 {
+            guard let previous = slot.newest else { continue }
+            RestartSupervisor.replace(previous, in: service, like: former.model(after: previous, draft), &draft)
+            missing -= 1
+        }
+        var number = 1
+        while missing > 0 {
+            if !known.contains(number) {
+                let model = former.model(after: nil, draft)
+                draft.put(TaskFactory.make(for: service, slot: number, nodeID: nil, after: nil, like: model, &draft))
+                missing -= 1
+            }
+            number += 1
+        }
+    }
+
+    /// The canaries that a smaller service has too many of. They go before any task of the former version.
+    private static func surplusCanaries(_ slots: [Slot], in service: Service, _ draft: Draft) -> ArraySlice<Slot> {
+        guard service.needsPromotion, let limit = service.canaryLimit else { return [] }
+        return slots.filter { slot in
+            (slot.active.last ?? slot.newest).map { !TaskFactory.isDirty($0, in: service, draft.snapshot) } ?? false
+        }.dropFirst(limit)
+    }
+
+    /// The slots to give up: first those that do not run, then those on nodes that have most of the service's tasks, the
+    /// highest numbers first.
+    private static func surplus(_ slots: [Slot], wanted: Int) -> ArraySlice<Slot> {
+        let runsFirst = slots.sorted { left, right in
+            (isRunning(left) ? 0 : 1, left.key) < (isRunning(right) ? 0 : 1, right.key)
+        }
+        var placed: [String: Int] = [:]
+        let ranked = runsFirst.map { slot -> (slot: Slot, isRunning: Bool, nth: Int) in
+            guard let nodeID = slot.active.last?.nodeID else { return (slot, isRunning(slot), 0) }
+            placed[nodeID, default: 0] += 1
+            return (slot, isRunning(slot), placed[nodeID] ?? 0)
+        }
+        let keepFirst = ranked.sorted { left, right in
+            (left.isRunning ? 0 : 1, left.nth, left.slot.key) < (right.isRunning ? 0 : 1, right.nth, right.slot.key)
+        }
+        return keepFirst.map(\.slot)[wanted...]
+    }
+
+    private static func isRunning(_ slot: Slot) -> Bool { slot.active.contains { $0.status.state == .running } }
+}

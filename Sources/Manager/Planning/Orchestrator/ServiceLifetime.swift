@@ -1,0 +1,39 @@
+import Model
+import Platform
+import Store
+
+/// Plans the services that have a `LifetimeLabel`.
+enum ServiceLifetime {
+    enum Limits {
+        /// The client of a one-time command has this long to start its prepared task, and to read the result after its end.
+        static let client: Duration = .seconds(60)
+        /// How long a held task may take to find a node and get its image.
+        static let preparation: Duration = .seconds(3_600)
+    }
+
+    /// Takes the tasks of a stopped service away. Those that have ended stay, so that finished work is not repeated at the start.
+    static func stop(_ service: Service, _ draft: inout Draft) {
+        for task in draft.snapshot.tasks(ofService: service.id)
+        where task.desiredState <= .running && !task.status.state.isTerminal {
+            draft.desire(.remove, of: task)
+        }
+    }
+
+    /// Removes the service of a one-time command whose client has gone.
+    static func removeIfAbandoned(_ id: String, _ draft: inout Draft) {
+        guard let service = draft.snapshot.get(Service.self, id), service.spec.isOneTimeCommand else { return }
+        let tasks = draft.snapshot.tasks(ofService: id)
+        let waitsForClient = tasks.allSatisfy {
+            $0.status.state.isTerminal || (service.spec.isHeld && $0.status.state == .ready)
+        }
+        var end = service.spec.isHeld ? service.createdAt + Limits.preparation : nil
+        if waitsForClient, let last = tasks.map(\.updatedAt).max() { end = last + Limits.client }
+        guard let end else { return }
+        if end > draft.now { draft.wake(id, at: end) } else { draft.delete(service: service) }
+    }
+}
+
+extension ServiceSpec {
+    /// Whether its task is prepared but not started.
+    var isHeld: Bool { labels?[LifetimeLabel.command] == LifetimeLabel.held }
+}

@@ -1,0 +1,243 @@
+package import Model
+import Scheduler
+package import Store
+
+/// Moves that make room for tasks that fit nowhere, and then even out what nodes do. Pure.
+///
+/// A task moves only where the scheduler would place it today, and only for a clear improvement: the next plan after these moves is empty.
+package struct RebalancePlan {
+    package enum Limits {
+        package static let moves = 100
+        /// Tasks that move so that one other gets a node.
+        static let forOne = 4
+        /// Tasks that are looked at for that.
+        static let candidates = 200
+        /// How many more tasks than another a node has to run before one moves for that alone; or a quarter of its tasks, if these are
+        /// more.
+        static let difference = 2
+    }
+
+    private let snapshot: Snapshot
+    private let context: PlacementContext
+    private let nodes: [Node]
+    private let indices: [String: Int]
+    private var loads: [NodeLoad]
+    /// Tasks on each node that have not ended.
+    private var tasks: [[ClusterTask]]
+    private(set) var moves: [TaskMove] = []
+
+    /// The moves as of now, in the order in which they are to be carried out.
+    package static func moves(_ snapshot: Snapshot) -> [TaskMove] {
+        var plan = RebalancePlan(snapshot)
+        plan.makeRoom()
+        plan.evenOut()
+        return plan.moves
+    }
+
+    /// The moves after which a waiting task would have a node; none if it has to wait for something else.
+    package static func moves(makingRoomFor task: ClusterTask, _ snapshot: Snapshot) -> [TaskMove] {
+        var plan = RebalancePlan(snapshot)
+        plan.makeRoom(for: task)
+        return plan.moves
+    }
+
+    private init(_ snapshot: Snapshot) {
+        self.snapshot = snapshot
+        context = PlacementContext(snapshot)
+        nodes = snapshot.all(Node.self)
+        indices = Dictionary(nodes.indices.map { [nodes] in (nodes[$0].id, $0) }) { first, _ in first }
+        tasks = nodes.map { node in
+            snapshot.tasks(onNode: node.id).filter { $0.status.state >= .assigned && !$0.status.state.isTerminal }
+        }
+        loads = zip(nodes, tasks).map { node, tasks in Self.load(of: node, with: tasks) }
+    }
+
+    private static func load(of node: Node, with tasks: [ClusterTask]) -> NodeLoad {
+        var load = NodeLoad(node)
+        for task in tasks { load.add(task) }
+        return load
+    }
+
+    // MARK: Movable tasks
+
+    /// Whether tasks of the service may run twice for a moment, and are not being changed.
+    static func mayMove(_ service: Service) -> Bool {
+        service.spec.replicas != nil && service.spec.group == nil && !service.spec.waitsForLostNode
+            && service.serving == nil
+            && ["", UpdateState.completed, UpdateState.rollbackCompleted].contains(service.updateStatus?.state ?? "")
+    }
+
+    /// Whether the task may give its place to one on another node. Its data would not follow it.
+    static func mayMove(_ task: ClusterTask, of service: Service, in snapshot: Snapshot) -> Bool {
+        task.status.state == .running && task.desiredState == .running && !task.spec.hasLocalVolume
+            && task.boundVolumes == nil
+            && !TaskFactory.isDirty(task, in: service, snapshot)
+            && !snapshot.tasks(onNode: task.nodeID ?? "").contains {
+                $0.mainTask?.id == task.id && $0.spec.hasLocalVolume
+            }
+    }
+
+    private func mayMove(_ task: ClusterTask) -> Bool {
+        guard let service = snapshot.get(Service.self, task.serviceID), Self.mayMove(service) else { return false }
+        return Self.mayMove(task, of: service, in: snapshot)
+    }
+
+    private func unbound(_ task: ClusterTask) -> PendingTask {
+        var pending = context.pending(task)
+        pending.nodeID = nil
+        return pending
+    }
+
+    /// Where the scheduler would place the task if it was new.
+    private mutating func place(_ task: ClusterTask, from index: Int, avoidsIt: Bool) -> Int? {
+        let former = loads[index]
+        defer { loads[index] = former }
+        loads[index] = Self.load(of: nodes[index], with: tasks[index].filter { $0.id != task.id })
+        if avoidsIt { loads[index].traits.unavailability = "to be left" }
+        let nodeID = Scheduler.place([PendingGroup(unbound(task), count: 1)], on: loads)[0].nodeIDs.first
+        return nodeID.flatMap { indices[$0] }
+    }
+
+    private mutating func move(_ task: ClusterTask, from index: Int, to target: Int, _ reason: String) {
+        tasks[index].removeAll { $0.id == task.id }
+        loads[index] = Self.load(of: nodes[index], with: tasks[index])
+        var moved = task
+        moved.nodeID = nodes[target].id
+        tasks[target].append(moved)
+        loads[target].add(moved)
+        moves.append(
+            TaskMove(
+                taskID: task.id, taskName: task.placeName(in: snapshot), serviceID: task.serviceID,
+                from: nodes[index].id, to: nodes[target].id, reason: reason))
+    }
+
+    // MARK: Room for others
+
+    /// Tasks that could be elsewhere may have what a waiting one needs and finds on their node only.
+    private mutating func makeRoom() {
+        var seen: Set<String> = []
+        for task in snapshot.waitingTasks
+        where task.status.state == .pending && task.status.error != nil && task.displaces == nil
+            && seen.insert("\(task.serviceID) \(task.nodeID ?? "")").inserted
+        {
+            guard moves.count < Limits.moves else { return }
+            makeRoom(for: task)
+        }
+    }
+
+    private mutating func makeRoom(for waiting: ClusterTask) {
+        let pending = context.pending(waiting)
+        var left = Limits.candidates
+        var plan = self
+        let choice = Scheduler.displacement(for: pending, on: loads, most: Limits.forOne) { nodeID in
+            guard let index = indices[nodeID] else { return [] }
+            return tasks[index].filter { task in
+                guard left > 0, task.serviceID != waiting.serviceID, mayMove(task) else { return false }
+                left -= 1
+                return plan.place(task, from: index, avoidsIt: true) != nil
+            }.map { Displacement.Tenant($0, priority: context.priority(of: $0.serviceID)) }
+        }
+        guard let choice, let index = indices[choice.nodeID] else { return }
+        for id in choice.taskIDs {
+            // Together they may not fit where each of them does.
+            guard let task = plan.tasks[index].first(where: { $0.id == id }),
+                let target = plan.place(task, from: index, avoidsIt: true)
+            else { return }
+            plan.move(task, from: index, to: target, "makes room for \(waiting.placeName(in: snapshot))")
+        }
+        plan.loads[index].add(pending)
+        self = plan
+    }
+
+    // MARK: Evenness
+
+    private mutating func evenOut() {
+        var places: [String: Set<Int>] = [:]
+        for (index, tasks) in tasks.enumerated() {
+            for task in tasks { places[task.serviceID, default: []].insert(index) }
+        }
+        for service in snapshot.all(Service.self) where Self.mayMove(service) {
+            var indices = places[service.id] ?? []
+            while moves.count < Limits.moves, let target = improve(service, on: indices) { indices.insert(target) }
+        }
+    }
+
+    /// Moves one task away from the node that has most of the service, if that helps; returns the index of its new node.
+    private mutating func improve(_ service: Service, on places: Set<Int>) -> Int? {
+        let view = ServiceSpread(service, on: places, loads)
+        let ordered = places.sorted { left, right in
+            let (one, other) = (view.figures(of: loads[left]), view.figures(of: loads[right]))
+            return one == other ? left < right : other.lexicographicallyPrecedes(one)
+        }
+        for index in ordered {
+            let task = tasks[index].first {
+                $0.serviceID == service.id && Self.mayMove($0, of: service, in: snapshot)
+            }
+            guard let task else { continue }
+            guard let target = place(task, from: index, avoidsIt: false), target != index,
+                let reason = view.gain(from: loads[index], to: loads[target])
+            else { return nil }
+            move(task, from: index, to: target, reason)
+            return target
+        }
+        return nil
+    }
+}
+
+/// How evenly a service is spread: over the labels that it names, then over nodes, then with all others.
+private struct ServiceSpread {
+    private let name: String
+    private let serviceID: String
+    private let subjects: [Constraint.Subject]
+    /// Tasks of the service by the values of the labels, the outermost first.
+    private var branches: [[String]: Int] = [:]
+
+    init(_ service: Service, on places: Set<Int>, _ loads: [NodeLoad]) {
+        name = service.spec.name ?? service.id
+        serviceID = service.id
+        subjects = (service.spec.taskTemplate.placement?.preferences ?? []).compactMap {
+            $0.spread.flatMap { Constraint.Subject($0.descriptor) }
+        }
+        guard !subjects.isEmpty else { return }
+        for load in places.map({ loads[$0] }) {
+            for depth in 1...subjects.count {
+                branches[values(load, depth), default: 0] += load.tasksByService[serviceID] ?? 0
+            }
+        }
+    }
+
+    private func values(_ load: NodeLoad, _ depth: Int) -> [String] {
+        subjects.prefix(depth).map { $0.value(on: load.traits) }
+    }
+
+    /// The less the better, the first figure first.
+    func figures(of load: NodeLoad) -> [Int] {
+        subjects.indices.map { branches[values(load, $0 + 1)] ?? 0 }
+            + [load.tasksByService[serviceID] ?? 0, load.taskCount]
+    }
+
+    /// The benefit of moving a task; nil if there clearly is none.
+    func gain(from load: NodeLoad, to target: NodeLoad) -> String? {
+        let (has, gets) = (figures(of: load), figures(of: target))
+        for level in has.indices {
+            // Nodes of one branch share its figure.
+            if level < subjects.count, values(load, level + 1) == values(target, level + 1) { continue }
+            let isLast = level == has.count - 1
+            let gain = has[level] - 1 - gets[level]
+            if gain >= (isLast ? max(RebalancePlan.Limits.difference, has[level] / 4) : 1) {
+                return reason(level, load, target, has[level], gets[level])
+            }
+            if gain != 0 { return nil }
+        }
+        return nil
+    }
+
+    private func reason(_ level: Int, _ load: NodeLoad, _ target: NodeLoad, _ has: Int, _ gets: Int) -> String {
+        if level < subjects.count {
+            let (one, other) = (subjects[level].value(on: load.traits), subjects[level].value(on: target.traits))
+            return "'\(one)' has \(has) tasks of \(name), '\(other)' \(gets)"
+        }
+        let what = level == subjects.count ? "tasks of \(name)" : "tasks"
+        return "\(load.traits.hostname) runs \(has) \(what), \(target.traits.hostname) \(gets)"
+    }
+}

@@ -1,0 +1,39 @@
+import Model
+import Platform
+
+extension ServiceSpec {
+    /// Whether its tasks start elsewhere, with empty volumes, when their node cannot run them.
+    package var leavesDataBehind: Bool { labels?[PlacementLabels.lostNode] == "replace" }
+
+    /// Whether anonymous volumes keep its task on its node. A service that can run twice is taken to keep no state in them.
+    package var isBoundByAnonymousVolumes: Bool {
+        replicas == 1 && !isJob && !isOneTimeCommand && (!asksForOverlap || exclusiveVolume != nil)
+    }
+
+    /// Whether its settings ask for updates in which old and new tasks run at the same time.
+    package var asksForOverlap: Bool { updateConfig?.order == "start-first" || asksForBlueGreen }
+
+    package var allowsSharedVolumes: Bool { labels?[VolumeLabel.allowsOverlap] == "true" }
+
+    /// The first writable named volume that belongs to a single slot. Updates then stop the old task first, whatever their settings say.
+    package var exclusiveVolume: String? {
+        guard !allowsSharedVolumes else { return nil }
+        return taskTemplate.containerSpec?.mounts?.first { mount in
+            (mount.volumeName != nil || mount.type == .cluster) && mount.readOnly != true && !mount.uses(".Task.ID")
+                && !mount.uses(".Task.Name")
+                && (replicas == 1 || replicas != nil && mount.uses(".Task.Slot"))
+        }?.source
+    }
+
+    /// Begins the labels in which `clusterctl stack deploy` keeps its own notes.
+    package static let stackNotePrefix = "martlet.stack."
+
+    /// Whether `clusterctl stack deploy` wrote it. Its labels then name the volumes that it shares.
+    package var hasStackNotes: Bool { labels?.keys.contains { $0.hasPrefix(bytes: Self.stackNotePrefix) } ?? false }
+
+    /// The volumes of its stack that must be on the node of its own.
+    package var volumeGroup: [String] { labels?[VolumeLabel.group]?.split(byte: ",").map(String.init) ?? [] }
+
+    /// The constraints of the other services that use those volumes.
+    var volumeGroupConstraints: [String] { labels?[VolumeLabel.groupConstraints]?.lines.map(String.init) ?? [] }
+}

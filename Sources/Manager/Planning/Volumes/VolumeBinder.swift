@@ -1,0 +1,127 @@
+package import Model
+import Platform
+import Store
+
+/// Binds slots to the volumes that their tasks use, and marks those tasks (`ClusterTask.boundVolumes`).
+///
+/// It runs before the other planners of a service, and again after tasks were placed. So a binding that a lost leader did not write is
+/// made before anything depends on it.
+package enum VolumeBinder {
+    /// Slots of a volume beyond which those of removed services are forgotten. Scripts may create services with ever new names.
+    private static let rememberedSlots = 100
+
+    static func plan(_ serviceID: String, _ draft: inout Draft) {
+        guard let service = draft.snapshot.get(Service.self, serviceID), service.spec.group == nil else { return }
+        let mayHaveVolumes =
+            service.spec.isBoundByAnonymousVolumes || draft.groups.membersHaveLocalVolumes(serviceID, draft.snapshot)
+        let tasks = draft.tasks(of: serviceID) { task in
+            task.desiredState <= .running
+                && (mayHaveVolumes || task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder)
+                && task.mayUseVolumes
+        }
+        var homes: [Int?: String] = [:]
+        // The youngest task of a slot decides on its node.
+        let keepsAnonymous =
+            draft.folders != .ignored && service.spec.stack == nil && service.spec.isBoundByAnonymousVolumes
+            && !service.spec.leavesDataBehind
+        for var task in tasks.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {
+            guard let node = task.nodeID.flatMap({ draft.snapshot.get(Node.self, $0) }), !node.status.hasLeft else {
+                continue
+            }
+            if keepsAnonymous { task.changeData { $0.keepsAnonymousVolumes = true } }
+            if homes[task.slot, default: node.id] == node.id {
+                homes[task.slot] = node.id
+                bind(task, on: node, as: task.status.state >= .starting ? .present : .expected, &draft)
+                if task.status.state == .running { noteUses(of: task, on: node, &draft) }
+            }
+            mark(task, on: node, &draft)
+        }
+    }
+
+    /// Binds the task's slot to its volumes on a node, and to no copies of them elsewhere.
+    ///
+    /// - Parameter state: of volumes that the node has not reported.
+    package static func bind(_ task: ClusterTask, on node: Node, as state: ClusterVolume.State, _ draft: inout Draft) {
+        guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
+        let names = volumes.names(on: node).filter { draft.folders != .ignored || !NodeVolume.isFolder($0) }
+        let named = names.map { name in
+            // The node's report replaces these labels with the real ones.
+            let expected = NodeVolume(name: name, labels: volumes.team(mounting: name, on: node.id)?.labels)
+            var record =
+                draft.snapshot.volume(name, on: node.id)
+                ?? ClusterVolume(expected, on: node, state: state, at: draft.now)
+            // A folder has no labels on its node. It gets those of the service of its first slot.
+            if record.volume.isFolder, record.volume.mounting == nil,
+                !record.slots.contains(where: { $0 < volumes.slot && draft.snapshot.service(ofSlot: $0) != nil })
+            {
+                record.volume.labels = task.labels(ofNewVolume: nil)
+            }
+            return record
+        }
+        // The node will refuse the task, and the slot keeps the data that it has elsewhere.
+        guard named.allSatisfy(volumes.mayUse) else { return }
+        // The new binding first: a round may be committed in part, and two bindings only make the slot wait.
+        for var record in named + volumes.anonymous(on: node.id) where record.volume.mounting == nil {
+            if !record.slots.contains(volumes.slot) {
+                if record.slots.count >= rememberedSlots {
+                    record.slots.removeAll { draft.snapshot.service(ofSlot: $0) == nil }
+                }
+                record.slots = (record.slots + [volumes.slot]).sorted()
+                record.isReleased = nil
+            }
+            if record.state == .expected || record.state == .requested && state == .present { record.state = state }
+            draft.put(volume: record)
+        }
+        for record in volumes.bound where record.nodeID != node.id { unbind(volumes.slot, from: record, &draft) }
+    }
+
+    /// Notes in the records through which mounts a running task has its data. `DataChange` compares later tasks with that.
+    private static func noteUses(of task: ClusterTask, on node: Node, _ draft: inout Draft) {
+        guard draft.folders != .ignored, task.slot != nil, task.jobIteration == nil else { return }
+        let records = draft.snapshot.volumes(boundTo: task.slotName)
+        guard !records.isEmpty else { return }
+        let places = task.dataMounts(nodeID: node.id, node.description)
+        let mounts = task.spec.containerSpec?.mounts ?? []
+        for var record in records {
+            let isHere = record.nodeID == node.id
+            var own = places.filter { isHere && $0.name == record.volume.name }.map {
+                ClusterVolume.Use(of: $0.source, at: $0.mount.target, by: task)
+            }
+            if isHere, record.volume.owner == task.slotName, let target = record.volume.target,
+                !mounts.contains(where: { $0.target == target && $0.source?.isEmpty == false })
+            {
+                own.append(ClusterVolume.Use(of: record.volume.name, at: target, by: task))
+            }
+            let others = (record.uses ?? []).filter { $0.slot != task.slotName && record.slots.contains($0.slot) }
+            let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
+            record.uses = uses.isEmpty ? nil : uses
+            record.replacements?.removeAll { choice in !uses.contains { $0.source == choice.former } }
+            draft.put(volume: record)
+        }
+    }
+
+    /// The record goes with its last slot unless the volume exists.
+    package static func unbind(_ slot: String, from record: ClusterVolume, _ draft: inout Draft) {
+        var record = record
+        record.slots.removeAll { $0 == slot }
+        if record.slots.isEmpty, record.state != .present {
+            draft.delete(volume: record.id)
+        } else {
+            draft.put(volume: record)
+        }
+    }
+
+    /// Notes on the task which volumes keep it on its node, and whether it waits for that node.
+    private static func mark(_ task: ClusterTask, on node: Node, _ draft: inout Draft) {
+        guard let volumes = SlotVolumes(task, draft.groups, draft.snapshot) else { return }
+        let records = volumes.isBinding ? (volumes.bound + volumes.copied).filter { $0.nodeID == node.id } : []
+        var task = task
+        task.boundVolumes = records.isEmpty ? nil : records.map(\.volume.shortName)
+        if !records.isEmpty, node.status.state == .down, !task.status.state.isTerminal {
+            task.status.note(VolumeWait.text(for: volumes.slot, at: records, draft.snapshot))
+        } else if task.volumeWait != nil {
+            task.status.error = nil
+        }
+        draft.put(task)
+    }
+}

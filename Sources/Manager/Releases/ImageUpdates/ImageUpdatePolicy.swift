@@ -1,0 +1,92 @@
+import APIClient
+import Model
+import Planning
+import Platform
+import Store
+
+/// The labels of a service for automatic updates of its image.
+struct ImageUpdatePolicy {
+    /// The values of `martlet.image.update`, from the smallest step to the largest.
+    private static let modes = ["digest", "patch", "minor"]
+
+    /// The largest step to another tag; nil if only the digest of the same tag may change.
+    private(set) var step: ImageVersion.Step?
+    private(set) var restoresData: Bool
+    private var windows: [JobSchedule] = []
+
+    /// Nil for a service without `martlet.image.update`.
+    init?(_ spec: ServiceSpec) throws(Refusal) {
+        guard let labels = spec.labels, let mode = labels[ImageUpdateLabel.update] else { return nil }
+        guard let rank = Self.modes.firstIndex(of: mode) else {
+            throw Self.refusal(
+                ImageUpdateLabel.update, "it must be digest, patch or minor. A major version is never automatic")
+        }
+        step = ImageVersion.Step(rawValue: rank - 1)
+        guard ["images", "data"].contains(labels[ImageUpdateLabel.rollback] ?? "images") else {
+            throw Self.refusal(ImageUpdateLabel.rollback, "it must be images or data")
+        }
+        restoresData = labels[ImageUpdateLabel.rollback] == "data"
+        let zone: TimeZoneRules
+        do { zone = try .named(labels[ImageUpdateLabel.timeZone] ?? "UTC") } catch {
+            throw Self.refusal(ImageUpdateLabel.timeZone, "\(error)")
+        }
+        guard let window = labels[ImageUpdateLabel.window] else { return }
+        do { windows = [try JobSchedule(window, in: zone)] } catch {
+            throw Self.refusal(ImageUpdateLabel.window, "\(error). For example, '* 2-4 * * *' is from 2:00 to 4:59")
+        }
+    }
+
+    /// The most careful policy among services that are updated together; nil if none has one.
+    init?(of services: [Service]) {
+        let all = services.compactMap { try? ImageUpdatePolicy($0.spec) }
+        guard !all.isEmpty else { return nil }
+        step = all.contains { $0.step == nil } ? nil : all.compactMap(\.step).min()
+        restoresData = all.allSatisfy(\.restoresData)
+        windows = all.flatMap(\.windows)
+    }
+
+    /// Refuses wrong labels, and a service whose data a new major version could reach.
+    static func check(_ spec: ServiceSpec) throws(Refusal) {
+        guard try ImageUpdatePolicy(spec) != nil else { return }
+        guard spec.stack != nil else {
+            throw refusal(ImageUpdateLabel.update, "an update is a release, so the service must belong to a stack")
+        }
+        let writes = spec.taskTemplate.containerSpec?.mounts?.contains { $0.type != .tmpfs && $0.readOnly != true }
+        if writes == true, !ImageVersion.fixesMajorVersion(spec.pinnedImage) {
+            throw refusal(ImageUpdateLabel.update, needsVersion(spec.pinnedImage))
+        }
+    }
+
+    static func needsVersion(_ image: PinnedImage) -> String {
+        "the service has data, and the tag '\(image.tag.prefix(40))' may move to another major version. Use a tag that names the version"
+    }
+
+    /// Whether an update may begin in this minute.
+    func isOpen(at now: Timestamp) -> Bool {
+        windows.allSatisfy { $0.last(upTo: now).map { now - $0 < .seconds(60) } ?? false }
+    }
+
+    private static func refusal(_ label: String, _ reason: String) -> Refusal {
+        Refusal(.invalid, "the label \(label): \(reason)")
+    }
+}
+
+extension Snapshot {
+    /// The services of a service's stack that have its image. They are updated together.
+    func servicesSharingImage(with service: Service) -> [Service] {
+        guard let stack = service.spec.stack else { return [service] }
+        let name = service.spec.pinnedImage.familiarName
+        return all(Service.self) {
+            $0.spec.stack == stack && !$0.spec.isOneTimeCommand && $0.spec.pinnedImage.familiarName == name
+        }
+    }
+
+    /// The findings that hold for the image which the service has now.
+    func newerImages(of service: Service) -> NewerImages? {
+        get(NewerImages.self, service.id).flatMap { $0.image == service.spec.pinnedImage.description ? $0 : nil }
+    }
+
+    func appSettings(at now: Timestamp) -> AppSettings {
+        get(AppSettings.self, AppSettings.onlyID) ?? AppSettings(at: now)
+    }
+}

@@ -1,0 +1,53 @@
+package import ControlAPI
+import Dispatcher
+package import Model
+package import Planning
+import Platform
+package import Store
+
+/// The releases and settings of stacks, their previews and their sleep, and the updates of their images.
+package struct ReleaseFeature: LeaderFeature {
+    /// The lines of the rollouts. Nil without a term.
+    private(set) var rolloutLogs: RolloutLogs?
+    /// Nil without a term, or without registries.
+    private(set) var imageWatch: ImageWatch?
+    package private(set) var loops: [Loop] = []
+
+    /// - Parameter announce: sends the summary of newer images, and returns whether the receivers have got it.
+    package init(
+        _ term: LeaderTerm?, registries: RegistryQuestions?, announce: @escaping @Sendable (Alert) async -> Bool
+    ) {
+        guard let term else { return }
+        let releases = ReleaseLoop(api: term.api, clock: term.clock, logs: RolloutLogs())
+        let watch = registries.map { ImageWatch(api: term.api, registries: $0, announce: announce) }
+        let sleep = SleepLoop(
+            store: term.store, proposer: term.proposer, clock: term.clock, proxies: term.dispatcher.proxies)
+        (rolloutLogs, imageWatch) = (releases.logs, watch)
+        loops = [releases.run, { await watch?.run() }, sleep.run]
+    }
+
+    package func register(in leader: inout LeaderRoutes) {
+        ReleaseRoutes.register(in: &leader)
+        StackSettingsRoutes.register(in: &leader)
+        GitRelayRoutes.register(in: &leader)
+        AppRoutes.register(in: &leader)
+        BuilderRoutes.register(in: &leader)
+    }
+
+    package func check(_ spec: ServiceSpec) throws {
+        try spec.checkSleepLabel()
+        try ImageUpdatePolicy.check(spec)
+    }
+
+    package func check(_ service: Service, after former: Service?, in view: AccessView) throws {
+        if !service.spec.isStopped, let stack = service.spec.stack {
+            try view.snapshot.refuseWhileRestoring(stack)
+            if service.spec.isOneTimeCommand { try view.snapshot.refuseMixedData(in: stack) }
+        }
+        try PreviewRules.check(service.spec, view.snapshot)
+    }
+
+    package func noteRemoval(of service: Service, in transaction: inout Transaction) throws {
+        try transaction.noteRemoval(of: service)
+    }
+}

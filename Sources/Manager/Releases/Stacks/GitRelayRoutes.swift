@@ -1,0 +1,53 @@
+import Access
+import Compose
+import ControlAPI
+import HTTP
+import Model
+import Planning
+import Platform
+import Store
+
+/// Passes requests about git repositories from one manager to the others. Each manager has repositories of its own.
+enum GitRelayRoutes {
+    private static let lookTime: Duration = .seconds(5)
+
+    static func register(in leader: inout LeaderRoutes) {
+        leader.get("/cluster/stacks/{name}/commits/{id}", .admin(.cluster, .all)) { api, request in
+            let (stack, commit) = (try stack(of: request), try request.capture("id"))
+            guard commit.utf8.allSatisfy(\.isLowercaseHexDigit) else {
+                throw Refusal(.invalid, "that is no ID of a commit")
+            }
+            for manager in managers(api) {
+                let response = try? await manager.send(HTTPRequest(.get, "/git/\(stack)/commits/\(commit)"))
+                if let response, response.status == .ok { return HTTPResponse(body: response.body) }
+            }
+            throw Refusal(.notFound, "no manager that is up has the commit \(commit.prefix(8))")
+        }
+        leader.post("/cluster/stacks/{name}/look", .admin(.cluster, .all)) { api, request in
+            let path = "/git/\(try stack(of: request))/look"
+            await withDiscardingTaskGroup { group in
+                for manager in managers(api) {
+                    // Only the leader acts on it, and it looks at the repository in its interval in any case.
+                    group.addTask {
+                        _ = try? await withTimeLimit(lookTime, on: api.clock) {
+                            try await manager.callNode(.post, path, json: nil)
+                        }
+                    }
+                }
+            }
+            return HTTPResponse(.noContent)
+        }
+    }
+
+    private static func stack(of request: HTTPRequest) throws -> String {
+        let name = try request.capture("name")
+        guard Stack.isName(name) else { throw Refusal(.invalid, "that is no name of a stack") }
+        return name
+    }
+
+    private static func managers(_ api: ClusterAPI) -> [HTTPClient] {
+        api.snapshot.all(Node.self) {
+            $0.currentRole == .manager && $0.status.state == .ready && $0.reaches(dispatchLevel: DispatchLevel.gitRelay)
+        }.compactMap { api.nodeClient?($0.id, $0.description.hostname) }
+    }
+}

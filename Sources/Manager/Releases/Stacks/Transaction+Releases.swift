@@ -1,0 +1,197 @@
+import Compose
+import ControlAPI
+import HTTP
+package import Model
+import Planning
+import Platform
+import Stacks
+import Store
+
+/// Who makes a release.
+struct ReleaseAuthor: Sendable {
+    let name: String?
+    /// Nil for a caller who may do everything.
+    let tokenID: String?
+}
+
+/// What a release does with the data of its stack, before it writes its services.
+enum ReleaseDataStep {
+    case none
+    case save
+    case restore(DataRollbackPlan)
+}
+
+extension Snapshot {
+    /// Refuses to start or remove anything in a stack while a rollback replaces its data.
+    func refuseWhileRestoring(_ stack: String) throws(Refusal) {
+        let underWay = indexed(StackRelease.self, by: ReleaseIndex.underWay, ReleaseIndex.underWay)
+        guard let release = underWay.first(where: { $0.stack == stack && $0.dataRollback?.phase == .replacing }) else {
+            return
+        }
+        throw Refusal(.invalid, "release \(release.number) is restoring the data of \(stack). Wait for its end")
+    }
+
+    /// The failed rollback that has left a stack stopped with a part of its data restored. A user who starts the services has accepted
+    /// the data.
+    package func rollbackWithMixedData(in stack: String) -> StackRelease? {
+        guard let rollback = releases(of: stack).unfinishedDataRollback else { return nil }
+        let isStarted = contains(Service.self) {
+            $0.spec.stack == stack && !$0.spec.isStopped && !$0.spec.isOneTimeCommand
+        }
+        return isStarted ? nil : rollback
+    }
+
+    /// Refuses new work in a stack with mixed data.
+    func refuseMixedData(in stack: String) throws(Refusal) {
+        guard let rollback = rollbackWithMixedData(in: stack) else { return }
+        throw Refusal(
+            .invalid,
+            "release \(rollback.number) may have restored only a part of the data of \(stack). Repeat it with "
+                + "'\(rollback.dataRollbackCommand)', or accept the data with 'clusterctl stack start \(stack)'")
+    }
+
+    /// The release that returns a stack to an earlier one.
+    func rollback(to target: StackRelease) throws -> ReleaseSpec {
+        let later = try releases(of: target.stack).filter { $0.number > target.number }.flatMap {
+            try spec(of: $0).stack.services.map(\.name)
+        }
+        return try spec(of: target).restoring(
+            number: target.number, after: Set(later), present: all(Service.self) { $0.spec.stack == target.stack })
+    }
+}
+
+extension Transaction {
+    /// Adds the next release of a stack. It replaces one that is under way, and the oldest ones are removed.
+    ///
+    /// - Parameters:
+    ///   - origin: the release whose settings a rollback has.
+    ///   - data: what it does with the stack's data.
+    mutating func add(
+        _ spec: ReleaseSpec, by author: ReleaseAuthor, origin: Int? = nil, data: ReleaseDataStep = .none
+    ) throws -> StackRelease {
+        let earlier = snapshot.releases(of: spec.stack.name)
+        try snapshot.refuseWhileRestoring(spec.stack.name)
+        var release = StackRelease(
+            stack: spec.stack.name, number: (earlier.last?.number ?? 0) + 1, reason: spec.reason, at: now)
+        (release.author, release.tokenID, release.source) = (author.name, author.tokenID, spec.source)
+        release.template = spec.template.map { String($0.summary.id.prefix(255)) }
+        release.origin = origin ?? release.number
+        let labels = spec.stack.services.map { $0.spec.labels ?? [:] }
+        release.labels = (labels.first ?? [:]).filter { label in labels.allSatisfy { $0[label.key] == label.value } }
+        let services = spec.stack.services
+        release.images = Set(spec.images.values.map(\.name) + services.flatMap(\.spec.taskTemplate.mountedImages))
+            .sorted()
+        let built = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
+        release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
+        release.files = spec.stack.files.map(\.spec.name)
+        release.digest = try spec.digest
+        switch data {
+        case .none: try snapshot.refuseMixedData(in: release.stack)
+        case .save:
+            try snapshot.refuseMixedData(in: release.stack)
+            release.data = ReleaseData()
+        case .restore(let plan):
+            release.dataRollback = try plan.begin(in: &self)
+            release.dataRollback?.stoppedServiceIDs =
+                earlier.unfinishedDataRollback?.dataRollback?.stoppedServiceIDs ?? []
+        }
+        try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
+        try put(release)
+        for var former in earlier where former.isUnderWay {
+            former.successor = release.number
+            if let update = try? snapshot.spec(of: former), update.automatic != nil {
+                _ = try close(update: former, update, because: "release \(release.number) has replaced the update")
+            }
+            try end(former, as: .replaced)
+        }
+        // The last one that worked stays, so that a rollback is possible after any number of failures.
+        let working = earlier.last { $0.state == .done }
+        for old in earlier.dropLast(StackRelease.limit - 1) where old.number != working?.number { try remove(old) }
+        return release
+    }
+
+    /// The JSON of a release without the data of its secrets and configs, which exist as objects by now.
+    ///
+    /// - Throws: `HTTPError` 413 if it is too large.
+    static func stored(_ spec: ReleaseSpec) throws -> [UInt8] {
+        var spec = spec
+        for index in spec.stack.files.indices { spec.stack.files[index].spec.data = nil }
+        let bytes = try JSON.encode(spec)
+        guard bytes.count <= ReleaseContent.limit else {
+            throw HTTPError(
+                .contentTooLarge,
+                "the settings have \(bytes.count) bytes, and a release can have \(ReleaseContent.limit). Split the stack"
+            )
+        }
+        return bytes
+    }
+
+    package mutating func end(_ release: StackRelease, as state: StackRelease.State, failure: String? = nil) throws {
+        var release = release
+        (release.state, release.failure, release.endedAt) = (state, failure, now)
+        if let failure, let phase = release.dataRollback?.phase, phase != .done {
+            let isMixed = phase == .replacing || snapshot.releases(of: release.stack).unfinishedDataRollback != nil
+            let result =
+                isMixed
+                ? "The stack stays stopped, because only a part of its data may be restored" : "Nothing was changed"
+            release.failure = "\(failure)\n\(result). Run '\(release.dataRollbackCommand)' again."
+        }
+        try put(release)
+        if state != .replaced { try announce(release) }
+        try DataRollbackStep.cancelHeld(by: release, in: &self)
+    }
+
+    /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
+    ///
+    /// - Parameter keepsPreview: keeps the settings of a preview, and lets it expire soon. The leader then finishes its removal if
+    ///   the caller does not.
+    /// - Returns: false if it had none.
+    mutating func forget(stack: String, keepsPreview: Bool = false) throws -> Bool {
+        try snapshot.refuseWhileRestoring(stack)
+        let before = count
+        for release in snapshot.releases(of: stack) { try remove(release) }
+        if snapshot.dataSource(ofPreview: stack) != nil { try cancelRestores(intoPreview: stack) }
+        if keepsPreview, var settings = get(StackSettings.self, stack), let end = settings.preview?.expiresAt {
+            settings.preview?.expiresAt = min(end, now + .seconds(30))
+            try put(settings)
+            return true
+        }
+        delete(StackSettings.self, stack)
+        return count > before
+    }
+
+    /// Notes that a user has removed a service. The stack ends with its last service. A release that is under way ends too, because
+    /// it would create the service again.
+    mutating func noteRemoval(of service: Service) throws {
+        guard let stack = service.spec.stack, !service.spec.isOneTimeCommand,
+            let newest = snapshot.releases(of: stack).last
+        else { return }
+        try snapshot.refuseWhileRestoring(stack)
+        guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
+            for release in snapshot.releases(of: stack) { try remove(release) }
+            // The settings of a preview say when its volumes are removed.
+            if get(StackSettings.self, stack)?.preview == nil { delete(StackSettings.self, stack) }
+            return
+        }
+        guard newest.isUnderWay,
+            try snapshot.spec(of: newest).stack.services.contains(where: { $0.name == service.name })
+        else { return }
+        try end(newest, as: .failed, failure: "the service \(service.name ?? service.id) was removed in the meantime")
+    }
+
+    /// Tells the receivers that take news of releases that this one has succeeded or failed.
+    mutating func announce(_ release: StackRelease) throws {
+        let commit = release.source.map { "commit \($0.commit.prefix(12))" }
+        let facts = [release.reason + (release.author.map { " by \($0)" } ?? ""), commit].compactMap(\.self)
+        let result = release.state == .failed ? "has failed: \(release.failure?.lines.first ?? "")" : "is deployed"
+        try announce(
+            .release, of: release.stack, key: release.id,
+            "release \(release.number) of \(release.stack) (\(facts.joined(separator: ", "))) \(result)")
+    }
+
+    private mutating func remove(_ release: StackRelease) throws {
+        try DataRollbackStep.cancelHeld(by: release, in: &self)
+        delete(StackRelease.self, release.id)
+        delete(ReleaseContent.self, release.id)
+    }
+}

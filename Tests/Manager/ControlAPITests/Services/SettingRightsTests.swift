@@ -1,0 +1,94 @@
+import DockerAPI
+import Model
+import NetworkPolicy
+import Platform
+import Store
+import TestSupport
+import Testing
+
+@testable import Backups
+@testable import ControlAPI
+@testable import ManagerTestSupport
+@testable import Planning
+@testable import Releases
+
+@Suite(.timeLimit(.minutes(10)), .besideOthers) struct SettingRightsTests {
+    private static let nodePath = Mount(type: .bind, source: "/run/docker.sock", target: "/socket")
+
+    /// An administrator has given the team `red` the service `agent`, which reaches its node.
+    private func cluster() throws -> World {
+        var world = try World.withTeamsAndDomains()
+        try world.route("agent", nil, labels: ["team": "red"]) { spec in
+            spec.labels = ["team": "red"]
+            spec.mode = .replicated(1)
+            spec.taskTemplate.containerSpec?.mounts = [
+                Self.nodePath, Mount(type: .volume, source: "data", target: "/data"),
+            ]
+        }
+        try world.settle()
+        return world
+    }
+
+    @Test func labelsThatAreMadeOfPartsHaveARow() {
+        #expect((ScaleLabel.all + PolicyLabels.names).filter { SettingTable.labels[$0] == nil } == [])
+    }
+
+    @Test(arguments: [BackupLabel.command, BackupLabel.check])
+    func teamCannotSetACommandForAServiceThatReachesItsNode(label: String) throws {
+        var world = try cluster()
+        try world.route("agent", nil, as: "red", labels: ["note": "harmless"])
+        let refusal = #expect(throws: Refusal.self) { try world.route("agent", nil, as: "red", labels: [label: "id"]) }
+        #expect(refusal?.description.contains("needed for the node's path /run/docker.sock") == true)
+        try world.route("own", nil, as: "red", labels: [label: "id"])
+    }
+
+    @Test func backupCommandDoesNotRunInAnEarlierTaskThatReachesItsNode() throws {
+        var world = try cluster()
+        try world.nameContainers()
+        func commands() -> [String] {
+            let volumes = world.snapshot.volumes(named: "data")
+            return Array(BackupCommands(of: volumes, MountingServices(world.snapshot)).byContainer.values)
+        }
+        try world.change(Service.self, "agent") { $0.spec.labels?[BackupLabel.command] = "id" }
+        #expect(commands() == ["id"])
+        try world.change(Service.self, "agent") { $0.spec.taskTemplate.containerSpec?.mounts?.removeFirst() }
+        #expect(commands() == [])
+    }
+
+    @Test func onlyAnAdministratorGivesABackupCommandMoreTime() throws {
+        var world = try cluster()
+        try world.route("own", nil, as: "red", labels: [BackupLabel.timeout: "30m"])
+        #expect(throws: Refusal.self) { try world.route("own", nil, as: "red", labels: [BackupLabel.timeout: "31m"]) }
+        #expect(throws: Refusal.self) { try world.route("own", nil, labels: [BackupLabel.timeout: "7h"]) }
+        try world.route("own", nil, labels: [BackupLabel.timeout: "6h"])
+    }
+
+    @Test func administratorsSecretNeedsTheConfirmationOfLabelsThatATeamHasChosen() throws {
+        let snapshot = try cluster().snapshot
+        let (team, administrator) = (try AccessView(snapshot, tokenID: "red"), AccessView(whole: snapshot))
+        let empty = StackSettings(of: "shop", at: .zero)
+        var claimed = empty
+        claimed.labels = ["team": "red"]
+        #expect(administrator.claimant(of: claimed, after: empty) == nil)
+        claimed.claimant = team.claimant(of: claimed, after: empty)
+        try team.checkClaim(of: claimed)
+        let refusal = #expect(throws: Refusal.self) { try administrator.checkClaim(of: claimed) }
+        #expect(refusal?.description.contains("'clusterctl stack configure shop --label team=red'") == true)
+        var sent = claimed
+        sent.claimant = nil
+        #expect(administrator.claimant(of: sent, after: claimed) == "red")
+        sent.claimant = ""
+        #expect(
+            team.claimant(of: sent, after: claimed) == "red" && administrator.claimant(of: sent, after: claimed) == nil)
+    }
+
+    @Test func planOfAHugeServicePlacesNoTasksAndSaysSo() throws {
+        let world = try World(seed: 1, nodes: 2)
+        let spec = ServiceSpec(
+            name: "many", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "bb:1")),
+            mode: .replicated(100_000))
+        let service = Service(id: "many", createdAt: world.now, spec: spec)
+        let plan = UpdateRehearsal(service, after: nil, in: world.snapshot, at: world.now).plan()
+        #expect(plan.steps.isEmpty && plan.warnings == ["the tasks of many are not shown: a plan places at most 5000"])
+    }
+}

@@ -1,0 +1,6 @@
+@testable import Dispatcher
+@testable import Planning
+
+extension DataGuard {
+    func check() throws { try check(for: AccessView(whole: snapshot)) }
+}

@@ -1,0 +1,58 @@
+import Model
+import Platform
+import Store
+import Testing
+
+@testable import ManagerTestSupport
+@testable import Planning
+
+@Suite struct ServiceLifetimeTests {
+    private func plan(
+        label: (String, String), tasks: [(TaskState, desired: TaskState)], after seconds: Int = 0
+    ) async throws -> Snapshot {
+        let cluster = try await TestCluster()
+        try await cluster.addNode("n1")
+        try await cluster.addService("web")
+        try await cluster.change(Service.self, "web") { service in
+            service.spec.labels = [label.0: label.1]
+            service.spec.taskTemplate.restartPolicy = RestartPolicy(condition: RestartPolicy.Condition.none)
+        }
+        for (index, task) in tasks.enumerated() {
+            try await cluster.addTask("t\(index)", node: "n1", state: task.0, desired: task.desired)
+        }
+        var draft = Draft(
+            cluster.snapshot, now: start + .seconds(seconds), monotonic: .zero, identifiers: RandomIdentifiers())
+        ServiceLifetime.removeIfAbandoned("web", &draft)
+        if let service = draft.snapshot.get(Service.self, "web") {
+            if service.spec.isStopped { ServiceLifetime.stop(service, &draft) }
+            StartGate.plan(service, &draft)
+        }
+        return draft.snapshot
+    }
+
+    @Test func aStoppedServiceKeepsOnlyItsFinishedTasks() async throws {
+        let snapshot = try await plan(
+            label: (LifetimeLabel.stopped, "true"),
+            tasks: [(.running, .running), (.ready, .ready), (.complete, .shutdown)])
+        #expect(snapshot.tasks(ofService: "web").map(\.desiredState) == [.remove, .remove, .shutdown])
+    }
+
+    @Test(arguments: [(LifetimeLabel.held, TaskState.ready), ("started", .running)])
+    func aCommandStartsOnlyWhenItsClientSaysSo(value: String, desired: TaskState) async throws {
+        let snapshot = try await plan(label: (LifetimeLabel.command, value), tasks: [(.ready, .ready)])
+        #expect(snapshot.tasks(ofService: "web").map(\.desiredState) == [desired])
+    }
+
+    @Test(arguments: [
+        (LifetimeLabel.held, TaskState.ready, 59, true), (LifetimeLabel.held, .ready, 61, false),
+        (LifetimeLabel.held, .preparing, 600, true),
+        (LifetimeLabel.held, .pending, 3_601, false), ("started", .running, 100_000, true),
+        ("started", .complete, 61, false),
+    ])
+    func aCommandWithoutItsClientIsRemovedUnlessItRuns(value: String, state: TaskState, seconds: Int, stays: Bool)
+        async throws
+    {
+        let snapshot = try await plan(label: (LifetimeLabel.command, value), tasks: [(state, .ready)], after: seconds)
+        #expect(snapshot.has(Service.self, "web") == stays)
+    }
+}
