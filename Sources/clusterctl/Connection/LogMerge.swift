@@ -53,24 +53,17 @@ actor LogMerge {
 
     private func read(_ response: HTTPResponse) async throws {
         let isFramed = response.headers["Content-Type"] != RawStreamFrame.rawContentType
-        var (demultiplexer, rest) = (LogDemultiplexer(), [UInt8]())
+        var (demultiplexer, lines) = (LogDemultiplexer(), LineSplitter())
         for try await piece in response.body {
             if isFramed {
                 for frame in try demultiplexer.feed(piece) { try add(frame) }
                 continue
             }
             // The output of a terminal has no frames, so each line is an entry.
-            rest += piece
-            var start = 0
-            while let end = rest[start...].firstIndex(of: 10)
-                ?? (rest.count - start > LogPrinter.lineLimit ? rest.count - 1 : nil)
-            {
-                try add(.init(stream: .output, bytes: Array(rest[start...end])))
-                start = end + 1
-            }
-            rest.removeFirst(start)
+            for line in lines.feed(piece) { try add(.init(stream: .output, bytes: line + [10])) }
+            if lines.rest.count > LogPrinter.lineLimit { try add(.init(stream: .output, bytes: lines.takeRest())) }
         }
-        if !rest.isEmpty { try add(.init(stream: .output, bytes: rest)) }
+        if !lines.rest.isEmpty { try add(.init(stream: .output, bytes: lines.rest)) }
         if demultiplexer.isTorn { throw Failure("the log stream ended in the middle of a line") }
     }
 

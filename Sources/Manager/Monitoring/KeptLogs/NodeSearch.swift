@@ -16,7 +16,9 @@ final class NodeSearch: @unchecked Sendable {
     let name: String
     private let clock: any TimeSource
     private var body: HTTPBody.AsyncIterator?
-    private var unread: [UInt8] = []
+    private var splitter = LineSplitter()
+    /// The parts that have arrived and are not decoded yet.
+    private var unread: [ArraySlice<UInt8>] = []
     /// The lines that have arrived and are not passed on yet.
     var lines: ArraySlice<FoundLine> = []
     /// The time before which no further line arrives; nil once the answer has ended.
@@ -61,16 +63,13 @@ final class NodeSearch: @unchecked Sendable {
     }
 
     private func readPart() async throws {
-        var end = unread.firstIndex(of: UInt8(ascii: "\n"))
-        while end == nil {
-            guard unread.count < Limits.partBytes, let piece = try await body?.next() else {
+        while unread.isEmpty {
+            guard splitter.rest.count < Limits.partBytes, let piece = try await body?.next() else {
                 throw HTTPError(.badGateway, "its answer is incomplete")
             }
-            end = piece.firstIndex(of: UInt8(ascii: "\n")).map { unread.count + $0 }
-            unread += piece
+            unread = splitter.feed(piece)
         }
-        var part = try JSON.decode(LogSearch.Part.self, from: Array(unread.prefix(end ?? 0)))
-        unread.removeFirst((end ?? 0) + 1)
+        var part = try JSON.decode(LogSearch.Part.self, from: Array(unread.removeFirst()))
         for index in part.lines.indices {
             part.lines[index].node = name
             part.lines[index].request?.node = name

@@ -8,16 +8,16 @@ enum BuildOutput {
     ///
     /// - Throws: `Failure` with the daemon's error, and the exit status of the command that failed.
     static func print(_ response: HTTPResponse, to console: Console) async throws -> JSONValue {
-        var (buffer, summary) = ([UInt8](), JSONValue?.none)
+        var (lines, summary) = (LineSplitter(), JSONValue?.none)
         for try await piece in response.body {
-            buffer += piece
-            while let end = buffer.firstIndex(of: 10) {
-                if let found = try show(Array(buffer[..<end]), on: console) { summary = found }
-                buffer.removeSubrange(...end)
+            for line in lines.feed(piece) {
+                if let found = try show(Array(line), on: console) { summary = found }
             }
-            guard buffer.count <= 8 << 20 else { throw Failure("the response of the daemon has a line without an end") }
+            guard lines.rest.count <= 8 << 20 else {
+                throw Failure("the response of the daemon has a line without an end")
+            }
         }
-        guard buffer.allSatisfy({ $0 <= 32 }) else {
+        guard lines.rest.allSatisfy({ $0 <= 32 }) else {
             throw Failure("the connection was lost during the build", isOutcomeUnknown: true)
         }
         guard let summary else { throw Failure("the build ended without an image", isOutcomeUnknown: true) }

@@ -7,7 +7,7 @@ struct ProgressMessages {
     /// Bytes of one line at most.
     static let lineLimit = 1 << 20
 
-    private var buffer: [UInt8] = []
+    private var lines = LineSplitter()
 
     /// The lines to print for the next piece of the answer.
     ///
@@ -18,22 +18,20 @@ struct ProgressMessages {
     ///
     /// - Throws: as `feed`.
     mutating func messages(_ piece: [UInt8]) throws(Failure) -> [JSONValue] {
-        buffer += piece
         var messages: [JSONValue] = []
-        var lines = buffer.split(separator: 10, omittingEmptySubsequences: false)
-        let last = lines.popLast() ?? []
-        for line in lines where line.contains(where: { $0 > 32 }) { messages.append(try Self.message(Array(line))) }
-        guard last.count <= Self.lineLimit else {
+        for line in lines.feed(piece) where line.contains(where: { $0 > 32 }) {
+            messages.append(try Self.message(Array(line)))
+        }
+        guard lines.rest.count <= Self.lineLimit else {
             throw Failure("the response of the daemon has a line of more than \(Self.lineLimit) bytes")
         }
-        buffer = Array(last)
         return messages
     }
 
     /// The last line, if no newline ended it.
     mutating func finish() throws(Failure) -> [String] {
-        defer { buffer = [] }
-        return buffer.contains { $0 > 32 } ? Self.texts(try Self.message(buffer)) : []
+        let last = lines.takeRest()
+        return last.contains { $0 > 32 } ? Self.texts(try Self.message(last)) : []
     }
 
     static func print(_ response: HTTPResponse, to console: Console) async throws {

@@ -40,16 +40,13 @@ enum KeyValueWatch: Command {
             session.console.warn(
                 "The cluster is at revision \(present). Changes are shown from revision \(revision) on, not before.")
         }
-        var pending: [UInt8] = []
+        var lines = LineSplitter()
         for try await piece in response.body {
-            pending += piece
-            guard pending.count <= lineLimit else {
+            guard lines.rest.count + piece.count <= lineLimit else {
                 throw Failure("the response of the daemon has a line of more than \(lineLimit) bytes")
             }
-            while let end = pending.firstIndex(of: UInt8(ascii: "\n")) {
-                let line = Array(pending[..<end])
-                pending.removeFirst(end + 1)
-                try show(line, &left, session)
+            for line in lines.feed(piece) {
+                try show(Array(line), &left, session)
                 if left == 0 { return }
             }
         }

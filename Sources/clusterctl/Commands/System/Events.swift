@@ -24,15 +24,12 @@ enum Events: Command {
             query.append((name, try LogQuery.unixTime(text, now: session.now, arguments, option: name)))
         }
         let response = try await session.engine.open(.get, ["events"], query: query)
-        var rest: [UInt8] = []
+        var lines = LineSplitter()
         for try await piece in response.body {
-            rest += piece
-            while let end = rest.firstIndex(of: 10) {
-                let line = Array(rest[..<end])
-                rest.removeFirst(end + 1)
-                if !line.isEmpty { try show(HTTPJSON.decode(JSONValue.self, from: line), session) }
+            for line in lines.feed(piece) where !line.isEmpty {
+                try show(HTTPJSON.decode(JSONValue.self, from: Array(line)), session)
             }
-            guard rest.count <= Limits.line else { throw Failure("the daemon sent an event that is too long") }
+            guard lines.rest.count <= Limits.line else { throw Failure("the daemon sent an event that is too long") }
         }
     }
 

@@ -19,14 +19,12 @@ enum StackRebuild: Command {
     /// Has the manager deploy the commit, and prints its output.
     static func run(_ stack: String, query: [(String, String?)], _ session: Session) async throws {
         let response = try await session.engine.open(.post, ["git", stack, "rebuild"], query: query)
-        var rest: [UInt8] = []
+        var lines = LineSplitter()
         for try await piece in response.body {
-            rest += piece
-            guard let end = rest.lastIndex(of: 10) else { continue }
-            session.console.write(Terminal.harmlessLines(String(decoding: rest[...end], as: UTF8.self)))
-            rest.removeSubrange(...end)
+            let text = lines.feed(piece).map { String(decoding: $0, as: UTF8.self) + "\n" }.joined()
+            if !text.isEmpty { session.console.write(Terminal.harmlessLines(text)) }
         }
-        guard rest.elementsEqual(GitHost.successMark.utf8) else {
+        guard lines.rest.elementsEqual(GitHost.successMark.utf8) else {
             throw Failure(
                 "\(stack) was not deployed", hint: "Run 'clusterctl stack releases \(stack)' to see which release runs."
             )
