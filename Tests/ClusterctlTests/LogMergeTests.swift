@@ -9,7 +9,7 @@ import Testing
 
     @Test(arguments: [false, true]) func framedAndRawLogsAreMergedByTime(showsTime: Bool) async throws {
         let recording = RecordingConsole()
-        try await LogMerge(to: recording.console, showsTime: showsTime, label: nil).print(
+        try await MergedLogPrinter(to: recording.console, showsTime: showsTime, label: nil).print(
             [true, false], following: false
         ) { isFramed in
             var bytes: [UInt8] = []

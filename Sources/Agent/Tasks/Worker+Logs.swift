@@ -38,15 +38,14 @@ extension Worker {
         of readers: [Reader], _ subscription: LogSubscription, to send: @Sendable (LogBatch) async throws -> Void
     ) async throws -> [Reader] {
         let begin = loop.time.wall
-        var (due, ready, following) = (readers, [(reader: Reader, lines: [ContainerLogLine])](), [Reader]())
+        var (due, following) = (readers, [Reader]())
+        var ready = LogMerger<Never, Timestamp, (reader: Reader, lines: [ContainerLogLine])> { $0.lines[0].timestamp }
         while true {
             for var reader in due {
                 guard let lines = try await reader.cursor.next(waits: false) else { continue }
-                if lines.isEmpty { following.append(reader) } else { ready.append((reader, lines)) }
+                if lines.isEmpty { following.append(reader) } else { ready.add([(reader, lines)]) }
             }
-            guard let index = ready.indices.min(by: { ready[$0].lines[0].timestamp < ready[$1].lines[0].timestamp })
-            else { break }
-            let (reader, lines) = ready.remove(at: index)
+            guard let (reader, lines) = ready.takeFirst() else { break }
             // A task that writes faster than its log is read must not keep the others waiting.
             let isPresent = subscription.options.follow && lines[0].timestamp > begin
             due = isPresent ? [] : [reader]

@@ -40,25 +40,40 @@ struct LogSearcher: Sendable {
     /// - Returns: the nodes that did not answer, or not completely, each with the reason.
     func run(_ take: ([FoundLine]) async throws -> Void) async throws -> [String] {
         let answers = await ask()
-        var (due, hits, trailing) = ([FoundLine](), 0, 0)
-        while let next = earliest(of: answers) {
-            guard let line = next.lines.popFirst() else {
-                if !due.isEmpty { try await take(due) }
-                due = []
-                try Task.checkCancellation()
-                await next.advance()
-                continue
-            }
-            if hits == search.limit {
-                guard line.isContext == true, trailing < search.context else { break }
-                trailing += 1
-            }
-            due.append(line)
-            if line.isContext != true { hits += 1 }
-            if hits == search.limit, trailing == search.context { break }
+        var merger = LogMerger<Int, Timestamp, FoundLine>(isReversed: search.isReversed) { $0.time }
+        func merge(_ index: Int) {
+            merger.add(answers[index].lines)
+            merger[watermarkOf: index] = answers[index].reached
         }
-        if !due.isEmpty { try await take(due) }
-        return warnings(of: answers)
+        answers.indices.forEach(merge)
+        var rest = Rest(hits: search.limit, context: search.context)
+        while true {
+            let due = Array(merger.takeDue().prefix { rest.admits($0) })
+            if !due.isEmpty { try await take(due) }
+            guard !rest.isUsedUp, let slowest = merger.slowestSources.min() else { return warnings(of: answers) }
+            try Task.checkCancellation()
+            await answers[slowest].advance()
+            merge(slowest)
+        }
+    }
+
+    /// The hits that a search may still pass on, and the lines of context after the last of them.
+    private struct Rest {
+        /// Nil for a search without a limit.
+        var hits: Int?
+        var context: Int
+
+        var isUsedUp: Bool { hits == 0 && context == 0 }
+
+        mutating func admits(_ line: FoundLine) -> Bool {
+            guard hits == 0 else {
+                if line.isContext != true { hits? -= 1 }
+                return true
+            }
+            let isAdmitted = line.isContext == true && context > 0
+            context = isAdmitted ? context - 1 : 0
+            return isAdmitted
+        }
     }
 
     private func ask() async -> [NodeSearch] {
@@ -66,16 +81,6 @@ struct LogSearcher: Sendable {
             for node in nodes.prefix(Self.nodeLimit) { group.addTask { await NodeSearch(search, on: node, api) } }
             return await group.reduce(into: []) { $0.append($1) }.sorted { $0.name < $1.name }
         }
-    }
-
-    /// The answer whose next line, or whose position if it has no line, comes first; nil when all have ended.
-    private func earliest(of answers: [NodeSearch]) -> NodeSearch? {
-        var first: (answer: NodeSearch, time: Timestamp)?
-        for answer in answers {
-            guard let time = answer.lines.first?.time ?? answer.reached else { continue }
-            if first.map({ search.isReversed ? time > $0.time : time < $0.time }) ?? true { first = (answer, time) }
-        }
-        return first?.answer
     }
 
     private func warnings(of answers: [NodeSearch]) -> [String] {

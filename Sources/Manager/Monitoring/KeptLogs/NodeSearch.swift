@@ -19,8 +19,8 @@ final class NodeSearch: @unchecked Sendable {
     private var splitter = LineSplitter()
     /// The parts that have arrived and are not decoded yet.
     private var unread: [ArraySlice<UInt8>] = []
-    /// The lines that have arrived and are not passed on yet.
-    var lines: ArraySlice<FoundLine> = []
+    /// The lines of the last part.
+    private(set) var lines: [FoundLine] = []
     /// The time before which no further line arrives; nil once the answer has ended.
     private(set) var reached: Timestamp?
     private(set) var counts: [Int] = []
@@ -57,7 +57,7 @@ final class NodeSearch: @unchecked Sendable {
         do { try await withTimeLimit(Limits.silence, on: clock, step) } catch {
             warning =
                 "\(name) did not answer\(reached == nil ? "" : " to the end"): \((error as? HTTPError)?.message ?? "\(error)")"
-            reached = nil
+            (lines, reached) = ([], nil)
             body = nil
         }
     }
@@ -74,7 +74,7 @@ final class NodeSearch: @unchecked Sendable {
             part.lines[index].node = name
             part.lines[index].request?.node = name
         }
-        lines = part.lines[...]
+        lines = part.lines
         reached = part.reached
         counts = part.counts ?? []
         warning = part.warning.map { "\(name) was not searched completely: \($0)" }

@@ -33,7 +33,7 @@ enum ServiceLogs: Command {
             label = { names[$0] ?? $0.shortened }
         }
         let details: [(String, String?)] = label == nil ? [] : [("details", "1")]
-        let merge = LogMerge(to: session.console, showsTime: arguments.flag("timestamps"), label: label)
+        let merge = MergedLogPrinter(to: session.console, showsTime: arguments.flag("timestamps"), label: label)
         try await merge.print(paths, following: arguments.flag("follow")) { path in
             try await session.engine.open(
                 .get, path, query: query.filter { $0.0 != "timestamps" } + [("timestamps", "1")] + details)

@@ -5,10 +5,10 @@ import Platform
 
 /// Prints the logs of several tasks in the order of their times. Each node sends its lines in order, but at its own pace, so lines are
 /// held back until the others have had time to arrive.
-actor LogMerge {
+actor MergedLogPrinter {
     private struct Entry {
-        /// As the API writes it: with a fixed width, so that its bytes sort by time.
-        let time: [UInt8]
+        /// As the API writes it: with a fixed width, so that it sorts as text.
+        let time: String
         let frame: LogDemultiplexer.Frame
     }
 
@@ -23,7 +23,7 @@ actor LogMerge {
 
     private var printer: LogPrinter
     private let showsTime: Bool
-    private var held: [Entry] = []
+    private var merger = LogMerger<Never, String, Entry> { $0.time }
     private var heldBytes = 0
 
     /// - Parameter label: names a task by its ID; nil for lines without a prefix.
@@ -71,8 +71,8 @@ actor LogMerge {
         if frame.stream == .system { throw Failure(String(decoding: frame.bytes, as: UTF8.self)) }
         let end = frame.bytes.first?.isDigit == true ? frame.bytes.prefix(40).firstIndex(of: 32).map { $0 + 1 } ?? 0 : 0
         let shown = showsTime ? frame : .init(stream: frame.stream, bytes: Array(frame.bytes[end...]))
-        held.append(Entry(time: Array(frame.bytes[..<end]), frame: shown))
-        heldBytes += frame.bytes.count + MemoryLayout<Entry>.stride * 3
+        merger.add([Entry(time: String(decoding: frame.bytes[..<end], as: UTF8.self), frame: shown)])
+        heldBytes += frame.bytes.count + MemoryLayout<Entry>.stride * 5
         if heldBytes > Limits.bytes { try flush() }
     }
 
@@ -80,20 +80,18 @@ actor LogMerge {
         var (count, rounds) = (0, 0)
         while true {
             try await Task.sleep(for: Limits.quiet)
-            rounds = held.isEmpty ? 0 : rounds + 1
-            if held.count == count || rounds >= Limits.rounds {
+            rounds = heldBytes == 0 ? 0 : rounds + 1
+            if heldBytes == count || rounds >= Limits.rounds {
                 try flush()
                 rounds = 0
             }
-            count = held.count
+            count = heldBytes
         }
     }
 
     private func flush() throws(Failure) {
-        // The sort is stable, so the parts of a long line keep their order.
-        let frames = held.sorted { $0.time.lexicographicallyPrecedes($1.time) }.map(\.frame)
-        (held, heldBytes) = ([], 0)
-        try printer.print(frames)
+        heldBytes = 0
+        try printer.print(merger.takeDue().map(\.frame))
     }
 
     private func finish() throws(Failure) {
