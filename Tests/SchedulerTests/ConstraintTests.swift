@@ -1,4 +1,5 @@
 import Model
+import Platform
 import Testing
 
 @testable import Scheduler
@@ -68,9 +69,11 @@ struct ConstraintTests {
     /// A pattern with many stars takes no more than the product of both lengths.
     @Test func patternsEnd() {
         let text = String(repeating: "a", count: 900)
-        #expect(!Pattern(String(repeating: "a*", count: 400) + "b").matches(text))
-        #expect(Pattern("[a").matches("[a") && Pattern("[]a]").matches("]") && !Pattern("[z-a]").matches("b"))
-        #expect(Pattern("").matches("") && !Pattern("").matches("a") && Pattern("***").matches(""))
+        #expect(!Glob(lenient: String(repeating: "a*", count: 400) + "b").matches(text))
+        #expect(
+            Glob(lenient: "[a").matches("[a") && Glob(lenient: "[]a]").matches("]")
+                && !Glob(lenient: "[z-a]").matches("b"))
+        #expect(Glob(lenient: "").matches("") && !Glob(lenient: "").matches("a") && Glob(lenient: "***").matches(""))
     }
 
     @Test func lengthAndNumberAreBounded() {

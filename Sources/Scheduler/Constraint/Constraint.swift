@@ -26,7 +26,7 @@ public struct Constraint: Sendable, Equatable, CustomStringConvertible {
     public let value: String
     /// The subject, as it is written.
     public let key: String
-    private let pattern: Pattern?
+    private let pattern: Glob?
 
     public var description: String { "\(key)\(comparison.rawValue)\(value)" }
 
@@ -63,7 +63,7 @@ public struct Constraint: Sendable, Equatable, CustomStringConvertible {
         self.comparison = comparison
         self.value = value
         self.key = key
-        pattern = comparison == .matches ? Pattern(folded(value)) : nil
+        pattern = comparison == .matches ? Glob(lenient: folded(value)) : nil
     }
 
     /// Whether the node fulfils it.
@@ -140,4 +140,9 @@ extension Constraint.Subject {
 func folded(_ text: String) -> String {
     guard text.utf8.contains(where: { $0 >= 0x41 && $0 <= 0x5A }) else { return text }
     return String(decoding: text.utf8.map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }, as: UTF8.self)
+}
+
+extension Glob {
+    /// Whether a pattern of `init(lenient:)` matches the bytes of a text.
+    func matches(_ text: String) -> Bool { matches(text.utf8.map(UInt32.init)) }
 }

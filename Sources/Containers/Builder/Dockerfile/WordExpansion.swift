@@ -189,12 +189,12 @@ struct WordExpansion {
     private static let patternLimit = 200
 
     /// The pattern up to a byte, its quotes taken away and its escapes kept.
-    private func pattern(_ reader: inout Reader, until end: UInt8) throws(Problem) -> TextPattern {
+    private func pattern(_ reader: inout Reader, until end: UInt8) throws(Problem) -> Glob {
         let bytes = try WordExpansion(escape: escape, keepsQuotes: true, value).text(&reader, until: end)
         let plain = bytes.filter { $0 != Self.single && $0 != Self.double }.map {
             $0 == escape ? UInt8(ascii: "\\") : $0
         }
-        guard plain.count <= Self.patternLimit, let pattern = TextPattern(plain) else {
+        guard plain.count <= Self.patternLimit, let pattern = Glob(plain) else {
             throw Problem(description: "syntax error: bad pattern")
         }
         return pattern

@@ -64,7 +64,7 @@ struct SourceFiles {
         let fixed = Array(names.prefix { !hasWildcards($0) })
         var found = [fixed]
         for name in names.dropFirst(fixed.count) {
-            guard let pattern = TextPattern(FileTree.bytes(name)) else { return [] }
+            guard let pattern = Glob(FileTree.bytes(name)) else { return [] }
             var next: [Path] = []
             for parent in found {
                 // Links are followed only before the first wildcard.
