@@ -1,100 +1,52 @@
-/// Writes entries and keys as Consul's JSON, by hand: an encoder takes longer than the rest of a read.
+/// Writes a list of entries or keys as Consul's JSON.
 struct EntryJSON {
-    private var bytes: [UInt8] = [UInt8(ascii: "[")]
-    private(set) var isEmpty = true
+    private var json = JSONWriter()
 
-    var finished: [UInt8] { bytes + [UInt8(ascii: "]")] }
+    var isEmpty: Bool { json.bytes.isEmpty }
+    var finished: [UInt8] { [UInt8(ascii: "[")] + json.bytes + [UInt8(ascii: "]")] }
 
-    mutating func append(_ entry: KeyVersion) {
-        begin()
-        write(entry)
-    }
+    mutating func append(_ entry: KeyVersion) { json.write(entry) }
+
+    mutating func append(_ key: String) { json.value(key) }
 
     /// One of a transaction's results.
     mutating func appendResult(_ entry: KeyVersion) {
-        begin()
-        text("{\"KV\":")
-        write(entry)
-        text("}")
+        json.object { json in
+            json.name(literal: "KV")
+            json.write(entry)
+        }
     }
 
     /// One of a watcher's changes.
     mutating func appendChange(_ version: KeyVersion) {
-        begin()
-        if version.isDeleted { text("{\"Type\":\"delete\",\"KV\":") } else { text("{\"Type\":\"set\",\"KV\":") }
-        write(version)
-        text("}")
+        json.object { json in
+            json.member("Type", version.isDeleted ? "delete" : "set")
+            json.name(literal: "KV")
+            json.write(version)
+        }
     }
 
     /// One of a transaction's errors.
     mutating func appendFailure(_ operation: Int, _ what: String) {
-        begin()
-        text("{\"OpIndex\":")
-        number(UInt64(clamping: operation))
-        text(",\"What\":")
-        string(Array(what.utf8)[...])
-        text("}")
-    }
-
-    private mutating func write(_ entry: KeyVersion) {
-        let (key, value) = (entry.key, entry.value)
-        text("{\"LockIndex\":")
-        number(entry.lock)
-        text(",\"Key\":")
-        string(key)
-        text(",\"Flags\":")
-        number(entry.flags)
-        text(",\"Value\":")
-        if value.isEmpty {
-            text("null")
-        } else {
-            text("\"")
-            Base64.append(value, to: &bytes)
-            text("\"")
+        json.object { json in
+            json.member("OpIndex", max(operation, 0))
+            json.member("What", what)
         }
-        if entry.isHeld {
-            text(",\"Session\":")
-            string(Array(entry.session.utf8)[...])
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func write(_ entry: KeyVersion) {
+        object { json in
+            json.member("LockIndex", entry.lock)
+            json.name(literal: "Key")
+            json.value(utf8: entry.key)
+            json.member("Flags", entry.flags)
+            json.name(literal: "Value")
+            if case let value = entry.value, !value.isEmpty { json.value(base64: value) } else { json.raw("null") }
+            if entry.isHeld { json.member("Session", entry.session) }
+            json.member("CreateIndex", entry.create)
+            json.member("ModifyIndex", entry.modify)
         }
-        text(",\"CreateIndex\":")
-        number(entry.create)
-        text(",\"ModifyIndex\":")
-        number(entry.modify)
-        text("}")
     }
-
-    mutating func append(_ key: String) {
-        begin()
-        string(Array(key.utf8)[...])
-    }
-
-    private mutating func begin() {
-        if !isEmpty { bytes.append(UInt8(ascii: ",")) }
-        isEmpty = false
-    }
-
-    private mutating func text(_ text: StaticString) {
-        bytes.append(contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
-    }
-
-    private mutating func number(_ number: UInt64) {
-        if number < 10 { return bytes.append(0x30 + UInt8(number)) }
-        bytes.append(contentsOf: String(number).utf8)
-    }
-
-    private mutating func string(_ utf8: ArraySlice<UInt8>) {
-        bytes.append(UInt8(ascii: "\""))
-        for byte in utf8 {
-            switch byte {
-            case UInt8(ascii: "\""), UInt8(ascii: "\\"): bytes += [UInt8(ascii: "\\"), byte]
-            case 0..<0x20:
-                text("\\u00")
-                bytes += [Self.hex(byte >> 4), Self.hex(byte & 15)]
-            default: bytes.append(byte)
-            }
-        }
-        bytes.append(UInt8(ascii: "\""))
-    }
-
-    private static func hex(_ nibble: UInt8) -> UInt8 { nibble < 10 ? nibble + 0x30 : nibble + 0x57 }
 }

@@ -21,7 +21,10 @@ struct JSONWriter {
     /// In the order of the keys.
     mutating func map(_ texts: [String: String]) {
         object { writer in
-            for (key, text) in texts.sorted(by: { $0.key < $1.key }) { writer.member(key, text) }
+            for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
+                writer.name(key)
+                writer.value(text)
+            }
         }
     }
 
@@ -31,18 +34,27 @@ struct JSONWriter {
         bytes.append(UInt8(ascii: ":"))
     }
 
-    mutating func member(_ name: String, _ text: String) {
-        self.name(name)
+    /// The same for a name that needs no escapes. It is faster.
+    mutating func name(literal name: StaticString) {
+        begin()
+        bytes.append(UInt8(ascii: "\""))
+        bytes.append(contentsOf: UnsafeBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
+        bytes.append(UInt8(ascii: "\""))
+        bytes.append(UInt8(ascii: ":"))
+    }
+
+    mutating func member(_ name: StaticString, _ text: String) {
+        self.name(literal: name)
         value(text)
     }
 
-    mutating func member(_ name: String, _ number: some BinaryInteger) {
-        self.name(name)
+    mutating func member(_ name: StaticString, _ number: some BinaryInteger) {
+        self.name(literal: name)
         value(number)
     }
 
-    mutating func member(_ name: String, _ flag: Bool) {
-        self.name(name)
+    mutating func member(_ name: StaticString, _ flag: Bool) {
+        self.name(literal: name)
         raw(flag ? "true" : "false")
     }
 
@@ -55,9 +67,21 @@ struct JSONWriter {
     }
 
     mutating func value(_ text: String) {
+        var text = text
+        text.withUTF8 { value(utf8: $0) }
+    }
+
+    mutating func value(base64 data: ArraySlice<UInt8>) {
         begin()
         bytes.append(UInt8(ascii: "\""))
-        for byte in text.utf8 {
+        Base64.append(data, to: &bytes)
+        bytes.append(UInt8(ascii: "\""))
+    }
+
+    mutating func value(utf8: some Sequence<UInt8>) {
+        begin()
+        bytes.append(UInt8(ascii: "\""))
+        for byte in utf8 {
             switch byte {
             case UInt8(ascii: "\""), UInt8(ascii: "\\"):
                 bytes.append(UInt8(ascii: "\\"))

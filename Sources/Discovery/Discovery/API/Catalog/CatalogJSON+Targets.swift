@@ -10,7 +10,10 @@ extension CatalogJSON {
             json.list([(address.utf8.contains(UInt8(ascii: ":")) ? "[\(address)]" : address) + ":\(service.port)"])
             json.name("labels")
             json.object { json in
-                func label(_ name: String, _ value: String) { json.member("__meta_consul_\(name)", value) }
+                func label(_ name: String, _ value: String) {
+                    json.name("__meta_consul_\(name)")
+                    json.value(value)
+                }
                 label("address", node.address)
                 label("dc", datacenter)
                 label("health", instance.status.rawValue)
