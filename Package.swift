@@ -9,8 +9,9 @@ let sources: [[Target]] = [
         executable(
             "clusterctl",
             on: [
-                "Dashboard", "Provisioning", "Importers", "Doctor", "SSH", "Stacks", "Compose", "APIClient",
-                "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "GoTemplate", "Platform",
+                "Dashboard", "Provisioning", "Importers", "Doctor", "SSH", "Stacks", "Compose", "Dockerfile",
+                "APIClient", "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "GoTemplate",
+                "Platform",
             ])),
     // The daemon: the roles of one node, access control, and both halves of the Engine API.
     folder(
@@ -101,14 +102,20 @@ let sources: [[Target]] = [
         "Stacks",
         module(
             "Stacks",
-            on: ["Compose", "APIClient", "Access", "RouteLabels", "Model", "DockerAPI", "HTTP", "Curl", "Platform"]),
+            on: [
+                "Compose", "Dockerfile", "APIClient", "Access", "RouteLabels", "Model", "DockerAPI", "HTTP", "Curl",
+                "Platform",
+            ]),
         module("Compose", on: ["RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "YAML", "TOML", "Platform"])),
     // The containers of one node, with their images, volumes and logs.
     folder(
         "Containers",
         module(
             "Builder",
-            on: ["Engine", "Images", "Access", "Model", "DockerAPI", "HTTP", "GRPC", "Curl", "Platform", "CLinux"]),
+            on: [
+                "Engine", "Images", "Dockerfile", "Access", "Model", "DockerAPI", "HTTP", "GRPC", "Curl", "Platform",
+                "CLinux",
+            ]),
         module("Registry", on: ["Engine", "Images", "Access", "Store", "Model", "DockerAPI", "HTTP", "Platform"]),
         module(
             "Volumes",
@@ -120,6 +127,7 @@ let sources: [[Target]] = [
                 "Platform", "CLinux",
             ]),
         module("Images", on: ["DockerAPI", "Curl", "Platform", "CLinux", "CArchive", "CCurl"]),
+        module("Dockerfile", on: ["DockerAPI", "Platform"]),
         module("LogStore", on: ["Model", "DockerAPI", "Platform", "CLinux", "CZstd", "CPCRE2"])),
     // HAProxy and ACME.
     folder("Proxy", module("Proxy", on: ["Model", "HTTP", "Channels", "Curl", "Platform"])),
@@ -264,14 +272,16 @@ let testTargets: [[Target]] = [
         tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
     testFolder(
         "Stacks",
-        tests("StacksTests", of: ["Stacks", "Compose", "APIClient", "Model", "HTTP", "Platform"], besides: ["Golden"]),
+        tests(
+            "StacksTests", of: ["Stacks", "Compose", "Dockerfile", "APIClient", "Model", "HTTP", "Platform"],
+            besides: ["Golden"]),
         tests("ComposeTests", of: ["Compose", "Model", "DockerAPI", "Platform"])),
     testFolder(
         "Containers",
         tests(
             "BuilderTests",
             of: [
-                "Builder", "Engine", "Images", "Access", "DockerAPI", "HTTP", "GRPC", "Platform",
+                "Builder", "Engine", "Images", "Dockerfile", "Access", "DockerAPI", "HTTP", "GRPC", "Platform",
                 "ContainerTestSupport",
             ]),
         tests(
@@ -293,6 +303,7 @@ let testTargets: [[Target]] = [
                 "Engine", "Images", "DockerAPI", "HTTP", "Curl", "Platform", "CLinux", "CArchive",
                 "ContainerTestSupport",
             ]),
+        tests("DockerfileTests", of: ["Dockerfile", "DockerAPI"]),
         tests("LogStoreTests", of: ["LogStore", "Model", "DockerAPI", "Platform"]),
         helper("ContainerTestSupport", on: ["Engine", "Images", "DockerAPI", "Platform", "TestSupport"])),
     testFolder(
@@ -407,6 +418,7 @@ func settings(of name: String) -> [SwiftSetting] {
     // These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
     let rare: Set = [
         "clusterctl", "Stacks", "Dashboard", "SSH", "Doctor", "Provisioning", "Importers", "Logins", "TOML",
+        "Dockerfile",
     ]
     // Tests spend most of their time in these, so `make test` optimises them too. Their assertions and bounds checks stay on.
     let hot: Set = ["Platform", "Store", "Raft", "RaftSimulation"]

@@ -20,7 +20,7 @@ enum Layers {
         ["Channels", "Curl", "DockerAPI", "YAML", "TOML"],
         ["HTTP", "GRPC", "Model"],
         ["NetworkPolicy"],
-        ["Access", "Store", "Images", "Overlay", "DNS", "RouteLabels", "LogStore"],
+        ["Access", "Store", "Images", "Overlay", "DNS", "RouteLabels", "LogStore", "Dockerfile"],
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
         ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH", "Doctor", "Logins"],
         ["Planning", "Agent", "Dashboard", "Provisioning", "Importers"],

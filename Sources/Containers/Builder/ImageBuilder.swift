@@ -1,3 +1,4 @@
+import Dockerfile
 package import Engine
 package import Images
 import Platform

@@ -1,4 +1,5 @@
 import Compose
+import Dockerfile
 import Model
 import Platform
 
@@ -15,12 +16,10 @@ struct BuildChain {
         self.all = all
         mentions = all.map(\.build).map { build in
             let path = build.dockerfilePath ?? build.context + "/Dockerfile"
-            let text = build.dockerfileText ?? (try? Files.readText(path, limit: Self.dockerfileBytes)) ?? ""
-            let lines = text.lines.filter { line in
-                let lower = line.lowercased()
-                return ["from", "arg"].contains(lower.words.first) || lower.cut(bytes: "from=").after != nil
-            }
-            let words = lines.flatMap { $0.split { $0.isWhitespace || "=,\"'".contains($0) } }.map(String.init)
+            let text =
+                build.dockerfileText.map { Array($0.utf8) } ?? (try? Files.read(path, limit: Self.dockerfileBytes))
+            // The builder reports the mistakes of a Dockerfile.
+            let words = (try? Dockerfile(text ?? []))?.possibleImages ?? []
             return Set((words + build.arguments.values).map { PinnedImage($0).familiarName }).subtracting(build.names)
         }
     }

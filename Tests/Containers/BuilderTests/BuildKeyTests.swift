@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Builder
+@testable import Dockerfile
 
 struct BuildKeyTests {
     private func key(_ instruction: String) throws -> String {

@@ -3,6 +3,7 @@ import Images
 import Testing
 
 @testable import Builder
+@testable import Dockerfile
 
 struct BuildPlannerTests {
     private static let base: ImageConfiguration = {

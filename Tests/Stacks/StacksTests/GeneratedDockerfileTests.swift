@@ -1,3 +1,4 @@
+import Dockerfile
 import Model
 import Platform
 import TestSupport
@@ -121,8 +122,8 @@ import Testing
         #expect(try project(files).written?.dockerfile.contains("RUN npm run build") == true)
     }
 
-    @Test func secretMountWithoutAnIDIsNamedByItsTarget() {
-        let outline = DockerfileOutline(Array("FROM a\nRUN --mount=type=secret,target=/run/TOKEN true\n".utf8))
-        #expect(outline.secrets == ["TOKEN"])
+    @Test func secretMountWithoutAnIDIsNamedByItsTarget() throws {
+        let outline = try Dockerfile(Array("FROM a\nRUN --mount=type=secret,target=/run/TOKEN true\n".utf8))
+        #expect(outline.secretIDs == ["TOKEN"])
     }
 }

@@ -1,4 +1,5 @@
 import Compose
+import Dockerfile
 import Model
 import Platform
 import TestSupport
@@ -83,7 +84,7 @@ import Testing
     @Test func damagedDockerfilesHaveAnOutline() async throws {
         let text = "FROM a\nARG A=1 \\\n B\nRUN --mount=type=secret,id=S make\nEXPOSE 80/tcp\n"
         try await Mutator([Array(text.utf8)], spice: [[92], [13], [0xCC, 0x81]], seed: 55).feed { bytes, _ in
-            let port = DockerfileOutline(bytes).firstPort
+            let port = (try? Dockerfile(bytes))?.firstPort
             #expect(port != 0)
             return port != nil
         }

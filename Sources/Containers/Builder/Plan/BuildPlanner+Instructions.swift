@@ -1,4 +1,5 @@
 import DockerAPI
+import Dockerfile
 import Engine
 import Images
 import Platform

@@ -1,3 +1,4 @@
+import Dockerfile
 import Platform
 
 /// `RUN --mount`.

@@ -1,3 +1,4 @@
+import Dockerfile
 import HTTP
 package import Images
 import Platform

@@ -1,3 +1,5 @@
+import Dockerfile
+
 /// Why a build has failed, and where.
 struct BuildFailure: Error, CustomStringConvertible {
     let description: String

@@ -1,4 +1,5 @@
 import APIClient
+import Dockerfile
 import Model
 import Platform
 
@@ -125,7 +126,7 @@ struct GeneratedProject {
 
     /// The port that the last stage of a Dockerfile names first, or else one that its image has from elsewhere.
     private static func port(of dockerfile: [UInt8], among exposed: [UInt16]) -> UInt16? {
-        let named = DockerfileOutline(dockerfile).firstPort
+        let named = (try? Dockerfile(dockerfile))?.firstPort
         // The route speaks plain HTTP.
         return (named == 443 ? nil : named) ?? usualPorts.first(where: exposed.contains) ?? named ?? exposed.min()
     }

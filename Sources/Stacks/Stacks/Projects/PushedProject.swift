@@ -1,5 +1,6 @@
 import APIClient
 package import Compose
+import Dockerfile
 package import Model
 import Platform
 
@@ -83,14 +84,16 @@ package struct PushedProject {
     ) throws -> StackBuild {
         var build = given
         let file = Files.resolved(build.dockerfilePath ?? "\(build.context)/Dockerfile")
-        let outline = DockerfileOutline(
+        let text =
             try build.dockerfileText.map { Array($0.utf8) } ?? file.flatMap { try checkout.read($0, limit: fileLimit) }
-                ?? [])
+        // The builder reports the mistakes of a Dockerfile.
+        let dockerfile = try? Dockerfile(text ?? [])
+        let (arguments, secrets) = (dockerfile?.argumentNames ?? [], dockerfile?.secretIDs ?? [])
         for (name, variable) in variables.sorted(by: { $0.key < $1.key }) {
-            if !variable.isSecret, outline.arguments.contains(name) {
+            if !variable.isSecret, arguments.contains(name) {
                 build.arguments[name] = build.arguments[name] ?? variable.value
             }
-            if outline.secrets.contains(name) { build.secrets[name] = build.secrets[name] ?? .variable(name) }
+            if secrets.contains(name) { build.secrets[name] = build.secrets[name] ?? .variable(name) }
             guard variable.isHidden, build.arguments.values.contains(variable.value) else { continue }
             throw ComposeError(
                 "service \(service.key): the secret \(name) would stay in the image as an argument of its build. Use "

@@ -1,3 +1,4 @@
+import Dockerfile
 import Engine
 import GRPC
 import HTTP

@@ -1,3 +1,4 @@
+import Dockerfile
 import Platform
 
 /// Reports the steps of a graph to BuildKit's clients, under the names that BuildKit gives them.

@@ -4,10 +4,10 @@ import Platform
 /// Replaces variables in a word of a Dockerfile, and takes quotes and escapes away.
 ///
 /// Source: Dockerfile reference, "Environment replacement"; buildkit, frontend/dockerfile/shell/lex.go.
-struct WordExpansion {
+package struct WordExpansion {
     /// Why a word cannot be used.
-    struct Problem: Error, Equatable, CustomStringConvertible {
-        let description: String
+    package struct Problem: Error, Equatable, CustomStringConvertible {
+        package let description: String
     }
 
     /// Substitutions in each other.
@@ -24,7 +24,7 @@ struct WordExpansion {
     var isDocument = false
     let value: (String) -> String?
 
-    init(
+    package init(
         escape: UInt8, keepsVariables: Bool = false, keepsQuotes: Bool = false, isDocument: Bool = false,
         _ value: @escaping (String) -> String?
     ) {
@@ -35,7 +35,7 @@ struct WordExpansion {
         self.value = value
     }
 
-    func expand(_ word: String) throws(Problem) -> String {
+    package func expand(_ word: String) throws(Problem) -> String {
         var reader = Reader(bytes: Array(word.utf8))
         return String(decoding: try text(&reader, until: nil), as: UTF8.self)
     }

@@ -1,30 +1,34 @@
 /// A parsed Dockerfile: the arguments before the first `FROM`, and the stages.
-struct Dockerfile: Equatable, Sendable {
+package struct Dockerfile: Equatable, Sendable {
     /// An instruction and where it stands.
-    struct Line: Equatable, Sendable {
-        var number: Int
+    package struct Line: Equatable, Sendable {
+        package var number: Int
         /// As it is written, its lines joined.
-        var text: String
-        var instruction: DockerfileInstruction
+        package var text: String
+        package var instruction: DockerfileInstruction
+
+        package init(number: Int, text: String, instruction: DockerfileInstruction) {
+            (self.number, self.text, self.instruction) = (number, text, instruction)
+        }
     }
 
     /// `FROM` and what follows it.
-    struct Stage: Equatable, Sendable {
-        var line: Line
-        var base: DockerfileInstruction.BaseImage
-        var lines: [Line] = []
+    package struct Stage: Equatable, Sendable {
+        package var line: Line
+        package var base: DockerfileInstruction.BaseImage
+        package var lines: [Line] = []
     }
 
-    let file: String
-    let escape: UInt8
-    private(set) var arguments: [Line] = []
-    private(set) var stages: [Stage] = []
+    package let file: String
+    package let escape: UInt8
+    package private(set) var arguments: [Line] = []
+    package private(set) var stages: [Stage] = []
 
     /// The names under which a Dockerfile is searched, in this order.
-    static func spellings(of name: String) -> [String] { name == "Dockerfile" ? [name, "dockerfile"] : [name] }
+    package static func spellings(of name: String) -> [String] { name == "Dockerfile" ? [name, "dockerfile"] : [name] }
 
     /// - Parameter file: what errors call it.
-    init(_ bytes: [UInt8], file: String = "Dockerfile") throws(DockerfileError) {
+    package init(_ bytes: [UInt8], file: String = "Dockerfile") throws(DockerfileError) {
         let source = try DockerfileLines(bytes, file: file)
         self.file = file
         escape = source.escape
@@ -53,7 +57,7 @@ struct Dockerfile: Equatable, Sendable {
     }
 
     /// The stage that a name, or a number from 0 on, means.
-    func stage(named name: String) -> Int? {
+    package func stage(named name: String) -> Int? {
         stages.firstIndex { $0.base.name == name.lowercased() }
             ?? Int(name).flatMap { stages.indices.contains($0) ? $0 : nil }
     }

@@ -3,10 +3,10 @@ import Platform
 /// The options of one `RUN --mount=…`.
 ///
 /// Source: Dockerfile reference, "RUN --mount".
-struct RunMount: Equatable, Sendable {
-    typealias Problem = InstructionParser.Problem
+package struct RunMount: Equatable, Sendable {
+    package typealias Problem = InstructionParser.Problem
 
-    enum Kind: String, Sendable { case bind, cache, secret, tmpfs, ssh }
+    package enum Kind: String, Sendable { case bind, cache, secret, tmpfs, ssh }
 
     /// Options that only some types have.
     private static let restricted: [String: [Kind]] = [
@@ -15,27 +15,27 @@ struct RunMount: Equatable, Sendable {
         "mode": [.cache, .secret, .ssh], "uid": [.cache, .secret, .ssh], "gid": [.cache, .secret, .ssh],
     ]
 
-    var kind = Kind.bind
-    var target: String?
-    var source: String?
+    package var kind = Kind.bind
+    package var target: String?
+    package var source: String?
     /// A stage or an image.
-    var from: String?
-    var id: String?
+    package var from: String?
+    package var id: String?
     /// The variable that has a secret as its value.
-    var variable: String?
-    var isReadOnly: Bool?
-    var isRequired = false
+    package var variable: String?
+    package var isReadOnly: Bool?
+    package var isRequired = false
     /// False for `sharing=private` and `sharing=locked`.
-    var isShared = true
+    package var isShared = true
     /// Permission bits.
-    var mode: UInt32?
-    var user: UInt32?
-    var group: UInt32?
+    package var mode: UInt32?
+    package var user: UInt32?
+    package var group: UInt32?
     /// Bytes of a tmpfs.
-    var size: Int64?
+    package var size: Int64?
 
     /// - Parameter expand: replaces the variables in a value. An option whose value is empty afterwards keeps its default.
-    init(_ text: String, _ expand: (String) throws(Problem) -> String) throws(Problem) {
+    package init(_ text: String, _ expand: (String) throws(Problem) -> String) throws(Problem) {
         let fields = Self.fields(of: text)
         for (name, value) in fields {
             guard let value else {
@@ -54,7 +54,7 @@ struct RunMount: Equatable, Sendable {
     }
 
     /// The value of `from`. It has no variables, because the order of stages is decided before they are known.
-    static func from(in text: String) -> String? { fields(of: text).last { $0.name == "from" }?.value }
+    package static func from(in text: String) -> String? { fields(of: text).last { $0.name == "from" }?.value }
 
     private static func fields(of text: String) -> [(name: String, value: String?)] {
         text.split(byte: ",").map { field in

@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-@testable import Builder
+@testable import Dockerfile
 
 struct WordExpansionTests {
     private static let values = ["x": "one", "empty": "", "path": "/a/b/c.tar.gz", "y_1": "two"]

@@ -1,24 +1,25 @@
 import DockerAPI
-import Engine
 import FoundationEssentials
 import Platform
 
 /// Reads one instruction of a Dockerfile.
 ///
 /// Source: Dockerfile reference.
-struct InstructionParser {
+package struct InstructionParser {
     /// Why an instruction cannot be used.
-    struct Problem: Error, Equatable, CustomStringConvertible {
-        let description: String
+    package struct Problem: Error, Equatable, CustomStringConvertible {
+        package let description: String
 
-        init(_ description: String) { self.description = description }
+        package init(_ description: String) { self.description = description }
     }
 
-    typealias Instruction = DockerfileInstruction
+    package typealias Instruction = DockerfileInstruction
 
     let escape: UInt8
 
-    func parse(_ statement: DockerfileLines.Statement) throws(Problem) -> Instruction {
+    package init(escape: UInt8) { self.escape = escape }
+
+    package func parse(_ statement: DockerfileLines.Statement) throws(Problem) -> Instruction {
         let keyword = statement.text.utf8.prefix { !ByteText.isSpace($0) }
         let name = String(Substring(keyword)).uppercased()
         let rest = ByteText.trimmed(Array(statement.text.utf8)[keyword.count...])

@@ -3,7 +3,7 @@ import Foundation
 import TestSupport
 import Testing
 
-@testable import Builder
+@testable import Dockerfile
 
 /// Files that others wrote, where they are on this machine.
 private enum Examples {

@@ -4,26 +4,26 @@ import Platform
 /// Splits a Dockerfile into statements. Handles parser directives, comments, continuation lines and here-documents.
 ///
 /// Source: Dockerfile reference, "Format" and "Here-documents".
-struct DockerfileLines {
+package struct DockerfileLines {
     /// A here-document of a statement.
-    struct Document: Equatable, Sendable {
+    package struct Document: Equatable, Sendable {
         /// Behind `<<`, without quotes.
-        var name: String
-        var content: String
+        package var name: String
+        package var content: String
         /// Whether variables in it are replaced: its name has no quotes.
-        var isExpanded: Bool
+        package var isExpanded: Bool
     }
 
     /// One instruction, its lines joined.
-    struct Statement: Equatable, Sendable {
+    package struct Statement: Equatable, Sendable {
         /// Of its first line, from 1 on.
-        var line: Int
-        var text: String
+        package var line: Int
+        package var text: String
         var documents: [Document] = []
     }
 
-    enum Limits {
-        static let bytes = 2 << 20
+    package enum Limits {
+        package static let bytes = 2 << 20
         static let statements = 10_000
         /// Here-documents of one statement.
         static let documents = 100
@@ -36,10 +36,10 @@ struct DockerfileLines {
     private let lines: [ArraySlice<UInt8>]
     private var next = 0
     /// Ends a line that goes on, and takes the meaning of the character behind it.
-    private(set) var escape = UInt8(ascii: "\\")
-    private(set) var statements: [Statement] = []
+    package private(set) var escape = UInt8(ascii: "\\")
+    package private(set) var statements: [Statement] = []
 
-    init(_ bytes: [UInt8], file: String) throws(DockerfileError) {
+    package init(_ bytes: [UInt8], file: String) throws(DockerfileError) {
         self.file = file
         guard bytes.count <= Limits.bytes else {
             throw DockerfileError(file: file, line: 1, message: "the file is larger than \(Limits.bytes) bytes")
@@ -165,12 +165,12 @@ struct DockerfileLines {
 }
 
 /// A word that begins a here-document: `<<EOF`, `<<-EOF`, `3<<"EOF"`.
-struct HereDocumentMark: Equatable {
+package struct HereDocumentMark: Equatable {
     var name: String
     var dropsTabs: Bool
     var isExpanded: Bool
 
-    init?(_ word: String, escape: UInt8) {
+    package init?(_ word: String, escape: UInt8) {
         var rest = word.utf8.drop(while: \.isDigit)
         guard rest.starts(with: "<<".utf8) else { return nil }
         rest = rest.dropFirst(2)

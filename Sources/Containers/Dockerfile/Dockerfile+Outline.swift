@@ -1,0 +1,46 @@
+import Platform
+
+/// What a deployment must know of a Dockerfile before it is built. Variables have no values yet.
+extension Dockerfile {
+    private var instructions: [DockerfileInstruction] {
+        (arguments + stages.flatMap { [$0.line] + $0.lines }).map(\.instruction)
+    }
+
+    /// The names of its `ARG` instructions.
+    package var argumentNames: Set<String> {
+        Set(instructions.flatMap { if case .arguments(let all) = $0 { all.map(\.name) } else { [String]() } })
+    }
+
+    /// The IDs of the secrets that its steps mount.
+    package var secretIDs: Set<String> {
+        let texts = instructions.flatMap { if case .run(let run) = $0 { run.mounts } else { [String]() } }
+        let mounts = texts.compactMap { try? RunMount($0, plain) }.filter { $0.kind == .secret }
+        return Set(mounts.compactMap { $0.id ?? $0.source ?? $0.target?.split(byte: "/").last.map(String.init) })
+    }
+
+    /// The first port that its last stage exposes by a number.
+    package var firstPort: UInt16? {
+        for case .exposedPorts(let ports) in stages.last?.lines.map(\.instruction) ?? [] {
+            if let port = ports.first.flatMap({ UInt16($0.replacing("/tcp", with: "")) }), port > 0 { return port }
+        }
+        return nil
+    }
+
+    /// The texts that may name an image which it uses: bases, sources of copies and mounts, and the defaults of arguments.
+    package var possibleImages: [String] {
+        instructions.flatMap { instruction -> [String?] in
+            switch instruction {
+            case .from(let base): [base.image]
+            case .arguments(let all): all.map(\.value)
+            case .copy(let copy): [copy.from]
+            case .run(let run): run.mounts.map(RunMount.from)
+            default: []
+            }
+        }.compactMap { $0.map(plain) }
+    }
+
+    /// A word without its quotes and variables.
+    private func plain(_ word: String) -> String {
+        (try? WordExpansion(escape: escape) { _ in nil }.expand(word)) ?? ""
+    }
+}
