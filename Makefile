@@ -38,7 +38,7 @@ help:
 	@echo 'make simulate   groups of managers under seeded faults: SEEDS=1000 of them, from FROM=1 on'
 	@echo 'make simulate-state   the store, its keys and watches under seeded faults: SEEDS and FROM as above'
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
-	@echo 'make lint       the style: swift format, ESLint, tsc, shellcheck, flake8, mypy, and the rules of Tests/RepositoryTests'
+	@echo 'make lint       the style: swift format, ESLint, tsc, luacheck, shellcheck, flake8, mypy, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
 	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
 	@echo 'make bench      about 40 minutes: Martlet beside Docker, Nomad, etcd and Consul, with one table of ratios at the end'

@@ -26,7 +26,7 @@ let sources: [[Target]] = [
                 "Channels", "Platform", "CArchive",
             ])),
     // The web page, and the site that serves it.
-    folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedPage"])),
+    folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedFiles"])),
     // Work on hosts through the user's ssh.
     folder(
         "Hosts",
@@ -130,7 +130,11 @@ let sources: [[Target]] = [
         module("Dockerfile", on: ["DockerAPI", "Platform"]),
         module("LogStore", on: ["Model", "DockerAPI", "Platform", "CLinux", "CZstd", "CPCRE2"])),
     // HAProxy and ACME.
-    folder("Proxy", module("Proxy", on: ["Model", "HTTP", "Channels", "Curl", "Platform"])),
+    folder(
+        "Proxy",
+        module(
+            "Proxy", on: ["Model", "HTTP", "Channels", "Curl", "Platform"], besides: ["Scripts"],
+            plugins: ["EmbedFiles"])),
     // Networks between hosts.
     folder("Overlay", module("Overlay", on: ["NetworkPolicy", "Model", "Platform", "CLinux"])),
     // Keys, the catalog and Consul's API; DNS.
@@ -174,7 +178,7 @@ let sources: [[Target]] = [
         library("CPCRE2", pkgConfig: "libpcre2-8", debian: "libpcre2-dev"),
         library("CCurl", pkgConfig: "libcurl", debian: "libcurl4-openssl-dev"),
     ],
-    [.plugin(name: "EmbedPage", capability: .buildTool(), exclude: ["embed"])],
+    [.plugin(name: "EmbedFiles", capability: .buildTool(), exclude: ["embed"])],
 ]
 
 // Tests has the same folders where a folder of Sources has several test targets.
@@ -353,7 +357,7 @@ if Context.environment["MARTLET_BUILD"] == "programs" {
 
 // Only the named test targets and what they depend on, for `make check`: MARTLET_TESTS='RaftTests StoreTests'.
 if let names = Context.environment["MARTLET_TESTS"]?.split(separator: " ") {
-    var needed: Set<String> = ["EmbedPage"]
+    var needed: Set<String> = ["EmbedFiles"]
     var pending = names.map(String.init)
     while let name = pending.popLast() {
         guard needed.insert(name).inserted else { continue }
