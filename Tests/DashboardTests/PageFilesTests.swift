@@ -18,6 +18,21 @@ import Testing
         }
     }
 
+    @Test func modulesDoNotImportEachOtherInACircle() throws {
+        var imports: [String: Set<String>] = [:]
+        for path in EmbeddedPage.files.map(\.path) where path.hasSuffix(".js") && !path.hasPrefix("vendor/") {
+            let file = "\(Self.page)/\(path)"
+            // Comments name the modules of types.
+            let code = try Files.readText(file).lines.filter { !["/", "*"].contains(String($0).trimmed.prefix(1)) }
+            let named = code.joined(separator: "\n").matches(of: #/(?:from |import\()'(\.[^']+)'/#)
+            imports[try #require(Files.resolved(file))] = Set(
+                named.compactMap { Files.resolved("\(Files.parent(of: file))/\($0.1)") })
+        }
+        #expect(imports.values.joined().count > 100)
+        while let leaf = imports.first(where: { $0.value.isDisjoint(with: imports.keys) }) { imports[leaf.key] = nil }
+        #expect(imports.keys.sorted() == [])
+    }
+
     @Test func fileIsCompressedForClientsThatAcceptIt() async throws {
         let response = await TestSite().send(.get, "/", headers: ["Accept-Encoding": "deflate, gzip, br"])
         #expect(response.headers["Content-Type"] == "text/html; charset=utf-8")

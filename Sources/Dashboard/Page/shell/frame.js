@@ -8,13 +8,15 @@ import { closeDialog, openDialog } from '../ui/dialog.js';
 import { redraw, retain } from '../ui/draw.js';
 import { h } from '../ui/element.js';
 import { errorText } from '../ui/format.js';
+import { later, loadLater } from '../ui/later.js';
 import { button, empty, header, link, loading } from '../ui/parts.js';
 import { overviewView } from '../views/overview.js';
 import { openKeyHelp } from './keys.js';
-import { later } from './later.js';
 import { openSearch } from './search.js';
 import { visibleSections } from './sections.js';
 import { toggleTheme } from './theme.js';
+
+loadLater(() => import('./views.js'));
 
 export function frame() {
   const [name = '', id, part = ''] = segments();

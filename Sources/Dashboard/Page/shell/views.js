@@ -1,4 +1,4 @@
-// Everything that the first picture of the overview does not need. `later.js` loads it.
+// Everything that the first picture of the overview does not need. `frame.js` loads it, and `later.js` holds it.
 
 import { auditView } from '../views/audit.js';
 import { backupsView } from '../views/backups.js';

@@ -3,10 +3,10 @@
 import { alerts } from '../../cluster/lists.js';
 import { isJob, rank, serviceState, troubledTasks } from '../../cluster/objects.js';
 import { cluster } from '../../cluster/state.js';
-import { later } from '../../shell/later.js';
 import { filteredHref, href } from '../../ui/address.js';
 import { h } from '../../ui/element.js';
 import { capitalized, relative } from '../../ui/format.js';
+import { later } from '../../ui/later.js';
 import { command, muted, status, time } from '../../ui/parts.js';
 
 /**
