@@ -50,11 +50,12 @@ package struct SleepPolicy {
         let isUp = stack.mains.allSatisfy { needed.contains($0.id) && Self.isUp($0, in: stack, at: wall) }
         var mains: [String: ServiceSleep] = [:]
         for service in stack.mains {
-            let phase: ServiceSleep.Phase =
+            let event: ServiceSleep.Phase.Event =
                 isUp
-                ? .awake
+                ? .stackIsUp
                 : needed.contains(service.id)
-                    ? Self.waking(service, in: stack, at: wall) : Self.falling(service, in: stack, facts)
+                    ? Self.event(ofNeeded: service, in: stack, at: wall) : Self.event(ofIdle: service, in: stack, facts)
+            let phase = service.sleepPhase.after(event)
             // The alert about a task that does not start counts from the beginning of `starting`.
             let since = service.sleep.flatMap { $0.phase == phase || phase == .awake ? $0.since : nil }
             mains[service.id] = ServiceSleep(phase, since: since ?? wall)
@@ -80,16 +81,9 @@ package struct SleepPolicy {
         {
             needed.formUnion(stack.needs(of: stack.mainID(of: service.id)))
         }
-        let isCalled = stack.services.contains { service in
-            let isChanged = versions[service.id].map { $0 != service.specBase && !service.spec.isStopped } ?? false
-            // A user has changed it, or a former leader has begun to wake it.
-            let isWanted = service.sleepPhase == .waiting && !needed.contains(stack.mainID(of: service.id))
-            let hasFailedToSleep =
-                service.isAsleep && wall - (service.sleep?.since ?? wall) > Limits.preparation
-                && stack.activeTasks(of: service).contains { $0.desiredState == .running }
-            return facts.usedServices.contains(service.id) || isChanged || isWanted || hasFailedToSleep
-        }
-        if isCalled || idleTime == nil || stack.snapshot.releases(of: stack.name).last?.isUnderWay == true {
+        if idleTime == nil || stack.snapshot.releases(of: stack.name).last?.isUnderWay == true
+            || stack.services.contains(where: { call(to: $0, in: stack, needed: needed, facts, wall: wall) != nil })
+        {
             needed = all
         }
         // The time without requests counts only from when the services run, and this leader hears all proxies.
@@ -107,12 +101,39 @@ package struct SleepPolicy {
 
     // MARK: Waking
 
-    private static func waking(_ service: Service, in stack: SleepingStack, at wall: Timestamp) -> ServiceSleep.Phase {
-        guard service.isHeldBySleep else { return .starting }
+    /// Why one service wakes its whole stack.
+    private enum Call {
+        case request
+        case changedSettings
+        /// A user has changed it, or a former leader has begun to wake it.
+        case foundWaiting
+        /// Its tasks have got no prepared successors in time.
+        case failedToSleep
+    }
+
+    /// - Parameter needed: the IDs of the main services that jobs and backups need.
+    private func call(
+        to service: Service, in stack: SleepingStack, needed: Set<String>, _ facts: Facts, wall: Timestamp
+    ) -> Call? {
+        if facts.usedServices.contains(service.id) { return .request }
+        if let former = versions[service.id], former != service.specBase, !service.spec.isStopped {
+            return .changedSettings
+        }
+        switch service.sleepPhase {
+        case .waiting: return needed.contains(stack.mainID(of: service.id)) ? nil : .foundWaiting
+        case .asleep where wall - (service.sleep?.since ?? wall) > Limits.preparation:
+            return stack.activeTasks(of: service).contains { $0.desiredState == .running } ? .failedToSleep : nil
+        case .asleep, .awake, .closing, .starting: return nil
+        }
+    }
+
+    private static func event(ofNeeded service: Service, in stack: SleepingStack, at wall: Timestamp)
+        -> ServiceSleep.Phase.Event
+    {
         let mayStart = stack.dependencies(of: service).allSatisfy { other, condition in
             isUp(other, in: stack, at: wall, patience: condition == .started ? Limits.plainDependency : Limits.start)
         }
-        return mayStart ? .starting : .waiting
+        return mayStart ? .mayStart : .dependencyIsDown
     }
 
     /// Whether nothing has to wait for the service: it serves, it has nothing to start, or its start fails.
@@ -153,15 +174,15 @@ package struct SleepPolicy {
     }
 
     /// A service stops after those that depend on it, and after all proxies hold its requests and have found no open one.
-    private static func falling(_ service: Service, in stack: SleepingStack, _ facts: Facts) -> ServiceSleep.Phase {
-        if service.isAsleep { return .asleep }
-        let isClosed =
-            service.sleepPhase == .closing
-            && stack.services.allSatisfy {
-                $0.sleepPhase != .closing || $0.version.index <= facts.followedRevision
-            }
-        let isUsed = stack.dependents(of: service).contains { !$0.isAsleep || hasRunningTask($0, in: stack) }
-        return isClosed && !isUsed ? .asleep : .closing
+    private static func event(ofIdle service: Service, in stack: SleepingStack, _ facts: Facts)
+        -> ServiceSleep.Phase.Event
+    {
+        guard stack.services.allSatisfy({ $0.sleepPhase != .closing || $0.version.index <= facts.followedRevision })
+        else {
+            return .idle
+        }
+        return stack.dependents(of: service).contains { !$0.isAsleep || hasRunningTask($0, in: stack) }
+            ? .idle : .unused
     }
 
     private static func hasRunningTask(_ service: Service, in stack: SleepingStack) -> Bool {
