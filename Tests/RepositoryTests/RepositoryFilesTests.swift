@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct RepositoryFilesTests {
     @Test(arguments: [
-        "README.md", "CONTRIBUTING.md", "LICENSE", "Makefile", ".swift-format", ".ci/run",
+        "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "Makefile", ".swift-format", ".ci/run",
         "deploy/install-dependencies",
         "docs/design/README.md", "docs/figures.md", "docs/roadmap.md", "docs/scenarios.md",
     ])
