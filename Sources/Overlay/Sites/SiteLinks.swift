@@ -181,6 +181,9 @@ struct SiteLinks: Sendable {
                 let address = isPlain ? member.end.localAddress ?? announced : SiteAddress(of: member.nodeID).node
                 if address != announced { paths.detours[announced] = address }
             }
+            if member.isManager, !isPlain {
+                paths.publicManagers[SiteAddress(of: member.nodeID).node] = announcedHosts(of: member).first
+            }
             if isNeighbour { paths.neighbours.insert(member.end.localAddress ?? member.dataPath) }
             if member.site != own.site { paths.distantNodes.insert(member.nodeID) }
         }
@@ -211,14 +214,20 @@ struct SiteLinks: Sendable {
         let observed = map.members.filter { $0.end.network != member.end.network }.map { $0.end.links?[member.nodeID] }
         var found: [SocketAddress] = isNeighbour(member) ? [.ipv4(local, port)] : []
         found += ([endpoints[member.nodeID]] + observed).compactMap { $0.flatMap(SocketAddress.parse) }
-        found += member.end.hosts.prefix(SiteEnd.endpointLimit).compactMap {
-            SocketAddress.parse($0.isIPv6 ? "[\($0)]:\(port)" : "\($0):\(port)")
-        }
-        if local.isPublic { found.append(.ipv4(local, port)) }
+        found += announcedHosts(of: member)
         var seen: Set<SocketAddress> = []
         return found.filter { address in
             if case .ipv4(let host, _) = address, SiteAddress.contains(host) { return false }
             return address.port ?? 0 > 0 && seen.insert(address).inserted
         }
+    }
+
+    /// The addresses that a node has announced for other sites, with the port of its tunnels.
+    private func announcedHosts(of member: SiteMap.Member) -> [SocketAddress] {
+        let (port, local) = (member.end.tunnel.port, member.end.localAddress ?? member.clusterHost)
+        let hosts = member.end.hosts.prefix(SiteEnd.endpointLimit).compactMap {
+            SocketAddress.parse($0.isIPv6 ? "[\($0)]:\(port)" : "\($0):\(port)")
+        }
+        return hosts + (local.isPublic ? [.ipv4(local, port)] : [])
     }
 }

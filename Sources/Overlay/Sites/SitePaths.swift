@@ -9,6 +9,8 @@ public struct SitePaths: Sendable, Equatable {
     var hasTunnels = false
     /// The addresses to send to, by announced address.
     var detours: [IPv4Address: IPv4Address] = [:]
+    /// The public addresses of managers, by their addresses in the tunnels.
+    var publicManagers: [IPv4Address: SocketAddress] = [:]
     /// The IDs of the nodes of other sites.
     var distantNodes: Set<String> = []
     /// The addresses of the other nodes in this node's network. They may send without a tunnel, whatever their site is.
@@ -29,6 +31,12 @@ public struct SitePaths: Sendable, Equatable {
     public func address(for announced: SocketAddress) -> SocketAddress {
         guard case .ipv4(let host, let port) = announced else { return announced }
         return .ipv4(address(for: host), port)
+    }
+
+    /// The same port of a manager without the tunnel; nil if the address is not that of a manager with a public address.
+    public func publicAddress(behind tunnel: SocketAddress) -> SocketAddress? {
+        guard case .ipv4(let host, let port) = tunnel else { return nil }
+        return publicManagers[host]?.withPort(port)
     }
 
     /// Those of the endpoints that are in this node's site, or all if there is none.

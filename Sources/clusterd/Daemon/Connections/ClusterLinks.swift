@@ -41,11 +41,13 @@ struct ClusterLinks: Sendable {
         let usual = own?.address(insteadOf: address, of: nodeID) ?? paths.address(for: announced)
         do {
             return try await connect(purpose, to: usual, nodeID, patience, onReached)
-        } catch is SystemError
-            where usual.ipv4Host.map(SiteAddress.contains) == true && announced.ipv4Host?.isPublic == true
-        {
-            // The tunnel may lead to a key that the host has no more, as after a restore. The channel is encrypted without it.
-            return try await connect(purpose, to: announced, nodeID, patience, onReached)
+        } catch let error as SystemError where usual.ipv4Host.map(SiteAddress.contains) == true {
+            // The other end may have another key, as after a restore, or may have removed this node's. The channel is encrypted
+            // without the tunnel.
+            guard let direct = announced.ipv4Host?.isPublic == true ? announced : paths.publicAddress(behind: usual) else {
+                throw error
+            }
+            return try await connect(purpose, to: direct, nodeID, patience, onReached)
         }
     }
 
