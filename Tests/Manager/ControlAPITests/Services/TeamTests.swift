@@ -33,6 +33,18 @@ import Testing
             refusal.map { "\($0)".contains(words) } == true, "\(String(describing: refusal))", sourceLocation: place)
     }
 
+    @Test func onlyAnAdministratorPutsAServiceOnTheDefaultNetwork() throws {
+        var world = try cluster()
+        var network = Network(id: "default", createdAt: world.now, name: Network.defaultName)
+        network.isDefault = true
+        try world.commit { try $0.put(network) }
+        let join = { (spec: inout ServiceSpec) in spec.taskTemplate.networks = [.init(target: "default")] }
+        expectRefusal("only administrators") { try world.write("web", as: "red", change: join) }
+        try world.write("web", as: nil, labels: Self.red, change: join)
+        try world.write("web", as: "red", memory: 1)
+        #expect(world.snapshot.get(Service.self, "web")?.spec.attachedNetworks.map(\.target) == ["default"])
+    }
+
     // MARK: Volumes
 
     @Test func teamReturnsToItsDataAndAnotherTeamIsRefusedAtEveryStage() throws {

@@ -32,6 +32,17 @@ import Testing
         #expect(liveness.look(cluster.snapshot, at: later) { _ in false }.back.isEmpty)
     }
 
+    @Test func newLeaderAwaitsTheNodesThatWereUpUntilItHearsThemOrItsGraceEnds() async throws {
+        let cluster = try await cluster(nodes: 2)
+        var liveness = Liveness(cluster.snapshot, begin: .zero)
+        let grace = DispatchLimits.newLeaderGrace(heartbeat: liveness.period)
+        liveness.heard("n1", at: .zero)
+        #expect(liveness.isAwaitingNodes(at: grace))
+        #expect(!liveness.isAwaitingNodes(at: grace + .microseconds(1)))
+        liveness.heard("n2", at: .zero)
+        #expect(!liveness.isAwaitingNodes(at: .zero))
+    }
+
     @Test(arguments: [false, true])
     func aNodeThatAnnouncedItsStopIsAwaitedForAMinute(isNewLeader: Bool) async throws {
         let cluster = try await cluster(nodes: 1)

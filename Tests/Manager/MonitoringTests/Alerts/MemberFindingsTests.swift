@@ -25,6 +25,16 @@ struct MemberFindingsTests {
         #expect(try reasons(silent, after: 9).isEmpty)
     }
 
+    @Test(arguments: [("node1", "a copy of node1"), ("removed", "a former manager")])
+    func excludedMachineIsAnAlertThatSaysWhatToDo(nodeID: String, words: String) throws {
+        var reports = ClusterSurvey.Reports()
+        reports.excluded = [ExcludedMachine(nodeID: nodeID, address: "192.0.2.77")]
+        let found = MemberFindings(snapshot: try WatchedWorld(nodes: 1).world.snapshot).all(reports)
+        let reason = try #require(found.first?.alert.reason)
+        #expect(found.count == 1 && reason.hasPrefix("the machine at 192.0.2.77 is \(words)"))
+        #expect(reason.contains("clusterctl leave --force"))
+    }
+
     @Test func nodeThatNobodyReachesIsOneAlertUnlessItIsDown() throws {
         let silent = ["node1": ["node3"], "node2": ["node3"], "node4": ["node3"]]
         #expect(try reasons(silent) == ["containers on node3 cannot reach those on node1, node2, node4"])
