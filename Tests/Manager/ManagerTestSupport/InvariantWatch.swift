@@ -3,6 +3,7 @@ import Platform
 import Store
 import Testing
 
+@testable import ControlAPI
 @testable import Planning
 
 /// Holds every change of the state against what must always hold.
