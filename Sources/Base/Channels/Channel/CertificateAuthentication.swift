@@ -8,7 +8,8 @@ public struct CertificateAuthentication: ChannelAuthentication {
 
     /// Asked for each connection that is accepted: whether an agent's handshake ends with `TLSError.turnedAway`.
     public var turnsAgentsAway: @Sendable () -> Bool = { false }
-    private let credentials: CurrentCredentials
+    /// Those of this node.
+    public let credentials: CurrentCredentials
     private let objection: Objection
 
     /// - Parameter objection: asked for each node that connects; nobody may connect to one that only objects.

@@ -23,6 +23,18 @@ extension Node {
         return noted == currentRole && certificate.incarnation ?? 0 == incarnation ?? 0
     }
 
+    /// Notes the certificate that the node has registered with. One from before its last change of role is on an older disk, so the node
+    /// is asked to renew it. A manager becomes a new member, because that disk lacks the log and the votes of the present one.
+    mutating func note(certifiedRole: NodeRole, incarnation certified: UInt32) {
+        let known = incarnation ?? 0
+        guard hasItsCertificate, certificate != nil,
+            certified < known || certified == known && certifiedRole == .manager && currentRole == .worker
+        else { return }
+        certificate?.role = certifiedRole
+        certificate?.incarnation = certified
+        if currentRole == .manager { incarnation = known + 1 }
+    }
+
     /// Whether what speaks for this life of it as a manager is heard: not after it ended. One that is ahead of this state may be
     /// a manager whose making this member has not learned yet.
     public func isManager(incarnation speaker: UInt32) -> Bool {

@@ -83,6 +83,7 @@ actor Registrations {
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
         node.hasFullDisk = registration.hasFullDisk == true
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
+        if let role = registration.role { node.note(certifiedRole: role, incarnation: registration.incarnation ?? 0) }
         node.features = registration.features
         node.dispatchLevel = registration.level
         node.abilities = registration.abilities.map { abilities in

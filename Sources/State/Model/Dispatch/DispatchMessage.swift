@@ -168,6 +168,9 @@ public struct Registration: Codable, Sendable, Equatable {
     public var endpoints: [String: EndpointDigests]?
     /// The ID of the last session of this process. In the first registration of a connection.
     public var formerSession: String?
+    /// The role and the incarnation in the certificate that the node has now.
+    public var role: NodeRole?
+    public var incarnation: UInt32?
 
     public init(
         description: NodeDescription, dataPathAddress: String, clusterAddress: String? = nil,

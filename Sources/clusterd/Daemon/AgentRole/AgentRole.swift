@@ -109,7 +109,13 @@ actor AgentRole {
                 await environment.volumes?.reportInstallation(to: changes)
             },
             registration: {
-                await Registration(of: identity, description, whereabouts, network: network, sites: sites, disk: disk)
+                var registration = await Registration(
+                    of: identity, description, whereabouts, network: network, sites: sites, disk: disk)
+                let own = links.authentication.credentials.value.node
+                (registration.role, registration.incarnation) = (
+                    own.role == .manager ? .manager : .worker, own.incarnation
+                )
+                return registration
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
