@@ -140,6 +140,7 @@ public actor DispatcherSession {
                 try await serve(connection) { attempt = 0 }
             } catch let refusal as RefusedRegistration {
                 log.error("this node was removed from the cluster", ["reason": refusal.reason])
+                await worker.noteRefusal()
                 await worker.stopAll()
                 outcome = .removed
                 break

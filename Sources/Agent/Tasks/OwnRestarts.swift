@@ -30,6 +30,8 @@ struct OwnRestarts: Sendable, Equatable {
         let mayRunTwice = hasRun && lostNode != "wait"
         guard lostNode != "replace", mayRunTwice || task.runsNowhereElse else { return nil }
         guard status.reason != .lost else { return .zero }
+        // The restarts by an earlier process are not known, and may have used up the attempts.
+        guard hasRun || task.spec.restartPolicy?.maxAttempts ?? 0 == 0 else { return nil }
         guard task.spec.hasAttemptsLeft(after: (task.restartedAt ?? []) + times, at: status.timestamp) else {
             return nil
         }

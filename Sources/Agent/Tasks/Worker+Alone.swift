@@ -37,6 +37,12 @@ extension Worker {
         record { try store.save(machineMarks: marks) }
     }
 
+    /// Forgets the machine, so that a removed node restarts nothing, also after a reboot.
+    func noteRefusal() {
+        contact.isKnownMachine = false
+        record { try store.save(machineMarks: []) }
+    }
+
     /// - Parameter wasRegistered: false where the manager did not lead, or did not answer.
     func endContact(wasRegistered: Bool) {
         contact.isOpen = false
