@@ -27,8 +27,19 @@ enum ServiceWarnings {
             canaries(service, after: former), stopsFirst(service.spec), PolicyValidation.warnings(about: service.spec),
             DatabaseVersion.warnings(for: service, after: former),
             snapshot.map { PortWarnings.warnings(for: service, after: former, $0) } ?? [],
+            snapshot.map { openToNeighbours(service.spec, $0) } ?? [],
         ]
         return parts.flatMap(\.self)
+    }
+
+    private static func openToNeighbours(_ spec: ServiceSpec, _ snapshot: Snapshot) -> [String] {
+        let networks = spec.attachedNetworks.compactMap { snapshot.get(Network.self, $0.target) }
+        guard let network = networks.first(where: { $0.isDefault == true }), spec.hasProtectedRoute else { return [] }
+        let name = spec.name ?? ""
+        return [
+            "all services on \(network.networkName) reach \(name) without the checks of its route. To keep them out, run "
+                + "'clusterctl service update \(name) --network-rm \(network.networkName)'"
+        ]
     }
 
     private static func stopsFirst(_ spec: ServiceSpec) -> [String] {

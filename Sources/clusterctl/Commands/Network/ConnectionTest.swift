@@ -3,6 +3,7 @@ import HTTP
 import Model
 import NetworkPolicy
 import Platform
+import RouteLabels
 
 /// The steps of `clusterctl network test`. Each prints a line, or throws the `Failure` with its remedy.
 struct ConnectionTest {
@@ -45,7 +46,9 @@ struct ConnectionTest {
         pass("network", "both are on \(networks[networkID] ?? networkID)")
         guard let first = tasks.first else { throw Self.withoutTasks(server) }
         var port = given
-        if port == nil { port = await listeners(of: first)?.first { !Self.isLoopback($0) }?.port }
+        if port == nil, let open = await listeners(of: first) {
+            port = (open.first { !Self.isLoopback($0) } ?? open.first)?.port
+        }
         if let port { try await checkPolicy(to: address, port) }
         for task in tasks { try await test(task, on: networkID, port: port) }
         guard let port else {
@@ -89,12 +92,23 @@ struct ConnectionTest {
             let theirs = server.spec.attachedNetworks.map(\.target)
             if theirs.contains(where: own.contains), lookup.nameError == nil { return Self.withoutTasks(server) }
             if !theirs.contains(where: own.contains) {
-                let usable = { (id: String) in !NetworkAttachmentConfig.predefined.contains(id) }
+                if let outside = [client, server].first(where: { $0.spec.isOnHostNetwork })?.name {
+                    return Failure(
+                        "\(outside) is on the network of its host, where the names of services are unknown",
+                        hint: "Use the address of a node, and a port that is open there.")
+                }
+                // The default network would open a service with a protected route to all others.
+                let joinable = { (ids: [String], joining: Service) in
+                    ids.first { id in
+                        !NetworkAttachmentConfig.predefined.contains(id)
+                            && (networks[id] != Network.defaultName || !joining.spec.hasProtectedRoute)
+                    }
+                }
                 let update = { (service: String, network: String) in
                     "'clusterctl service update \(service) --network-add \(networks[network] ?? network)'"
                 }
                 let remedy =
-                    theirs.first(where: usable).map { update(clientName, $0) } ?? own.first(where: usable).map {
+                    joinable(theirs, client).map { update(clientName, $0) } ?? joinable(own, server).map {
                         update(serverName, $0)
                     }
                     ?? "'clusterctl network create app', \(update(clientName, "app")) and \(update(serverName, "app"))"
@@ -157,7 +171,10 @@ struct ConnectionTest {
         }
         pass(
             "path",
-            "\(taskName) on \(there) answers" + (result.largestEcho > 0 ? " packets of \(result.mtu) bytes" : ""))
+            "\(taskName) on \(there) answers"
+                + (result.largestEcho > 0
+                    ? " packets of \(result.mtu) bytes"
+                    : ". Large packets were not tried, because it gets no echo requests"))
         guard let port else { return }
         guard result.outcome == .connected else { throw await closed(port, of: task, taskName, result) }
         pass("port", "\(taskName) accepts connections on port \(port)")

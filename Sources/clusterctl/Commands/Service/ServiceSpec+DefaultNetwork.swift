@@ -1,7 +1,6 @@
 import APIClient
 import HTTP
 import Model
-import Platform
 import RouteLabels
 
 /// The network of a service that is deployed without `--network`.
@@ -44,16 +43,4 @@ extension ServiceSpec {
     }
 
     private var containerLabels: [String: String]? { taskTemplate.containerSpec?.labels }
-
-    /// Whether a route may keep somebody out. Services on a common network would get past that.
-    private var hasProtectedRoute: Bool {
-        let keys = Array((labels ?? [:]).keys) + (containerLabels ?? [:]).keys
-        if keys.contains(where: { $0.hasPrefix(bytes: "traefik.") && $0.lowercased().hasSuffix(".middlewares") }) {
-            return true
-        }
-        return RouteSet(of: self, ProxySettings()).routes.contains {
-            $0.files.users != nil || $0.options.login != nil || $0.options.allowedRanges != nil
-                || $0.options.audience != nil || $0.options.forwardAuth != nil
-        }
-    }
 }

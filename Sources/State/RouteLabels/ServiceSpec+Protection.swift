@@ -1,0 +1,16 @@
+package import Model
+import Platform
+
+extension ServiceSpec {
+    /// Whether a route may keep somebody out. Services on a common network would get past that.
+    package var hasProtectedRoute: Bool {
+        let keys = Array((labels ?? [:]).keys) + (taskTemplate.containerSpec?.labels ?? [:]).keys
+        if keys.contains(where: { $0.hasPrefix(bytes: "traefik.") && $0.lowercased().hasSuffix(".middlewares") }) {
+            return true
+        }
+        return RouteSet(of: self, ProxySettings()).routes.contains {
+            $0.files.users != nil || $0.options.login != nil || $0.options.allowedRanges != nil
+                || $0.options.audience != nil || $0.options.forwardAuth != nil
+        }
+    }
+}
