@@ -168,6 +168,8 @@ package actor Dispatcher {
         volumes.connect(session)
         deliveries[session.id] = AssignmentDelivery(
             features: features, level: registration.level ?? 0, held: registration.endpoints ?? [:])
+        // It may have become a node of its own. Otherwise its next notice comes soon.
+        excluded = excluded.filter { $0.key.address != registration.dataPathAddress }
         concerned.add(session.nodeID)
         log.info("agent registered", ["node": session.nodeID, "session": session.id])
         signal.wake()

@@ -3,6 +3,7 @@ import Glibc
 import HTTP
 import Model
 import Platform
+import Synchronization
 
 /// Opens a port of a service on this machine's loopback address.
 enum PortForward: Command {
@@ -24,7 +25,8 @@ enum PortForward: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
         let pairs = try arguments.positionals.dropFirst().map { try ports($0, arguments) }
-        let id = try await session.containerForConnections(name)["Id"]?.text ?? ""
+        let container = try await session.containerForConnections(name)
+        let (id, target) = (container["Id"]?.text ?? "", Target(name, at: container))
         // A missing right is reported now, and not with the first connection.
         try await session.engine.call(.post, ["containers", id, "trial"], query: [("host", "127.0.0.1")])
         let loop = try EventLoop(name: "forward")
@@ -32,7 +34,7 @@ enum PortForward: Command {
         for (local, remote) in pairs {
             let accept = { @Sendable (client: SocketStream) in
                 // Ends with the connection, or with the process.
-                _ = Task { await forward(client, to: name, port: remote, session) }
+                _ = Task { await forward(client, to: target, port: remote, session) }
             }
             let listener = try listen(on: local, forPort: remote, loop, accept)
             listeners.append(listener)
@@ -65,17 +67,49 @@ enum PortForward: Command {
         }
     }
 
-    private static func forward(_ client: SocketStream, to name: String, port: UInt16, _ session: Session) async {
+    private static func forward(_ client: SocketStream, to target: Target, port: UInt16, _ session: Session) async {
         defer { client.close() }
         do {
-            let server = try await session.withContainer(name) {
-                try await session.connect(["containers", $0, "forward", "\(port)"], hasTerminal: true).stream
-            }
+            let server = try await target.connect(to: port, session)
             defer { server.close() }
             await client.relay(with: server, on: client.loop)
         } catch {
-            let words = (error as? EngineError)?.plainMessage ?? "\(error)"
-            session.console.warn("A connection to \(name):\(port) failed: \(Terminal.harmless(words))")
+            let words = (error as? EngineError)?.plainMessage ?? "\(error)".lines.joined(separator: ". ")
+            session.console.warn("A connection to \(target.name):\(port) failed: \(Terminal.harmless(words))")
         }
+    }
+}
+
+/// The service or container that connections go to.
+private final class Target: Sendable {
+    let name: String
+    /// The name of the container that took the last connection. The audit log shows it, and with it the service.
+    private let container: Mutex<String>
+    /// Through ssh, each connection is a login, and sshd refuses some of more than ten that begin at once.
+    private let opening = Gate(width: 8)
+
+    init(_ name: String, at description: JSONValue) {
+        self.name = name
+        container = Mutex(Self.name(in: description))
+    }
+
+    func connect(to port: UInt16, _ session: Session) async throws -> any ByteStream {
+        await opening.enter()
+        defer { opening.leave() }
+        func open(_ container: String) async throws -> any ByteStream {
+            try await session.connect(["containers", container, "forward", "\(port)"], hasTerminal: true).stream
+        }
+        let last = container.withLock { $0 }
+        do { return try await open(last) } catch let error as EngineError {
+            // Its task may have been replaced.
+            let present = Self.name(in: try await session.containerForConnections(name))
+            guard present != last else { throw error }
+            container.withLock { $0 = present }
+            return try await open(present)
+        }
+    }
+
+    private static func name(in description: JSONValue) -> String {
+        String((description["Name"]?.text ?? "").trimmingPrefix("/"))
     }
 }
