@@ -60,6 +60,15 @@ struct OwnRestartsTests {
         #expect(crashed(task { $0.labels = ["martlet.placement.lost-node": "replace"] }).restartDelay == nil)
     }
 
+    @Test(arguments: [UInt64(0), 1]) func taskThatFailedBeforeARebootStaysDownIfItsAttemptsAreLimited(attempts: UInt64)
+    {
+        var policy = Model.RestartPolicy()
+        policy.maxAttempts = attempts
+        let global = task { ($0.slot, $0.spec.restartPolicy) = (nil, policy) }
+        let delay = OwnRestarts().delay(of: global, after: TaskStatus(timestamp: now, state: .failed))
+        #expect((delay == nil) == (attempts > 0))
+    }
+
     @Test func afterARebootOnlyTasksThatRunNowhereElseStart() {
         var lost = TaskStatus(timestamp: now, state: .failed)
         lost.reason = .lost

@@ -297,4 +297,19 @@ import Testing
             #expect(certificate?.0 == node.spec.role && certificate?.1 == node.incarnation ?? 0)
         }
     }
+
+    @Test(arguments: [NodeRole.manager, .worker], [NodeRole.manager, .worker])
+    func certificateFromBeforeTheLastChangeOfRoleIsRenewed(role: NodeRole, onDisk: NodeRole) async throws {
+        let cluster = try await TestCluster()
+        try await cluster.addNode("n1")
+        var node = try #require(cluster.snapshot.get(Node.self, "n1"))
+        (node.spec.role, node.role, node.incarnation) = (role, role, 2)
+        node.certificate = NodeCertificate(issuer: "root", trusted: [], role: role, incarnation: 2)
+        node.note(certifiedRole: role, incarnation: 2)
+        #expect(node.hasItsCertificate && node.incarnation == 2)
+        // The node may register again before it has renewed its certificate.
+        for _ in 0..<2 { node.note(certifiedRole: onDisk, incarnation: 1) }
+        #expect(node.incarnation == (role == .manager ? 3 : 2))
+        #expect(RolePlan([node], []).steps == [.ask(nodeID: "n1")])
+    }
 }
