@@ -74,7 +74,7 @@ package struct CopyInstruction: Equatable, Sendable {
     package var isLinked = false
     package var keepsParents = false
     package var excluded: [String] = []
-    /// Of what a URL gives: `sha256:…`.
+    /// The digest of the file at a URL: `sha256:…`.
     package var checksum: String?
     package var keepsGitFolder = false
 }

@@ -33,7 +33,7 @@ public struct SitePaths: Sendable, Equatable {
         return .ipv4(address(for: host), port)
     }
 
-    /// The same port of a manager without the tunnel; nil if the address is not that of a manager with a public address.
+    /// The public address of the manager at an address in the tunnels, with the same port; nil if it has none.
     public func publicAddress(behind tunnel: SocketAddress) -> SocketAddress? {
         guard case .ipv4(let host, let port) = tunnel else { return nil }
         return publicManagers[host]?.withPort(port)

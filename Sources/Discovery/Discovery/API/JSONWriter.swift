@@ -34,7 +34,7 @@ struct JSONWriter {
         bytes.append(UInt8(ascii: ":"))
     }
 
-    /// The same for a name that needs no escapes. It is faster.
+    /// Writes the name of a member without escapes, which is faster.
     mutating func name(literal name: StaticString) {
         begin()
         bytes.append(UInt8(ascii: "\""))
