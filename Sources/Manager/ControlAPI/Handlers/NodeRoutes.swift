@@ -131,6 +131,11 @@ struct NodeRoutes: Sendable {
                         + "manager does")
             }
             try Self.checkQuorum(without: node.id, statuses)
+            // The others do not depend on a relay that is lost already.
+            if status.reachability == .reachable {
+                let others = api.snapshot.all(Node.self) { $0.id != node.id && statuses[$0.id] != nil }
+                try NodeRoleChange.check(demotionOf: node, asRelayOf: others)
+            }
         } else if !force, node.status.state == .ready || node.status.isDoubted {
             throw HTTPError(
                 .badRequest,

@@ -122,6 +122,24 @@ import Testing
         }
     }
 
+    @Test func onlyRelayBetweenTheOtherManagersIsNotRemoved() async throws {
+        try await TestAPI.run { api in
+            let links = ["cloud": ["home", "office"], "home": ["cloud"], "office": ["cloud"]]
+            var statuses: [String: ManagerStatus] = [:]
+            for (id, others) in links {
+                var end = SiteEnd(tunnel: TunnelEnd(publicKey: id, port: 4787), network: id)
+                end.links = Dictionary(uniqueKeysWithValues: others.map { ($0, "192.0.2.1:4787") })
+                try await api.cluster.addNode(id)
+                try await api.cluster.change(Node.self, id) { $0.description.siteEnd = end }
+                statuses[id] = ManagerStatus(leader: id == "home", reachability: .reachable, address: "192.0.2.1:2377")
+            }
+            api.cluster.members.set(statuses)
+            let refused = try await api.call(.delete, "/nodes/cloud", query: [("force", "1")])
+            #expect(refused.status == 400 && refused.text.contains("only through"), "\(refused)")
+            #expect(try await api.call(.delete, "/nodes/office", query: [("force", "1")]).status == 200)
+        }
+    }
+
     struct Removal: Sendable {
         /// Reachable or not, by manager; m1 leads.
         let managers: [String: Bool]
