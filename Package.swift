@@ -20,7 +20,8 @@ let sources: [[Target]] = [
         module(
             "Daemon",
             on: [
-                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "Dispatcher",
+                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "ControlAPI",
+                "Dispatcher",
                 "Planning", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes", "Engine", "Images", "Proxy",
                 "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
                 "Channels", "Platform", "CArchive",
@@ -40,7 +41,8 @@ let sources: [[Target]] = [
         module(
             "Manager",
             on: [
-                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning", "Proxy", "Store",
+                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "ControlAPI", "Dispatcher", "Planning",
+                "Proxy", "Store",
                 "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         // The features. The modules below them know none of them.
