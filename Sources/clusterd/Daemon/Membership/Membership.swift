@@ -114,12 +114,11 @@ actor Membership {
                 return nil
             }
         }
+        let findSite = { @Sendable [weak self] in try await self?.followSite() }
         // The same.
         addresses = Task { [weak self, siteSignal, events = environment.loops.cluster] in
-            async let _: Void = ControlLoop(to: "find the site of this node", on: events.time, wokenBy: siteSignal).run
-            {
-                [weak self] in try await self?.followSite()
-            }
+            async let _: Void = ControlLoop(to: "find the site of this node", on: events.time, wokenBy: siteSignal)
+                .run { try await findSite() }
             let loop = ControlLoop(
                 to: "note the address of this node", on: events.time, rest: .fixed(Limits.addressCheck))
             let watch = try? AddressWatch(on: events, waking: loop.signal)
