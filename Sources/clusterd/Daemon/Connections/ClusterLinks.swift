@@ -44,7 +44,8 @@ struct ClusterLinks: Sendable {
         } catch let error as SystemError where usual.ipv4Host.map(SiteAddress.contains) == true {
             // The other end may have another key, as after a restore, or may have removed this node's. The channel is encrypted
             // without the tunnel.
-            guard let direct = announced.ipv4Host?.isPublic == true ? announced : paths.publicAddress(behind: usual) else {
+            guard let direct = announced.ipv4Host?.isPublic == true ? announced : paths.publicAddress(behind: usual)
+            else {
                 throw error
             }
             return try await connect(purpose, to: direct, nodeID, patience, onReached)
