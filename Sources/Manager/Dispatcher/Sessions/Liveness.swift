@@ -20,7 +20,7 @@ struct Liveness {
         let time: Duration
         /// From it to the node's next one.
         var period: Duration
-        /// What the node was told last. It counts from its next word on: by now, it waits for that one already.
+        /// The period that the node was told last. It applies from its next heartbeat on, or at once if the node was slow to begin its wait.
         var next: Duration
         /// False for a node that has yet to speak.
         var isHeard = true
@@ -139,7 +139,7 @@ struct Liveness {
             let grace = DispatchLimits.newLeaderGrace(heartbeat: period)
             return now - begin > grace && !isReturning(nodeID, at: now, pause: grace / 4)
         }
-        return now - word.time > max(word.period, period) * DispatchLimits.heartbeatGrace
+        return now - word.time > max(word.period, word.next, period) * DispatchLimits.heartbeatGrace
     }
 
     /// Thousands of nodes take longer than the grace to come to a new leader. While they do, with no long pause between two, those that

@@ -32,6 +32,23 @@ import Testing
         #expect(liveness.look(cluster.snapshot, at: later) { _ in false }.back.isEmpty)
     }
 
+    @Test func nodeThatWasToldALongerPeriodKeepsItsGraceWhenThePeriodIsShortened() async throws {
+        let cluster = try await cluster(nodes: 1)
+        var liveness = Liveness(cluster.snapshot, begin: .zero)
+        func setPeriod(seconds: Int64) async throws {
+            try await cluster.change(Cluster.self, "cluster") {
+                $0.spec.dispatcher = .init(heartbeatPeriod: seconds * 1_000_000_000)
+            }
+            _ = liveness.look(cluster.snapshot, at: .zero) { _ in true }
+        }
+        liveness.heard("n1", at: .zero)
+        try await setPeriod(seconds: 10)
+        liveness.told("n1")
+        try await setPeriod(seconds: 1)
+        #expect(liveness.look(cluster.snapshot, at: .seconds(30)) { _ in true }.silent.isEmpty)
+        #expect(liveness.look(cluster.snapshot, at: .seconds(31)) { _ in true }.silent.map(\.id) == ["n1"])
+    }
+
     @Test func newLeaderAwaitsTheNodesThatWereUpUntilItHearsThemOrItsGraceEnds() async throws {
         let cluster = try await cluster(nodes: 2)
         var liveness = Liveness(cluster.snapshot, begin: .zero)
