@@ -20,7 +20,7 @@ let sources: [[Target]] = [
         module(
             "Daemon",
             on: [
-                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "ControlAPI",
+                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI",
                 "Dispatcher",
                 "Planning", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes", "Engine", "Images", "Proxy",
                 "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
@@ -41,7 +41,7 @@ let sources: [[Target]] = [
         module(
             "Manager",
             on: [
-                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "ControlAPI", "Dispatcher", "Planning",
+                "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning",
                 "Proxy", "Store",
                 "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),

@@ -52,7 +52,7 @@ struct StoryTests {
                 output.status.isSuccess,
                 "\(story.script):\n\(output.stdoutText.suffix(6000))\n\(output.stderrText.suffix(4000))")
         } catch {
-            Issue.record(error, "\(story.script)")
+            Issue.record("\(story.name): FAILED: \(error)")
         }
         let seconds = (ContinuousClock.now - begin).components.seconds
         print("story \(story.name) took \(seconds) s, and \(Int(processorSeconds)) s of processor time")

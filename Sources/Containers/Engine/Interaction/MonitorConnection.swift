@@ -35,6 +35,13 @@ final class MonitorConnection: Sendable {
         self.loop = loop
     }
 
+    /// Empty at the end. Linux looks at the queue of such a socket before it looks for the end (`__unix_dgram_recvmsg`), so it can
+    /// report the end although the last packets have arrived in between. A second read finds these.
+    private func nextPacket() async throws -> [UInt8] {
+        let packet = try await output.read(upTo: Self.outputLimit)
+        return packet.isEmpty ? try await output.read(upTo: Self.outputLimit) : packet
+    }
+
     /// Copies the container's output until it ends or the client leaves.
     ///
     /// - Parameters:
@@ -49,7 +56,7 @@ final class MonitorConnection: Sendable {
         if watch == nil { buffer.lift() }
         // Awaited below.
         let reader = Task {
-            while let packet = try? await output.read(upTo: Self.outputLimit), let stream = packet.first {
+            while let packet = try? await nextPacket(), let stream = packet.first {
                 let isError = stream == 3
                 guard streams.contains(isError ? .errors : .output) else { continue }
                 var frame: [UInt8] = []
