@@ -20,11 +20,10 @@ let sources: [[Target]] = [
         module(
             "Daemon",
             on: [
-                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI",
-                "Dispatcher",
+                "Dashboard", "Doctor", "Manager", "Monitoring", "Backups", "Users", "ControlAPI", "Dispatcher",
                 "Planning", "Agent", "Stacks", "Compose", "Builder", "Registry", "Volumes", "Engine", "Images", "Proxy",
-                "Overlay", "Discovery", "DNS", "Raft", "Access", "Store", "NetworkPolicy", "Model", "DockerAPI", "HTTP",
-                "Channels", "Platform", "CArchive",
+                "Overlay", "Discovery", "DNS", "Raft", "APIClient", "Access", "Store", "NetworkPolicy", "Model",
+                "DockerAPI", "HTTP", "Channels", "Platform", "CArchive",
             ])),
     // The web page, and the site that serves it.
     folder("Dashboard", module("Dashboard", on: ["HTTP", "Platform"], besides: ["Page"], plugins: ["EmbedFiles"])),
@@ -235,7 +234,7 @@ let testTargets: [[Target]] = [
             "ReleasesTests",
             of: [
                 "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks", "Compose",
-                "APIClient", "Store", "Model", "HTTP", "Platform", "ManagerTestSupport",
+                "APIClient", "Store", "RouteLabels", "Model", "HTTP", "Platform", "ManagerTestSupport",
             ]),
         tests(
             "BackupsTests",
@@ -326,7 +325,7 @@ let testTargets: [[Target]] = [
         tool("raft-simulate", on: ["RaftSimulation"])),
     testFolder(
         "State",
-        tests("AccessTests", of: ["Access", "DockerAPI"]),
+        tests("AccessTests", of: ["Access", "DockerAPI", "HTTP"]),
         tests("StoreTests", of: ["Store", "Model", "Platform"]),
         tests("RouteLabelsTests", of: ["RouteLabels", "Model", "Platform"]),
         tests("NetworkPolicyTests", of: ["NetworkPolicy", "Model", "Platform"]),

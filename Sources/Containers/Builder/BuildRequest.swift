@@ -19,6 +19,8 @@ package struct BuildRequest: Sendable {
     var isQuiet = false
     var settings = HostSettings()
     var secrets: [String: [UInt8]] = [:]
+    /// The images that it may use, and the names that it may give.
+    var images = ImageLimit.unlimited
     /// SSH agents that the client lends.
     var agents: (any BuildAgents)?
     /// The URL of the context, if the client does not send it.
@@ -61,6 +63,8 @@ package struct BuildRequest: Sendable {
     /// Refuses a build that would reach the node or a network that the caller may not read, and gives its steps the isolation that the caller's token requires.
     mutating func confine(within limit: ReachLimit) throws {
         try limit.check(reach)
+        images = limit.images
+        for name in names { try images.checkNaming(name.description) }
         if let caller = limit.limitedCaller { options.cacheScope = "\(caller)\0\(options.cacheScope)" }
         try limit.check(network: settings.configuration.networkMode)
         // A user namespace cannot have the host's network, and builds have no option to leave it.

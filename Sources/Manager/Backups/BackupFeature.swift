@@ -1,9 +1,10 @@
 package import ControlAPI
 import Dispatcher
+import HTTP
 package import Model
 package import Planning
 import Platform
-import Store
+package import Store
 
 /// Backups of the cluster and its volumes, and the drills that restore them.
 package struct BackupFeature: LeaderFeature {
@@ -30,6 +31,12 @@ package struct BackupFeature: LeaderFeature {
     }
 
     package var loops: [Loop] { [{ await backups?.run() }, { await drills?.run() }] }
+
+    /// The backups' copies of the state.
+    package func archive(in snapshot: Snapshot) throws -> BackupArchive {
+        guard let storage = backups?.storage else { throw HTTPError.notLeading }
+        return BackupArchive(storage: storage, repository: try snapshot.backupRepository(.cluster))
+    }
 
     package func register(in leader: inout LeaderRoutes) {
         DataRoutes.register(in: &leader)

@@ -41,6 +41,7 @@ public struct ClusterRecovery: Sendable {
                 try transaction.noteReading(of: ClusterBackup.self, recovery.backupID, damage: damage)
             }
             try endReleasesWithData(in: &transaction)
+            if recovery != nil { try endLogins(in: &transaction) }
             if let recovery { try recovery.forgetNodes(in: &transaction) } else { transaction.forgetVolumeOperations() }
             do {
                 try await store.commit(transaction, through: proposer)
@@ -64,6 +65,14 @@ public struct ClusterRecovery: Sendable {
             } else {
                 transaction.delete(ClusterBackup.self, backup.id)
             }
+        }
+    }
+
+    /// A login may have been ended since the backup, because its browser was lost.
+    private static func endLogins(in transaction: inout Transaction) throws {
+        for var token in transaction.snapshot.all(AccessToken.self, where: { $0.sessions != nil }) {
+            token.sessions = nil
+            try transaction.put(token)
         }
     }
 

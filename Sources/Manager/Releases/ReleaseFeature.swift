@@ -11,6 +11,8 @@ package struct ReleaseFeature: LeaderFeature {
     private(set) var rolloutLogs: RolloutLogs?
     /// Nil without a term, or without registries.
     private(set) var imageWatch: ImageWatch?
+    /// Nil without a term, and where no registry can be asked.
+    private(set) var registries: RegistryQuestions?
     package private(set) var loops: [Loop] = []
 
     /// - Parameter announce: sends the summary of newer images, and returns whether the receivers have got it.
@@ -23,12 +25,16 @@ package struct ReleaseFeature: LeaderFeature {
         let sleep = SleepLoop(
             store: term.store, proposer: term.proposer, clock: term.clock, proxies: term.dispatcher.proxies)
         (rolloutLogs, imageWatch) = (releases.logs, watch)
-        loops = [releases.run, { await watch?.run() }, sleep.run]
+        self.registries = registries
+        loops = [releases.run, { await watch?.run() }, sleep.run, OwnerLoop(api: term.api).run]
     }
 
     package func register(in leader: inout LeaderRoutes) {
         ReleaseRoutes.register(in: &leader)
         StackSettingsRoutes.register(in: &leader)
+        StackUpgradeRoutes.register(in: &leader)
+        StackRestoreRoutes.register(in: &leader)
+        OwnerRoutes.register(in: &leader)
         GitRelayRoutes.register(in: &leader)
         AppRoutes.register(in: &leader)
         BuilderRoutes.register(in: &leader)

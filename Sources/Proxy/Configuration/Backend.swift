@@ -200,7 +200,7 @@ struct Backend {
                     "http-\(phase) " + (header.value.isEmpty ? "del-header \(name)" : "set-header \(name) \(value)"))
             }
         }
-        return lines
+        return lines + LoginRules(backend: name, options: options).cacheRules
             + (options.compresses == true ? ["compression algo gzip", "compression type \(Self.compressedTypes)"] : [])
     }
 

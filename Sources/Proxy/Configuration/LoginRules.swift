@@ -27,6 +27,22 @@ struct LoginRules {
             + (options.forwardAuth.map(rules) ?? [])
     }
 
+    /// Tells shared caches not to keep the answers of a protected route. A CDN would give them to everybody.
+    var cacheRules: [String] {
+        let hasLogin = options.audience != nil || options.forwardAuth != nil
+        guard hasLogin || options.login != nil || options.allowedRanges != nil else { return [] }
+        // The other protections have no exempt paths.
+        let isGuarded = options.login == nil && options.allowedRanges == nil ? "!exempt" : "TRUE"
+        let rules = [
+            "replace-value Cache-Control (?i)^(public|s-maxage=.*)$ private if",
+            "replace-header Cache-Control ^(.*)$ private,\\1 if !{ res.hdr(cache-control) -m str -i private no-store }",
+            "set-header Cache-Control private if !{ res.hdr(cache-control) -m found }",
+            // CDNs read these in its place.
+            "del-header CDN-Cache-Control -m end if", "del-header Surrogate-Control if",
+        ]
+        return rules.map { "http-after-response \($0) \(isGuarded)" }
+    }
+
     /// The value of a visitor in `ProxyMap.visitors`: `END|,BACKEND,BACKEND,|NAME|EMAIL|GROUPS`, with the last three percent-encoded.
     static func entry(of visitor: RouteVisitor, _ backends: [String: Backend]) -> String {
         var groups: [String] = []

@@ -1,9 +1,10 @@
+import Model
 import Platform
 
 /// A project as its Compose files describe it: merged, with variables replaced, short forms written out, and without services whose
 /// profiles are off.
 public struct Project: Sendable {
-    let settings: Setting
+    var settings: Setting
     /// The variables of `.env` files. The environment takes precedence over them.
     public let variables: [String: String]
     /// The absolute path of the first file's folder.
@@ -11,7 +12,9 @@ public struct Project: Sendable {
     /// Compose files without any settings, as users are shown them.
     public let emptyFiles: [String]
     /// Notices for users, such as variables without a value.
-    public let notices: [Notice]
+    public internal(set) var notices: [Notice]
+    /// The names of the variables that its files ask for.
+    public internal(set) var variableNames: Set<String>
 
     /// Which files to read, and how.
     public struct Request: Sendable {
@@ -36,6 +39,11 @@ public struct Project: Sendable {
         if let name = request.name {
             sources.variable = { [outer = sources.variable] in $0 == "COMPOSE_PROJECT_NAME" ? name : outer($0) }
         }
+        var asked: Set<String> = []
+        sources.variable = { [outer = sources.variable] name in
+            asked.insert(name)
+            return outer(name)
+        }
         let typed = Folders(project: sources.folder, home: sources.variable("HOME"))
         var loader = ProjectLoader(sources: sources)
         var scope = ProjectLoader.Scope(folders: typed, variables: [:])
@@ -59,12 +67,36 @@ public struct Project: Sendable {
         let active = try loader.activated(merged, profiles: profiles)
         settings = try loader.withFiles(active, in: scope)
         emptyFiles = loader.emptyFiles
+        let objects = ["secrets", "configs"].flatMap { [settings] in settings[$0]?.fields?.entries ?? [] }
+        variableNames = asked.union(objects.compactMap { $0.value["environment"]?.text })
         var seen: Set<Notice> = []
         notices = loader.notices.filter { seen.insert($0).inserted }
     }
 
     /// The project in one file, without variables and with absolute paths. It reads back as the same project.
     public var text: String { YAMLWriter.text(of: settings) }
+
+    /// The same, with the secrets and configs that it takes from files and variables as external ones. It reads back as a project
+    /// with the same services on any machine.
+    ///
+    /// - Parameter files: the objects that these have become.
+    public func text(with files: [StackFile]) -> String {
+        var result = settings
+        for file in files {
+            result.edit("\(file.kind.rawValue)s") { section in
+                for (key, entry) in section.fields?.entries ?? [] where entry["file"] ?? entry["environment"] != nil {
+                    guard file.spec.labels?[Stack.fileLabel] == key || entry["name"]?.text == file.spec.name else {
+                        continue
+                    }
+                    section.edit(key) {
+                        $0 = Setting(["external": "true"], at: entry.place)
+                        $0.set("name", Setting(file.spec.name, at: entry.place))
+                    }
+                }
+            }
+        }
+        return YAMLWriter.text(of: result)
+    }
 
     /// The project's name in the files.
     public var name: String? { settings["name"]?.text }

@@ -8,9 +8,6 @@ extension ServiceSpec {
         if keys.contains(where: { $0.hasPrefix(bytes: "traefik.") && $0.lowercased().hasSuffix(".middlewares") }) {
             return true
         }
-        return RouteSet(of: self, ProxySettings()).routes.contains {
-            $0.files.users != nil || $0.options.login != nil || $0.options.allowedRanges != nil
-                || $0.options.audience != nil || $0.options.forwardAuth != nil
-        }
+        return RouteSet(of: self, ProxySettings()).routes.contains { !$0.protections.isEmpty }
     }
 }

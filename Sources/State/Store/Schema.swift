@@ -120,7 +120,10 @@ public struct Schema: Sendable {
                 ReleaseIndex.underWay: { $0.isUnderWay ? [ReleaseIndex.underWay] : [] },
             ]),
         TableSchema(of: ReleaseContent.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
-        TableSchema(of: StackSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
+        TableSchema(
+            of: StackSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases,
+            indexes: [ReleaseIndex.parent: { [$0.parent].compactMap(\.self) }]),
+        TableSchema(of: ImageOwner.self, wakes: [], uniqueNames: false, level: CommandLevel.stackOwners),
         TableSchema(of: GitSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
         TableSchema(of: AppSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.apps),
         TableSchema(of: LogRemoval.self, wakes: [], uniqueNames: false, level: CommandLevel.keptLogs),
@@ -215,4 +218,6 @@ public enum ReleaseIndex {
     public static let stack = "stack"
     /// Its only key is its name.
     public static let underWay = "under-way"
+    /// The index of `StackSettings` by their `parent`.
+    public static let parent = "parent"
 }

@@ -11,6 +11,10 @@ struct CommitDeployment {
     var reason = "push"
     var usesCache = true
     var pulls = false
+    /// See `ReleaseSpec.keepsChanges`.
+    var keepsChanges = false
+    /// The command's arguments, which may have `--yes`.
+    var arguments = Arguments(path: [])
 
     /// Deploys a commit, and begins again if the stack gets another release or other variables during the builds.
     ///
@@ -32,6 +36,7 @@ struct CommitDeployment {
                 let parent = try await session.engine.settings(of: preview.parent).stack
                 variables = parent.variables(of: preview)
                 settings.stack.folder = parent.folder
+                settings.override = nil
                 settings.stack.logins = parent.logins
                 settings.stack.previewOptions = parent.previewOptions
                 try checkApproval(of: source, in: preview, parent)
@@ -112,7 +117,9 @@ struct CommitDeployment {
         let checkout = try await Checkout(source.commit, with: git, in: folder, submodules: submodules)
         session.console.warn(of: Array(checkout.warnings.prefix(5)))
         let project: PushedProject
-        do { project = try PushedProject(checkout, settings: settings, variables: variables) } catch let error
+        do {
+            project = try PushedProject(checkout, settings: settings, variables: variables, revision: source.commit)
+        } catch let error
             as ComposeError
         {
             let stack = settings.stack.preview.map { "\($0.parent) --previews" } ?? settings.stack.id
@@ -132,19 +139,22 @@ struct CommitDeployment {
             session.console.line("The repository has no Dockerfile. This one is used for \(language.rawValue):")
             for line in dockerfile.split(byte: "\n") { session.console.line("    \(line)") }
         }
-        var release = ReleaseSpec(project.stack, prunes: true)
+        var release = project.definition.release(prunes: true)
+        release.keepsChanges = keepsChanges ? true : nil
         (release.source, release.reason, release.basis) = (source, reason, basis)
         for index in release.stack.services.indices {
             if !usesCache { release.stack.services[index].build?.isWithoutCache = true }
             if pulls { release.stack.services[index].build?.pulls = true }
         }
-        var deployment = StackDeployment(release, files: .all, Arguments(path: []))
+        var deployment = StackDeployment(release, files: .all, arguments)
         (deployment.buildsOnWorker, deployment.refreshesImages) = (true, pulls)
         deployment.logins = logins
         deployment.getsData = settings.stack.preview?.hasData == true
         if project.needsExposedPorts {
             deployment.withExposedPorts = {
-                try PushedProject(checkout, settings: settings, variables: variables, exposedPorts: $0).stack
+                try PushedProject(
+                    checkout, settings: settings, variables: variables, revision: source.commit, exposedPorts: $0
+                ).definition
             }
         }
         try await deployment.run(in: session)

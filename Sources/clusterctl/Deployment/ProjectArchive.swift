@@ -1,12 +1,12 @@
 import APIClient
 import HTTP
+import Model
 import Platform
 
 /// A file or folder of a project as the only layer of an image.
 struct ProjectArchive {
     /// Bytes of the archive of one mount.
     static let limit = 64 << 20
-    private static let repository = "project-files"
 
     /// Absolute, and without links.
     let path: String
@@ -24,7 +24,7 @@ struct ProjectArchive {
             guard size <= Self.limit else { return nil }
             hasher.update(piece)
         }
-        return "\(Self.repository):\(Digest.hex(hasher.finish().prefix(12)))"
+        return "\(PinnedImage.projectFiles):\(Digest.hex(hasher.finish().prefix(12)))"
     }
 
     /// The files belong to root, so that the user of this machine does not matter. Those of a read-only mount are readable by all.

@@ -16,7 +16,16 @@ enum StackBuilds {
         // Several services may use one image.
         var built: [StackBuild] = []
         for build in stack.services.compactMap(\.build) where !built.contains(build) {
-            if !all, try await exists(build, of: stack, state, session) { continue }
+            if !all, try await exists(build, of: stack, state, session) {
+                if !state.services(of: stack.name).contains(where: {
+                    build.names.contains($0.spec.pinnedImage.familiarName)
+                }) {
+                    session.console.warn(of: [
+                        "the stack gets the \(build.image) that was built earlier, perhaps from other sources. --build builds it again"
+                    ])
+                }
+                continue
+            }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
             try await Build.run(self.arguments(for: build, dockerfile: draft?.path), in: session)

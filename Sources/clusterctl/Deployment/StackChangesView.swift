@@ -53,8 +53,48 @@ enum StackChangesView {
         return words.joined(separator: ", ")
     }
 
-    /// Prints warnings about settings that clusters do not support, and other notices.
-    static func warn(_ stack: Stack, _ changes: StackChanges, _ session: Session) {
-        session.console.warn(of: Notice.summary(of: stack.notices) + changes.warnings)
+    /// Has the managers plan the tasks of a release, and prints its changes.
+    ///
+    /// - Returns: whether it changes anything.
+    static func show(
+        _ check: StackCheck, of release: ReleaseSpec, builds: (present: [StackBuild], missing: [StackBuild]),
+        _ session: Session
+    ) async throws -> Bool {
+        let (changes, console) = (namingImages(check.changes, of: release), session.console)
+        let tasks = try await check.plans()
+        let notices = tasks.sorted { $0.key < $1.key }.flatMap { name, plan in
+            plan.warnings.map { Notice($0, subject: name, at: nil) }
+        }
+        console.warn(of: Notice.summary(of: notices))
+        for build in builds.missing {
+            console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
+        }
+        for line in lines(changes, prunes: release.prunes, tasks: tasks) { console.line(line) }
+        for build in builds.present {
+            console.line(Terminal.harmless("  image \(build.image) exists. 'stack deploy --build' builds it again"))
+        }
+        let paused = changes.unchanged.filter(\.isPaused).compactMap(\.updateText)
+        console.warn(of: changes.unchanged.flatMap { $0.serviceStatus?.volumeWaits ?? [] })
+        for text in paused { console.line("! service \(text)") }
+        let isSame =
+            changes.isEmpty && builds.missing.isEmpty && paused.isEmpty && (!release.prunes || changes.leftOver.isEmpty)
+        if isSame { console.line("\(release.stack.name) is up to date") }
+        return !isSame
+    }
+
+    /// The changes with the digests of the images, where the release has chosen these.
+    static func namingImages(_ changes: StackChanges, of release: ReleaseSpec) -> StackChanges {
+        var changes = changes
+        for (index, change) in changes.services.enumerated() {
+            guard let place = change.differences.firstIndex(where: { $0.path == "ContainerSpec.Image" }),
+                let former = change.existing?.spec.pinnedImage, let wanted = release.images[change.service.name],
+                wanted.digest != nil
+            else { continue }
+            let images = [former, PinnedImage(wanted.name)].map {
+                PinnedImage(name: $0.name, digest: $0.digest?.shortened).description
+            }
+            changes.services[index].differences[place].text = images.joined(separator: " -> ")
+        }
+        return changes
     }
 }

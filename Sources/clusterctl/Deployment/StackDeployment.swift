@@ -9,7 +9,7 @@ import Stacks
 /// The client's part of a deployment: it checks a stack, builds its images, sends it as a release and shows the progress.
 struct StackDeployment {
     private let draft: ReleaseSpec
-    /// With the options of `ConvergenceWait`.
+    /// The command's arguments, with `--yes` and the options of `ConvergenceWait`.
     private let arguments: Arguments
     private let files: ProjectFiles.Choice
     /// Whether images are built although they exist.
@@ -22,8 +22,12 @@ struct StackDeployment {
     var refreshesImages = false
     /// `X-Registry-Auth` by registry. They take the place of the user's own logins.
     var logins: [String: String] = [:]
-    /// Makes the stack again once the ports that its built image exposes are known; nil keeps it.
-    var withExposedPorts: (([UInt16]) throws -> Stack)?
+    /// Makes the definition again once the ports that its built image exposes are known; nil keeps it.
+    var withExposedPorts: (([UInt16]) throws -> StackDefinition)?
+    /// The digests of newer builds that services are to get, by the names of the services.
+    var newerBuilds: [String: String] = [:]
+    /// Whether the user has seen the plan and agreed to it.
+    var isAgreed = false
 
     private var stack: Stack { draft.stack }
 
@@ -39,7 +43,6 @@ struct StackDeployment {
             // Managers repeat a warning about an image for each service that uses it.
             session.console = session.console.withoutRepeatedWarnings
             let (release, check) = try await prepare(session)
-            await HealthConditions.warn(stack, session)
             if release.source == nil, check.state.releases?.last?.source != nil {
                 session.console.warn(of: [
                     "\(stack.name) was deployed from git. Until its next push, it lacks the route and the labels that a push adds"
@@ -68,42 +71,100 @@ struct StackDeployment {
         }
     }
 
-    /// Checks the stack, builds its images and sends its files, and checks it again with them.
-    private func prepare(_ session: Session) async throws -> (ReleaseSpec, StackCheck) {
+    /// Has the managers check the stack, and prints what `run` would do.
+    ///
+    /// - Returns: whether it would change anything.
+    @discardableResult
+    func plan(in session: Session) async throws -> Bool {
+        let continuation = try await session.engine.continuation(of: try await withLoginsAndFiles(session).release)
+        var release = continuation.release
+        for hazard in continuation.hazards { session.console.line(Hazards.mark + hazard) }
+        let state = try await StackState.load(session.engine, of: stack.name)
+        let behind = await StackBuilds.leftBehind(release.stack, state, session)
+        let changes = try changes(of: &release, from: state, outdated: behind)
+        await warn(of: release.stack, changes, continuation, session)
+        let builds = try await StackBuilds.survey(release.stack, state, session)
+        return try await StackChangesView.show(
+            StackCheck(release, changes, from: state, session.engine), of: release, builds: builds, session)
+    }
+
+    private func withLoginsAndFiles(_ session: Session) async throws -> (release: ReleaseSpec, layers: ProjectFiles) {
         var release = draft
-        try await release.stack.keepUpdatedImages(session.engine)
         release.logins = await session.logins(for: release.stack)
         for image in release.stack.services.map(\.spec.pinnedImage) {
             if let login = logins[RegistryName.of(image: image.name)] { release.logins[image.familiarName] = login }
         }
         let layers = try await ProjectFiles(in: &release.stack, files, getsData: getsData, session)
+        return (release, layers)
+    }
+
+    /// Compares a release with the cluster, and notes its images in it.
+    ///
+    /// - Parameter outdated: the services that do not run the newest build of their image, by their names in the files.
+    private func changes(
+        of release: inout ReleaseSpec, from state: StackState, outdated: Set<String> = [], built: Set<String> = [],
+        digests: [String: String] = [:]
+    ) throws -> StackChanges {
+        // A newer build is that of the image which the service has now.
+        let builds = newerBuilds.filter { name, _ in
+            let image = release.stack.services.first { $0.name == name }?.spec.pinnedImage.familiarName
+            return state.services.first { $0.name == name }?.spec.pinnedImage.familiarName == image
+        }
+        release.take(builds: builds)
+        let isRefreshed = { (service: StackService) in
+            refreshesImages || outdated.contains(service.key) || builds[service.name] != nil
+        }
+        let changes = try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isRefreshed)
+            .sparing(release.spared)
+        release.note(changes, built: built, digests: digests, isRefreshed: isRefreshed)
+        release.take(builds: builds)
+        return changes
+    }
+
+    private func warn(of stack: Stack, _ changes: StackChanges, _ continuation: Continuation, _ session: Session) async
+    {
+        session.console.warn(of: Notice.summary(of: stack.notices) + changes.warnings)
+        session.console.warn(
+            of: continuation.setBack.map {
+                "a change by hand is set back: \($0). 'clusterctl stack edit' keeps changes"
+            })
+        await HealthConditions.warn(stack, session)
+        await AnonymousVolumeWarnings.warnOfRenames(changes, session)
+    }
+
+    /// Checks the stack, builds its images and sends its files, and checks it again with them.
+    private func prepare(_ session: Session) async throws -> (ReleaseSpec, StackCheck) {
+        var (defined, layers) = try await withLoginsAndFiles(session)
         // Problems with the cluster are told before anything is built.
-        var check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
-            let changes = try StackChanges(stack, from: state) { _ in refreshesImages }
-            StackChangesView.warn(stack, changes, session)
-            await AnonymousVolumeWarnings.warnOfRenames(changes, session)
+        let first = try await session.engine.continuation(of: defined)
+        session.console.warn(of: first.hazards)
+        var release = first.release
+        var check = try await StackCheck.passed(by: release, session.engine) { state in
+            let changes = try changes(of: &release, from: state)
+            await warn(of: release.stack, changes, first, session)
             return changes
         }
-        var (built, digests, outdated) = (Set<String>(), [String: String](), Set<String>())
-        if stack.services.contains(where: { $0.build != nil }) || !layers.isComplete {
-            if buildsOnWorker {
-                let result = try await WorkerBuilds.run(stack, logins: logins, session)
-                release.stack = try withExposedPorts?(result.exposedPorts) ?? release.stack
-                digests = result.digests
-                built = Set(digests.keys)
-            } else {
-                built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)
+        if !isAgreed { try await Hazards.confirm(first.hazards, arguments, session) }
+        guard stack.services.contains(where: { $0.build != nil }) || !layers.isComplete else { return (release, check) }
+        var (built, digests) = (Set<String>(), [String: String]())
+        if buildsOnWorker {
+            let result = try await WorkerBuilds.run(stack, logins: logins, session)
+            if let again = try withExposedPorts?(result.exposedPorts).release(prunes: true) {
+                defined.stack = again.stack
+                defined.sourceContent = again.sourceContent
             }
-            try await layers.send(for: &release.stack, session)
-            // Builds take a while, in which the cluster may have changed.
-            check = try await StackCheck.passed(by: release, session.engine) { [stack = release.stack] state in
-                outdated = try await self.outdated(in: state, built: built, digests: digests, session)
-                return try StackChanges(stack, from: state, built: built) {
-                    refreshesImages || outdated.contains($0.key)
-                }
-            }
+            digests = result.digests
+            built = Set(digests.keys)
+        } else {
+            built = try await StackBuilds.run(stack, check.state, all: buildsAll, session)
         }
-        release.note(check.changes, built: built, digests: digests) { refreshesImages || outdated.contains($0.key) }
+        try await layers.send(for: &defined.stack, session)
+        // Builds take a while, in which the cluster may have changed.
+        release = try await session.engine.continuation(of: defined).release
+        check = try await StackCheck.passed(by: release, session.engine) { state in
+            let outdated = try await outdated(in: state, built: built, digests: digests, session)
+            return try changes(of: &release, from: state, outdated: outdated, built: built, digests: digests)
+        }
         return (release, check)
     }
 
@@ -138,6 +199,7 @@ struct StackDeployment {
         let (console, isQuiet) = (session.console, arguments.flag("quiet"))
         var rollout = StackRollout(release, session.engine, clock: SystemTime()) { console.print($0, isQuiet: isQuiet) }
         try await ConvergenceWait.run(try await rollout.run(), of: stack.name, arguments, in: session)
+        try await rollout.prune()
         let known = Set((state.secrets + state.configs).map(\.id))
         try await rollout.removeOutdatedFiles { known.contains($0.id) }
     }

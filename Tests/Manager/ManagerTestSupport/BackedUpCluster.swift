@@ -132,6 +132,19 @@ final class MemoryStorage: BackupStorage {
         }
     }
 
+    func saveSources(to repository: BackupRepository, tag: String) -> [String] { [] }
+
+    func state(in snapshotID: String, of repository: BackupRepository) throws -> Snapshot {
+        let saved = try call { state in
+            state.stored[.cluster]?.first { $0.id == snapshotID }?.tags?.first.flatMap { state.states[$0] }
+        }
+        return try #require(saved)
+    }
+
+    func fetch(
+        sources: [String], images: Set<String>, from snapshots: [StoredSnapshot], of repository: BackupRepository
+    ) {}
+
     func remove(_ snapshotIDs: [String], from repository: BackupRepository) throws {
         try call { $0.stored[repository.name]?.removeAll { snapshotIDs.contains($0.id) } }
     }

@@ -50,7 +50,10 @@ final class ReleaseCluster: Sendable {
     let cluster: TestCluster
     private let clock = Clock()
 
-    init() async throws {
+    private let nodeClient: ClusterAPI.NodeClient?
+
+    init(nodeClient: ClusterAPI.NodeClient? = nil) async throws {
+        self.nodeClient = nodeClient
         cluster = try await TestCluster()
         cluster.members.set(level: CommandLevel.current)
     }
@@ -68,7 +71,10 @@ final class ReleaseCluster: Sendable {
     }
 
     func engine(as token: String? = nil) -> EngineClient {
-        EngineClient(api(cluster.proposer), as: ReleaseAuthor(name: "jane", tokenID: token))
+        var api = api(cluster.proposer)
+        // No time limit for an answer of a node ends by itself.
+        if nodeClient != nil { api.clock = cluster.time }
+        return EngineClient(api, as: ReleaseAuthor(name: "jane", tokenID: token))
     }
 
     private func api(_ proposer: any Proposer) -> ClusterAPI {
@@ -76,6 +82,7 @@ final class ReleaseCluster: Sendable {
             clock.wall
         }
         api.clock = clock
+        api.nodeClient = nodeClient
         return api
     }
 
@@ -113,7 +120,10 @@ final class ReleaseCluster: Sendable {
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await ReleaseLoop(api: self.api(term), clock: self.clock, logs: RolloutLogs()).run() }
-            try await eventually { lost.value.load(ordering: .relaxed) == 1 || !releases.contains(where: \.isUnderWay) }
+            try await eventually {
+                lost.value.load(ordering: .relaxed) == 1
+                    || !cluster.snapshot.contains(StackRelease.self, where: \.isUnderWay)
+            }
             group.cancelAll()
         }
     }

@@ -35,7 +35,7 @@ extension BuildRequest {
         options.arguments = try Self.object(query, "buildargs", of: String?.self).compactMapValues(\.self)
         try readSettings(query)
         options.allowsHostNetwork = settings.configuration.networkMode == "host"
-        options.cacheScope = request.headers["X-Martlet-Cache-Scope"].map { $0 + "\0" } ?? ""
+        options.cacheScope = request.headers[ImageLimit.buildingStackField].map { $0 + "\0" } ?? ""
         try confine(within: ReachLimit(request))
         if let text = request.headers["X-Registry-Config"], !text.isEmpty {
             // Base64 for URLs.

@@ -1,3 +1,4 @@
+import Access
 import DockerAPI
 import Dockerfile
 import Engine
@@ -47,6 +48,7 @@ struct ImageBuild: Sendable {
         _ name: String, progress: @escaping @Sendable (PullEvent) -> Void = { _ in },
         _ say: (String) async throws -> Void
     ) async throws -> Image {
+        try request.images.checkUse(of: name)
         let reference = try ImageReference(name).withDefaultTag
         if !request.pulls {
             try await node.refreshCopy(named: name)
@@ -82,6 +84,7 @@ struct ImageBuild: Sendable {
             let (layers, steps) = try await run.run()
             let configuration = try await configuration(plan, layers, steps)
             guard let names = try await names(BuildBase(configuration, .layers(layers))) else { return nil }
+            for name in names { try request.images.checkNaming(name.description) }
             let image = try await node.images.recording(.built) {
                 try await node.images.make(configuration, layers: layers.map(\.blob), as: names)
             }

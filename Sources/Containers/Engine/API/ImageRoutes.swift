@@ -112,7 +112,8 @@ public struct ImageRoutes: Sendable {
     private func load(_ request: HTTPRequest) async throws -> HTTPResponse {
         let loaded: [ImageStore.LoadedImage]
         do {
-            loaded = try await images.load(request.body)
+            let limit = ImageLimit(request.headers)
+            loaded = try await images.load(request.body) { try limit.checkNaming($0.description) }
         } catch let error as ImageError {
             // As Docker: the answer has begun when the archive is read.
             return try .failure(error.description)

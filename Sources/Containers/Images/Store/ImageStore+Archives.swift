@@ -15,7 +15,8 @@ extension ImageStore {
     /// Loads the image archive at `path`, compressed or not; answers the images in it.
     public func load(archive path: String) async throws -> [LoadedImage] {
         let (content, limits) = (content, limits.archive)
-        return try await load {
+        return try await load { _ in
+        } reading: {
             try await Self.onThread("the image cannot be loaded") {
                 try withPlainNames {
                     var reader = try ArchiveReader(path: path, subject: "the image archive")
@@ -26,10 +27,14 @@ extension ImageStore {
     }
 
     /// Loads an image archive that comes in piece by piece.
-    public func load<Pieces: AsyncSequence & Sendable>(_ pieces: Pieces) async throws -> [LoadedImage]
+    ///
+    /// - Parameter checkName: throws for a name that the archive may not give. Nothing is loaded then.
+    public func load<Pieces: AsyncSequence & Sendable>(
+        _ pieces: Pieces, checkName: (ImageReference) throws -> Void = { _ in }
+    ) async throws -> [LoadedImage]
     where Pieces.Element == [UInt8] {
         let (content, limits) = (content, limits.archive)
-        return try await load {
+        return try await load(checkName) {
             do {
                 return try await ThreadFeed.run(named: "image-load", over: pieces) { next in
                     let found = Result {
@@ -49,10 +54,14 @@ extension ImageStore {
         }
     }
 
-    private func load(_ read: () async throws -> [ImageArchive.Found]) async throws -> [LoadedImage] {
+    private func load(
+        _ checkName: (ImageReference) throws -> Void, reading read: () async throws -> [ImageArchive.Found]
+    ) async throws -> [LoadedImage] {
         try await collectingFailure {
             var loaded: [LoadedImage] = []
-            for found in try await read() {
+            let all = try await read()
+            try all.flatMap(\.names).forEach(checkName)
+            for found in all {
                 let former = found.names.compactMap { name in index.tags[name.tagKey].map { (name.description, $0) } }
                 let image = try await store(found.parts, as: found.names, from: nil)
                 loaded.append(

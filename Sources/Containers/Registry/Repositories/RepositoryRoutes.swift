@@ -42,7 +42,12 @@ package struct RepositoryRoutes: Sendable {
         self.source = source
     }
 
-    /// The rights that a call needs. They are the same for all repositories.
+    /// The repository that a call is about, as `ImageOwner.id` has it; nil if it is about none.
+    package static func repository(of request: HTTPRequest) -> String? {
+        DistributionCall(request.path).flatMap { $0.name.isEmpty ? nil : "/" + $0.name }
+    }
+
+    /// The rights that a call needs. The daemon also keeps the deployers of single stacks from the repositories of others.
     package static func rights(for request: HTTPRequest) -> RouteRights {
         request.method == .get || request.method == .head ? .read(.image, .all) : .write(.image, .all, reach: .never)
     }

@@ -33,11 +33,13 @@ extension ClusterImages {
 
     /// Stores the images of such a folder on this node. It needs no cluster. Each blob is checked against its digest.
     ///
+    /// - Parameter digests: of the only images to store, here or at their registries.
     /// - Returns: a message for each image that is damaged or incomplete. The others are stored.
-    package func importImages(from folder: String) async throws -> [String] {
+    package func importImages(from folder: String, only digests: Set<String>? = nil) async throws -> [String] {
         let source = HeldContent(folder: folder)
         var failures: [String] = []
         for image in try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
+            guard digests?.isDisjoint(with: [image.digest, image.origin ?? ""]) != true else { continue }
             do { try await store(image, from: source) } catch {
                 try Task.checkCancellation()
                 failures.append("the image \(image.name) is not restored: \(error). Build, load or push it again")

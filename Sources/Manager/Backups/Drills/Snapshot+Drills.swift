@@ -1,5 +1,5 @@
 package import Model
-import Planning
+package import Planning
 import Platform
 import Store
 
@@ -24,7 +24,7 @@ extension Snapshot {
     /// The complete backup with this ID, or the newest one.
     ///
     /// - Parameter stack: the newest one is not a backup of another stack than this.
-    func completeBackup(_ id: String?, for stack: String? = nil) throws(Refusal) -> ClusterBackup {
+    package func completeBackup(_ id: String?, for stack: String? = nil) throws(Refusal) -> ClusterBackup {
         _ = try backupRepository(.volumes)
         let done = backups.filter { $0.phase == .done && $0.id == id ?? $0.id }
         if let backup = done.last(where: { stack == nil || $0.stack ?? stack == stack }) ?? done.last { return backup }

@@ -160,6 +160,7 @@ public actor BackupLoop {
             await save(progress.nextGroups(BackupSelection(store.snapshot)), stored: isRepair ? [] : before)
         }
         subjects[""] = ["images"]
+        async let missingSources = saveSources(of: backup, to: cluster)
         async let missingImages = saveImages(of: backup, to: cluster, readsAll: isRepair)
         let after = progress.count == 0 ? [] : try await storage.snapshots(in: volumes).filter { $0.has(backup.tag) }
         var rows = progress.rows(among: after)
@@ -167,7 +168,7 @@ public actor BackupLoop {
         try await write { [rows] transaction in
             for row in rows { try transaction.add(row, to: backup) }
         }
-        let imageFailures = try await missingImages.map { ClusterBackup.Failure($0) }
+        let imageFailures = try await (missingImages + missingSources).map { ClusterBackup.Failure($0) }
 
         subjects[""] = ["the state of the managers"]
         let (snapshot, stored) = (store.snapshot, before.union(rows.map(\.id)))
@@ -181,6 +182,8 @@ public actor BackupLoop {
             $0.failures = Array(failures.prefix(Limits.failures))
             $0.leftOut = leftOut.isEmpty ? nil : Array(leftOut)
             $0.foreignBackupID = ownership.recentForeignBackupID
+            guard proposer.reaches(level: CommandLevel.stackOwners) else { return }
+            $0.stacks = snapshot.stackNames.filter { snapshot.get(StackSettings.self, $0)?.preview == nil }
         }
         let notes = [
             BackupTag.complete + "\(failures.isEmpty && leftOut.isEmpty)",
@@ -216,6 +219,15 @@ public actor BackupLoop {
         do { try await verifier.verifyState(of: backup) } catch let error where error.isDamagedBackup { return }
         guard backup.isWhole, isComplete else { return }
         try await write { if $0.snapshot.backupConfiguration?.repair == .needsBackup { try $0.noteRepair(nil) } }
+    }
+
+    /// - Returns: a message for each stack whose source could not be saved. No manager has a commit that was deployed without a push.
+    private func saveSources(of backup: ClusterBackup, to repository: BackupRepository) async throws -> [String] {
+        let missing = Set(try await storage.saveSources(to: repository, tag: backup.tag))
+        let lacking = store.snapshot.all(StackRelease.self) { $0.sourceID.map(missing.contains) == true }
+        return lacking.filter { store.snapshot.releases(of: $0.stack).last == $0 }.map {
+            "the source of \($0.stack): no manager that is up has it. Deploy the stack once more"
+        }
     }
 
     /// - Returns: a message for each image that could not be saved.

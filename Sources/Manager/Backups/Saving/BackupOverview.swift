@@ -66,6 +66,34 @@ package struct BackupOverview {
         return listing
     }
 
+    /// The backups as a caller sees them who may read only some volumes: with these, and without the target.
+    func listing(for view: AccessView) -> BackupListing {
+        var listing = BackupListing()
+        guard let configuration = snapshot.backupConfiguration else { return listing }
+        listing.settings = BackupSettings()
+        listing.settings?.isEnabled = configuration.settings.isEnabled
+        listing.nextAt = BackupTimetable(snapshot, at: now)?.next
+        let isShown = { (id: String) in snapshot.get(ClusterVolume.self, id).map(view.shows) == true }
+        listing.backups = snapshot.backups.filter { $0.phase != .expired }.compactMap { given -> BackupListing.Entry? in
+            let rows = given.volumeBackups.compactMap { snapshot.get(VolumeBackup.self, $0) }.filter {
+                $0.backupID == given.id && view.shows($0)
+            }
+            let isOwn = given.volumeID.map(isShown) ?? given.stack.map(view.showsServices) ?? false
+            var backup = given
+            backup.leftOut = isOwn ? given.leftOut : nil
+            backup.failures = given.failures.filter { $0.volumeIDs.contains(where: isShown) }
+            // The reason may name the target.
+            if given.phase == .failed {
+                backup.failures = [.init("an administrator sees the reason in 'clusterctl backup ls'")]
+            }
+            guard isOwn || !rows.isEmpty || given.isWhole && !backup.failures.isEmpty else { return nil }
+            var entry = BackupListing.Entry(backup, saved: rows)
+            entry.damage = rows.lazy.compactMap(snapshot.damage).first
+            return entry
+        }
+        return listing
+    }
+
     /// The failures of the last backup of all volumes, and of the last one of each stack or volume since, unless their volumes were saved or removed since.
     private func failures(in backups: [ClusterBackup]) -> [String] {
         let removal =

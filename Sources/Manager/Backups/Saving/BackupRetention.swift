@@ -61,12 +61,16 @@ struct BackupRetention {
         return kept
     }
 
-    /// The last backup of each place that no longer exists, and the last one before a place lost most of its content.
+    /// The last backup of each stack and place that no longer exists, and the last one before a place lost most of its content.
     private func keptForLostData(among done: [ClusterBackup]) -> Set<String> {
         let selection = BackupSelection(snapshot)
         var kept = Set<String>()
-        var seen = Set<[String]>()
+        var seen = Set(snapshot.stackNames.map { ["stack", "", $0] })
         for backup in done.reversed() {
+            // The keys of a removed stack are in the state, also if its volumes have stayed.
+            for stack in backup.stacks ?? [] where now - backup.createdAt < Self.afterLoss {
+                if seen.insert(["stack", "", stack]).inserted { kept.insert(backup.id) }
+            }
             for row in backup.volumeBackups.compactMap({ snapshot.get(VolumeBackup.self, $0) }) {
                 if let loss = row.loss, now - loss.time < Self.afterLoss, seen.insert([row.id]).inserted {
                     kept.insert(backup.id)

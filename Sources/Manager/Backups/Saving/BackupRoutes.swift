@@ -16,12 +16,13 @@ struct BackupRoutes: VolumeRecordRoutes {
 
     static func register(in leader: inout LeaderRoutes) {
         let all = RouteRights.write(.volume, .all, reach: .never)
-        leader.get("/cluster/backups", .read(.volume, .all)) { try await Self($0, $1).list() }
-        leader.post("/cluster/backups", all) { try await Self($0, $1).begin() }
+        let own = RouteRights.write(.volume, .byLabels, reach: .never)
+        leader.get("/cluster/backups", .read(.volume, .byLabels)) { try await Self($0, $1).list() }
+        leader.post("/cluster/backups", own) { try await Self($0, $1).begin() }
         leader.post("/cluster/backups/update", .admin(.cluster, .all)) { try await Self($0, $1).update() }
         leader.post("/cluster/backups/{id}/verify", all) { try await Self($0, $1).verifyState() }
         leader.get("/cluster/volume-backups", .read(.volume, .byLabels)) { try Self($0, $1).listVolumes() }
-        leader.post("/cluster/volume-backups/{id}/verify", all) { try await Self($0, $1).verifyVolume() }
+        leader.post("/cluster/volume-backups/{id}/verify", own) { try await Self($0, $1).verifyVolume() }
         leader.post("/cluster/volume-backups/{id}/restore", .write(.volume, .byLabels, reach: .never)) {
             try await Self($0, $1).restore()
         }
@@ -41,6 +42,9 @@ struct BackupRoutes: VolumeRecordRoutes {
 
     private func list(targetWarnings: [String] = []) async throws -> HTTPResponse {
         let overview = BackupOverview(snapshot: api.snapshot, now: api.now())
+        if case let view = try api.view(for: request), view.policy?.allows(.read, .volume) == false {
+            return try .json(overview.listing(for: view))
+        }
         var listing = overview.listing
         listing.unsavedPlaces = overview.unsavedPlaces
         listing.targetWarnings = targetWarnings.isEmpty ? nil : targetWarnings
@@ -88,6 +92,9 @@ struct BackupRoutes: VolumeRecordRoutes {
                 )
             }
             let stack = request.query["stack"]
+            if record == nil, rules.view.policy?.allows(.write, .volume) == false {
+                try rules.view.checkRight(toBackupsOf: stack)
+            }
             if let stack,
                 record != nil || StackPlaces(of: stack, BackupSelection(transaction.snapshot)).backupGroups.isEmpty
             {
@@ -111,7 +118,8 @@ struct BackupRoutes: VolumeRecordRoutes {
     }
 
     private func verifyVolume() async throws -> HTTPResponse {
-        try await loop().verifier.verify(try api.view(for: request).find(VolumeBackup.self, try request.capture("id")))
+        try await loop().verifier.verify(
+            try api.view(for: request).find(VolumeBackup.self, try request.capture("id"), for: .write))
         return HTTPResponse(.noContent)
     }
 

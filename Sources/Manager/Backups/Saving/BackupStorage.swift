@@ -1,5 +1,6 @@
 public import HTTP
 public import Model
+public import Store
 
 /// The work that backups need from restic, on the leader and on other nodes.
 public protocol BackupStorage: Sendable {
@@ -24,6 +25,17 @@ public protocol BackupStorage: Sendable {
     func save(_ images: [BackupImage], to repository: BackupRepository, tag: String, readsAll: Bool) async throws
         -> [String]
 
+    /// Saves the sources of stacks, after fetching those that only other managers have.
+    ///
+    /// - Returns: the names of those that no manager has handed out.
+    func saveSources(to repository: BackupRepository, tag: String) async throws -> [String]
+    /// The state in a snapshot with the tag `BackupTag.state`.
+    func state(in snapshotID: String, of repository: BackupRepository) async throws -> Snapshot
+    /// Gives this node some sources and images of a backup. Those that the backup lacks are left out.
+    func fetch(
+        sources: [String], images digests: Set<String>, from snapshots: [StoredSnapshot],
+        of repository: BackupRepository)
+        async throws
     func saveState(to repository: BackupRepository, tags: [String]) async throws
     func verify(_ snapshotID: String, in repository: BackupRepository) async throws
     /// Takes missing packs and unreadable files out of the index.

@@ -47,7 +47,7 @@ package struct ServiceRoutes: Sendable {
         leader.post("/services/create", .write(.service, .byLabels, reach: .possible).auditingName) { api, request in
             let routes = Self(api: api)
             let id = try await routes.create(try await routes.spec(of: request), for: request)
-            return try .json(Created(id: id, warnings: routes.warnings(of: id)), status: .created)
+            return try .json(Created(id: id, warnings: routes.warnings(of: id, request)), status: .created)
         }
         leader.get("/services/{id}", .read(.service, .byLabels)) { api, request in
             var service = try Self(api: api).find(request).shown(insertsDefaults: request.query.flag("insertDefaults"))
@@ -189,12 +189,13 @@ package struct ServiceRoutes: Sendable {
     }
 
     /// Warnings for the creator of a service.
-    private func warnings(of serviceID: String) -> [String]? {
+    private func warnings(of serviceID: String, _ request: HTTPRequest) -> [String]? {
         let snapshot = api.store.snapshot
         guard let service = snapshot.get(Service.self, serviceID) else { return nil }
         var warnings =
             ServiceWarnings.list(for: service, after: nil, snapshot) + Self.routerWarnings(of: service, snapshot)
             + DataGuard(service: service, former: nil, snapshot: snapshot).warnings
+            + Self.hazards(of: service, after: nil, request)
         if let member = service.spec.group,
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
@@ -203,6 +204,13 @@ package struct ServiceRoutes: Sendable {
                     + "No task runs until there is")
         }
         return warnings.isEmpty ? nil : warnings
+    }
+
+    /// Routes that lose their protection, and ports that open beside one. A release has named these before its rollout.
+    private static func hazards(of service: Service, after former: Service?, _ request: HTTPRequest) -> [String] {
+        guard request.headers[rolloutField] == nil else { return [] }
+        return RouteProtections(of: [former?.spec].compactMap(\.self), readsTraefikLabels: false).hazards(
+            in: service.spec)
     }
 
     /// Why routers of Traefik's labels are not served, or served in another way.
@@ -253,6 +261,7 @@ package struct ServiceRoutes: Sendable {
                 ServiceWarnings.list(for: kept, after: service, transaction.snapshot)
                 + Self.routerWarnings(of: transaction.get(Service.self, kept.id) ?? kept, transaction.snapshot)
                 + DataGuard(service: kept, former: service, snapshot: transaction.snapshot).warnings
+                + Self.hazards(of: kept, after: service, request)
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "

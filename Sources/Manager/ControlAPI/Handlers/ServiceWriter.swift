@@ -26,22 +26,20 @@ struct ServiceWriter {
         try ServiceRoutes.checkLevel(ofLimitIn: service, level)
         var service = service
         if level >= CommandLevel.traefikRedirect,
-            TraefikRedirect.begins(for: service, after: former, stack: { transaction.snapshot.stack(of: service) })
+            TraefikRedirect.begins(
+                for: service, after: former, stack: { service.spec.stack.map(transaction.snapshot.services(of:)) ?? [] }
+            )
         {
             service.redirectsHTTP = true
+        }
+        if level >= CommandLevel.stackOwners, let stack = service.spec.stack, stack != former?.spec.stack {
+            try transaction.found(stack: stack, for: rules.view.owner(ofStackWith: service.spec.labels))
         }
         try transaction.put(service)
         // Managers of earlier versions know no versions of services.
         guard level >= CommandLevel.workloads else { return }
         let worked = former.map(rules.hasSettled) ?? false
         try VersionHistory.note(service, after: former, by: author, reason, formerWorked: worked, in: &transaction)
-    }
-}
-
-extension Snapshot {
-    /// The services of the stack that a service belongs to.
-    fileprivate func stack(of service: Service) -> [Service] {
-        service.spec.stack.map { name in all(Service.self) { $0.spec.stack == name } } ?? []
     }
 }
 

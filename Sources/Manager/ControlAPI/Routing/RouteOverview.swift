@@ -118,6 +118,7 @@ package struct RouteOverview {
             serviceID: entry.serviceID, service: entry.serviceName)
         summary.tasks = entry.targets.map { "\(entry.serviceName).\($0.slot):\($0.port)" }.sorted()
         summary.redirect = route.options.redirect.map { $0.origin ?? "HTTPS" }
+        summary.protections = route.protections.isEmpty ? nil : route.protections
         summary.isInMaintenance = route.options.isInMaintenance == true
         if entry.sleep == .asleep, let service = plan.services[entry.serviceID]?.service {
             summary.isAsleep = service.isAsleep ? true : nil

@@ -65,8 +65,21 @@ struct RouteRules {
         return service
     }
 
+    /// Whoever may use the host that a push gives a stack may use those of its previews: `PREVIEW.DOMAIN` and `PREVIEW-NAME.DOMAIN`.
+    private func mayUse(_ host: RouteHost, _ spec: ServiceSpec) -> Bool {
+        guard let policy = view.policy, !policy.allows(routeOn: host, labels: spec.labels ?? [:]) else { return true }
+        guard let stack = spec.stack, let parent = view.snapshot.get(StackSettings.self, stack)?.preview?.parent,
+            let git = view.snapshot.get(GitSettings.self, GitSettings.onlyID),
+            let own = git.host(of: stack)?.cut(byte: "."),
+            let main = git.host(of: parent).flatMap(RouteHost.init),
+            policy.allows(routeOn: main, labels: spec.labels ?? [:])
+        else { return false }
+        let (name, domain) = host.text.cut(byte: ".")
+        return domain == own.after && (name + "-").hasPrefix(bytes: own.before + "-")
+    }
+
     private func checkRight(to host: RouteHost, _ spec: ServiceSpec) throws(Refusal) {
-        guard let policy = view.policy, !policy.allows(routeOn: host, labels: spec.labels ?? [:]) else { return }
+        guard let policy = view.policy, !mayUse(host, spec) else { return }
         let denial = "Permission denied: \(view.caller)"
         guard !host.isPattern else {
             throw Refusal(.forbidden, "\(denial) lacks admin of service, which is needed for the route \(host)")
@@ -90,7 +103,7 @@ struct RouteRules {
         let denied = hosts.filter { host in
             known.contains(host)
                 ? former?.deniedHosts?.contains(host) == true
-                : view.policy?.allows(routeOn: host, labels: service.spec.labels ?? [:]) == false
+                : !mayUse(host, service.spec)
         }
         let previous = former?.deniedHosts == nil ? [] : service.previousSpec.map { RouteSet(of: $0, all).routes } ?? []
         let kept = Set(previous.map(\.host)).subtracting(hosts).intersection(former?.deniedHosts ?? [])

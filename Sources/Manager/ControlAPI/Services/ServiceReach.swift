@@ -1,3 +1,4 @@
+import APIClient
 package import Access
 import DockerAPI
 package import Model
@@ -44,6 +45,15 @@ package struct ServiceReach: Sendable {
         if unchanged == nil, let container {
             try check(Secret.self, container.secrets ?? [])
             try check(Config.self, container.configs ?? [])
+        }
+        if !isStored, let limit = view.imageLimit {
+            let images = { (spec: ServiceSpec?) in
+                spec.map { [$0.pinnedImage.name] + $0.taskTemplate.mountedImages } ?? []
+            }
+            let present = images(former).map { PinnedImage($0).familiarName }
+            for image in images(spec) where !present.contains(PinnedImage(image).familiarName) {
+                try limit.checkUse(of: image)
+            }
         }
         let given = unchanged.map { reach(of: $0) } ?? []
         if let added = reach(of: spec).first(where: { !given.contains($0) }) {

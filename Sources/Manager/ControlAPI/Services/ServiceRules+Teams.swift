@@ -1,25 +1,34 @@
+import Dispatcher
 import Model
 import Planning
+import Platform
+import Store
 
-/// What a service keeps of the token that wrote it. Planners and nodes act later, when the token may be gone.
+/// What a service keeps of its owner and of the token that wrote it. Planners and nodes act later, when the token may be gone.
 extension ServiceRules {
-    /// The service with its team, and with the limit for its volumes.
+    /// The service with its team, and with the limits for its priority and its volumes.
     ///
-    /// A change by a caller without labels keeps both. Otherwise `service scale` by an administrator would give a team the volume that its
-    /// node has refused.
+    /// A change by a caller without labels keeps these. Otherwise `service scale` by an administrator would give a team the volume that
+    /// its node has refused.
     ///
     /// - Parameters:
     ///   - former: the spec before the change; nil for a new service.
     ///   - changesContainers: whether the caller decides what the containers run.
-    /// - Throws: `Refusal` for a volume or a priority that the caller may not use.
+    /// - Throws: `Refusal` for a stack, a volume or a priority that the caller may not use.
     func limiting(_ service: Service, after former: ServiceSpec?, changesContainers: Bool) throws -> Service {
         var service = service
         let labels = service.spec.labels
-        guard let team = view.policy?.team(writing: .service, with: labels) else {
-            guard let keys = service.team?.labels.keys else { return service }
-            let kept = (labels ?? [:]).filter { keys.contains($0.key) }
-            service.team = kept.isEmpty ? nil : Team(labels: kept)
-            if Self.priority(of: service.spec) != Self.priority(of: former) { service.displacesOtherTeams = true }
+        if let stack = service.spec.stack, stack != former?.stack, !view.isWhole,
+            !view.snapshot.contains(Service.self, where: { $0.spec.stack == stack && view.allows(.write, $0) })
+        {
+            try view.checkOwner(of: stack)
+        }
+        let writer = view.policy?.team(writing: .service, with: labels)
+        service.team = try team(of: service, after: former, writer: writer)
+        guard let writer else {
+            if service.lastTeam ?? service.team != nil, Self.priority(of: service.spec) != Self.priority(of: former) {
+                service.displacesOtherTeams = true
+            }
             return service
         }
         // Waiting tasks are placed in the order of their priorities.
@@ -27,7 +36,8 @@ extension ServiceRules {
         if Self.priority(of: service.spec) > max(usual, Self.priority(of: former)) {
             try view.check(.admin, .service, with: labels, for: "a priority above \(usual)")
         }
-        (service.team, service.displacesOtherTeams) = (team, nil)
+        service.lastTeam = writer == service.team ? nil : writer
+        service.displacesOtherTeams = nil
         // The label of a stack gives tasks the anonymous volumes of earlier ones. More replicas or other nodes mean other volumes too.
         if let volumes = TeamVolumes(view, writing: .service, with: labels),
             changesContainers || service.spec.stack != former?.stack || volumes.hasOnlyOwnVolumes(service)
@@ -37,7 +47,50 @@ extension ServiceRules {
         return service
     }
 
+    /// The team whose trust a service has. In a stack, that is the owner's.
+    ///
+    /// The owner lends no rights. Routes and network policies trust labels and names, so those that somebody with fewer rights writes
+    /// count only for the writer's own team. A service without a stack has the team that wrote it last.
+    ///
+    /// - Parameter writer: nil for a caller who may change all services.
+    private func team(of service: Service, after former: ServiceSpec?, writer: Team?) throws(Refusal) -> Team? {
+        let labels = service.spec.labels ?? [:]
+        let owner = service.spec.stack.flatMap(view.snapshot.owner)
+        let owning = owner?.team.flatMap { $0.owns(labels) ? $0 : nil }
+        guard let writer else {
+            guard let keys = service.team?.labels.keys else { return former == nil ? owning : nil }
+            let kept = labels.filter { keys.contains($0.key) }
+            return kept.isEmpty ? nil : Team(labels: kept)
+        }
+        guard let owner, let stack = service.spec.stack else { return writer }
+        if service.spec.hasSameClaims(as: former) { return service.team }
+        let team =
+            owning.flatMap { view.policy?.allows(.write, .service, labels: $0.labels) == true ? $0 : nil } ?? writer
+        guard former != nil, team != service.team,
+            let lost = ProxyPlan.routesLost(if: service, gets: team, in: view.snapshot).first
+        else { return team }
+        throw Refusal(
+            .forbidden,
+            "Permission denied: \(view.caller) cannot change the labels, networks or ports of \(service.name ?? ""), because the route "
+                + "\(lost) relies on the rights of those who wrote them. The stack \(stack) belongs to: \(owner)")
+    }
+
     private static func priority(of spec: ServiceSpec?) -> Int {
         spec?.labels?[PlacementLabels.priority].flatMap { Int($0) } ?? PlacementLabels.defaultPriority
+    }
+}
+
+extension ServiceSpec {
+    /// Whether both specs have the same labels, names and ports, which are what other services trust.
+    fileprivate func hasSameClaims(as other: ServiceSpec?) -> Bool {
+        guard let other else { return false }
+        let notes = [StackLabel.image, LifetimeLabel.stopped, PinnedImage.builtLabel]
+        let labels = [self, other].map { spec in
+            [spec.labels, spec.taskTemplate.containerSpec?.labels].map {
+                ($0 ?? [:]).filter { !notes.contains($0.key) && !$0.key.hasPrefix(bytes: Self.stackNotePrefix) }
+            }
+        }
+        return labels[0] == labels[1] && attachedNetworks == other.attachedNetworks
+            && endpointSpec?.ports ?? [] == other.endpointSpec?.ports ?? []
     }
 }

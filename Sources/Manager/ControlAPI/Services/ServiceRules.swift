@@ -3,6 +3,7 @@ import DockerAPI
 package import Model
 package import Planning
 package import Platform
+import RouteLabels
 import Store
 
 /// The rules for creating and changing services. Whoever writes a service follows them: the API, stacks, staged updates.
@@ -113,8 +114,8 @@ package struct ServiceRules: Sendable {
                 "the former settings of service \(service.spec.name ?? service.id) need what was removed: "
                     + "\(missing.joined(separator: ", ")). Update the service instead")
         }
-        var spec = former
-        if !spec.isSameVersion(as: service.spec) { spec.mode = service.spec.mode }
+        var spec = former.keepingProtections(of: service.spec, isAutomatic: false)
+        if !former.isSameVersion(as: service.spec) { spec.mode = service.spec.mode }
         var result = try replaceSpec(of: service, by: spec)
         if spec.isJob { return result }
         if isKnownGood { result.promotedVersion = result.specVersion }

@@ -81,7 +81,5 @@ struct ForwardAuthRoutes {
 
 extension WebRoute {
     /// Whether anybody can send it requests.
-    fileprivate var isOpen: Bool {
-        options.login == nil && options.allowedRanges == nil && options.audience == nil && options.forwardAuth == nil
-    }
+    fileprivate var isOpen: Bool { protections.isEmpty }
 }

@@ -2,7 +2,7 @@ package import Model
 package import Planning
 import Platform
 import RouteLabels
-import Store
+package import Store
 
 /// What proxies are to serve, and on which nodes, as of one snapshot. Only services that changed are read again. Pure.
 package struct ProxyPlan: Sendable {
@@ -55,6 +55,21 @@ package struct ProxyPlan: Sendable {
         nodeIDs =
             former.flatMap { $0.nodes.edition == nodes.edition && !$0.nodeIDs.isEmpty ? $0.nodeIDs : nil }
             ?? Set(nodes.ids)
+    }
+
+    /// The places of the routes that are served while a service has its present team, and no longer with another one.
+    package static func routesLost(if service: Service, gets team: Team?, in snapshot: Snapshot) -> [String] {
+        guard RouteSet.mayBeIn(service.spec) else { return [] }
+        let others = snapshot.all(Service.self) { $0.id != service.id && RouteSet.mayBeIn($0.spec) }
+        let endpoints = NetworkEndpoints(snapshot, after: nil)
+        func served(_ service: Service) -> Set<String> {
+            let plan = ProxyPlan(snapshot, services: others + [service], endpoints: endpoints, after: nil)
+            return Set(
+                plan.table.routes.values.map(\.route).filter { $0.problem == nil && !$0.host.isHidden }.map(\.place))
+        }
+        var changed = service
+        changed.team = team
+        return served(service).subtracting(served(changed)).sorted()
     }
 
     /// The messages that bring a proxy from a table, or from none, to this one.

@@ -9,17 +9,14 @@ struct TimelineRecord: Codable, Sendable, Equatable {
         private let kind: String
         /// Nil requires access to all objects of the kind.
         fileprivate(set) var labels: [String: String]?
-        /// The token of a release's author, which sees it whatever the labels are.
-        var tokenID: String?
-
         init(_ kind: AccessPolicy.Kind, labels: [String: String]? = nil) {
             self.kind = kind.rawValue
             self.labels = labels
         }
 
         /// - Parameter policy: nil for a caller who may do everything.
-        func includes(_ policy: AccessPolicy?, tokenID caller: String?) -> Bool {
-            guard let policy, tokenID == nil || tokenID != caller else { return true }
+        func includes(_ policy: AccessPolicy?) -> Bool {
+            guard let policy else { return true }
             return policy.allows(.read, AccessPolicy.Kind(rawValue: kind) ?? .cluster, labels: labels)
         }
     }

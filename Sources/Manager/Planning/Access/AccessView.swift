@@ -1,4 +1,5 @@
 package import Model
+import Platform
 package import Store
 
 /// The state as one caller sees it: what it may not read is as if it were not there (docs/design/identity.md).
@@ -8,10 +9,12 @@ package struct AccessView: Sendable {
     package let policy: AccessPolicy?
     /// `token ci` or `user jane`, for messages.
     package let caller: String
+    /// The roles that its policy was made from; nil for other policies.
+    package private(set) var roles: [Role]?
 
     /// As the holder of a token sees it: `AccessGate` checked the kinds of object, this view checks their labels.
     ///
-    /// - Parameter tokenID: nil for a caller who may do everything.
+    /// - Parameter tokenID: nil for a caller who may do everything. See also `ReleaseContent.authorPrefix`.
     /// - Throws: `Refusal` where the token is gone.
     package init(_ snapshot: Snapshot, tokenID: String?) throws(Refusal) {
         self.snapshot = snapshot
@@ -19,23 +22,33 @@ package struct AccessView: Sendable {
             (policy, caller) = (nil, "")
             return
         }
+        if let release = id.after(bytes: ReleaseContent.authorPrefix).map(String.init),
+            let kept = snapshot.read(ReleaseContent.self, release, \.policy) ?? nil
+        {
+            policy = kept
+            caller = "the author of the release \(release)"
+            return
+        }
         guard let token = snapshot.get(AccessToken.self, id) else {
             throw Refusal(
                 .forbidden, "Permission denied: the token is unknown or expired")
         }
         // The hosts that pushes give to stacks follow a setting, so they are in no stored policy.
-        policy =
+        let git = snapshot.get(GitSettings.self, GitSettings.onlyID)
+        let own =
             token.roles.flatMap { roles in
                 token.policy.rules.isEmpty
-                    ? nil : AccessPolicy(roles, git: snapshot.get(GitSettings.self, GitSettings.onlyID))
+                    ? nil : AccessPolicy(roles, git: git)
             } ?? token.policy
+        policy = own.including(git: git, snapshot.children)
+        roles = token.roles
         caller = token.holder
     }
 
     /// As the managers themselves see it.
     package init(whole snapshot: Snapshot) { (self.snapshot, policy, caller) = (snapshot, nil, "") }
 
-    /// As the last author of a service would see it, for changes that the managers make in that author's name.
+    /// As the team of a service would see it, for changes that the managers make in its name.
     init(_ snapshot: Snapshot, asTeamOf service: Service) {
         self.snapshot = snapshot
         policy = service.team.map { team in
@@ -118,5 +131,12 @@ package struct AccessView: Sendable {
     /// Whether the caller has the access to the object.
     package func allows<Object: LabelledObject>(_ access: AccessPolicy.Access, _ object: Object) -> Bool {
         policy?.allows(access, Object.accessKind, labels: object.accessLabels(in: snapshot)) ?? true
+    }
+}
+
+extension Snapshot {
+    /// The names of the previews and copies that belong to a stack.
+    package func children(of stack: String) -> [String] {
+        indexed(StackSettings.self, by: ReleaseIndex.parent, stack).map(\.id)
     }
 }

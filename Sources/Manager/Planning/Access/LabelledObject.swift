@@ -70,5 +70,18 @@ extension FileObject: LabelledObject {
 
 extension StackRelease: LabelledObject {
     package static var accessKind: AccessPolicy.Kind { .service }
-    package func accessLabels(in snapshot: Snapshot) -> [String: String] { labels }
+
+    /// Those of the stack's newest release: all releases belong to whoever has the stack now.
+    package func accessLabels(in snapshot: Snapshot) -> [String: String] {
+        snapshot.indexed(StackRelease.self, by: ReleaseIndex.stack, stack).max { $0.number < $1.number }?.labels
+            ?? labels
+    }
+}
+
+extension StackSettings: LabelledObject {
+    package static var accessKind: AccessPolicy.Kind { .service }
+
+    package func accessLabels(in snapshot: Snapshot) -> [String: String] {
+        (owner?.team?.labels ?? [:]).merging(labels) { $1 }.merging([StackLabel.name: id]) { $1 }
+    }
 }

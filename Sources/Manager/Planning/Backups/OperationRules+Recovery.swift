@@ -131,7 +131,10 @@ extension OperationRules {
             (volume.name, volume.owner, volume.options) = (name, nil, volume.options?.filter { $0.key == "size" })
             volume.folderKind = nil
             volume.target = nil
-            volume.labels = volume.labels?.filter { !VolumeLabel.isReserved($0.key) && $0.key != StackLabel.name }
+            volume.labels = volume.labels?.filter { !VolumeLabel.isReserved($0.key) }
+            // The copy leaves its stack, unless the caller would lose it that way.
+            let apart = volume.labels?.filter { $0.key != StackLabel.name }
+            if view.policy?.allows(.write, .volume, labels: apart ?? [:]) ?? true { volume.labels = apart }
         }
         try view.check(.write, .volume, with: volume.labels)
         // A service of another team that is about to create a volume of this name must not find this one.

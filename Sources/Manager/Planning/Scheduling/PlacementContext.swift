@@ -65,7 +65,7 @@ package struct PlacementContext {
     /// The teams to whose tasks the service is limited when it displaces others: its own, and those of the members that need room beside it.
     func teams(limiting serviceID: String) -> [Team] {
         ([serviceID] + groups.beside(serviceID)).compactMap { id in
-            snapshot.read(Service.self, id) { $0.displacesOtherTeams == true ? nil : $0.team } ?? nil
+            snapshot.read(Service.self, id) { $0.displacesOtherTeams == true ? nil : $0.lastTeam ?? $0.team } ?? nil
         }
     }
 

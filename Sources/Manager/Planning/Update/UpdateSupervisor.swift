@@ -1,5 +1,6 @@
 import Model
 import Platform
+import RouteLabels
 import Store
 
 /// Replaces tasks made of an older spec, a few slots at a time, and watches how the new ones do. All it knows of an
@@ -232,8 +233,12 @@ struct UpdateSupervisor {
         let tried = min(plan.canaries ?? slots.count, slots.count)
         guard let first = failures.first, tried > 0, Double(failures.count) / Double(tried) > plan.maxFailureRatio
         else { return false }
+        let exit = first.status.containerStatus?.exitCode.map { "exit status \($0)" }
+        let cause =
+            first.status.error.flatMap { $0.lines.first.map(String.init) } ?? exit
+            ?? "it is \(first.status.state.rawValue)"
         stop(
-            "due to failure or early termination of task \(first.id)", taskID: first.id,
+            "due to failure or early termination of task \(first.id): \(cause.prefix(300))", taskID: first.id,
             rollsBack: plan.failureAction == .rollback,
             &draft)
         return true
@@ -257,7 +262,7 @@ struct UpdateSupervisor {
         var reverted = draft.snapshot.get(Service.self, service.id) ?? service
         // The version that failed is not one to go back to.
         reverted.previousSpec = nil
-        reverted.spec = previous
+        reverted.spec = previous.keepingProtections(of: service.spec, isAutomatic: true)
         // The number of replicas is no part of a version.
         reverted.spec.mode = service.spec.mode
         (reverted.specVersion, reverted.specBase) = (service.version, service.version)

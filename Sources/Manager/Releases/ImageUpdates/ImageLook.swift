@@ -3,6 +3,7 @@ import ControlAPI
 import DockerAPI
 import Model
 import Platform
+import Stacks
 import Store
 
 /// One look for newer images. It sends one request at a time, and each question only once.
@@ -23,6 +24,22 @@ struct ImageLook {
 
     /// Looks at the services of a stack, or at all, and stores the findings.
     mutating func run(stack: String?) async throws {
+        try await look(at: stack, isAskedFor: false) { [api] service, found in
+            try await Self.store(found, of: service, api)
+        }
+    }
+
+    /// Looks at the services of a stack, and stores nothing.
+    mutating func findings(in stack: String) async throws -> [(service: Service, row: NewerImages)] {
+        var all: [(service: Service, row: NewerImages)] = []
+        try await look(at: stack, isAskedFor: true) { all.append(($0, $1)) }
+        return all
+    }
+
+    /// - Parameter isAskedFor: whether a user will see the findings before anything is deployed.
+    private mutating func look(at stack: String?, isAskedFor: Bool, _ note: (Service, NewerImages) async throws -> Void)
+        async throws
+    {
         let services = api.snapshot.all(Service.self) { service in
             (stack == nil || service.spec.stack == stack) && service.spec.pinnedImage.digest != nil
                 && service.spec.labels?[PinnedImage.builtLabel] == nil && !service.spec.isOneTimeCommand
@@ -35,30 +52,39 @@ struct ImageLook {
             let own = held.first { $0.has(digest: image.digest ?? "") }
             // The name of an image that was built or loaded here may belong to a stranger at a registry that nobody uses.
             let wasPulled = api.snapshot.get(NewerImages.self, service.id).map { PinnedImage($0.image) } == image
-            let isPulled = wasPulled || own?.isPulled(as: image.name) == true
-            // A node that has an image from another repository does not pull it again. The digest then shows whose it is.
+            // A node that has an image from another repository or node does not pull it again. The digest then shows whose it is.
             let registry = RegistryName.of(image: image.name)
-            let usesRegistry =
-                own?.isCopy != true && own?.origins.contains { RegistryName.of(image: $0) == registry } == true
-            guard isPulled || usesRegistry else { continue }
+            let isOfRegistry = own?.origins.contains { RegistryName.of(image: $0) == registry } == true
+            let isPulled =
+                wasPulled || own?.isPulled(as: image.name) == true || isAskedFor && isOfRegistry && own?.namedAt == nil
+            if isAskedFor, own == nil, !isPulled {
+                var row = NewerImages(of: service.id, image: image.description, at: api.now())
+                row.problem = "no node that is up has it, so its registry was not asked"
+                try await note(service, row)
+            }
+            guard isPulled || isOfRegistry && own?.isCopy != true else { continue }
             let found = try await findings(for: service, held: own)
             guard isPulled || found.digest == nil && found.problem == nil else { continue }
-            try await api.update { transaction in
-                guard transaction.get(Service.self, service.id) != nil else { return }
-                var row = found
-                if let former = transaction.get(NewerImages.self, service.id) {
-                    row.createdAt = former.createdAt
-                    row.version = former.version
-                    row.tried = former.tried
-                    row.reported = former.reported
-                }
-                if let update = row.update, row.tried.contains(update) {
-                    row.update = nil
-                    row.obstacle =
-                        "\(PinnedImage(update).name) was deployed before and taken back, so it is not tried again"
-                }
-                try transaction.put(row)
+            try await note(service, found)
+        }
+    }
+
+    private static func store(_ found: NewerImages, of service: Service, _ api: ClusterAPI) async throws {
+        try await api.update { transaction in
+            guard transaction.get(Service.self, service.id) != nil else { return }
+            var row = found
+            if let former = transaction.get(NewerImages.self, service.id) {
+                row.createdAt = former.createdAt
+                row.version = former.version
+                row.tried = former.tried
+                row.reported = former.reported
             }
+            if let update = row.update, row.tried.contains(update) {
+                row.update = nil
+                row.obstacle =
+                    "\(PinnedImage(update).name) was deployed before and taken back, so it is not tried again"
+            }
+            try transaction.put(row)
         }
     }
 

@@ -31,8 +31,9 @@ struct ImageUpdate {
             guard let base = releases.last(where: { $0.state == .done }) else {
                 throw Failure("the stack has no release that worked. Deploy it with 'clusterctl stack deploy'")
             }
-            // Its author has deployed the labels.
-            let author = ReleaseAuthor(name: base.author, tokenID: base.tokenID)
+            guard let author = snapshot.lastingAuthor(of: base) else {
+                throw Failure("the author of release \(base.number) was removed. Deploy the stack once more")
+            }
             let spec = try await release(for: due, over: base, services, EngineClient(api, as: author))
             try await fetchImages(for: due, snapshot)
             try await api.update { transaction in
@@ -140,7 +141,7 @@ extension Transaction {
         let hasRun = try close(
             update: release, spec, because: "release \(release.number) has failed: \(failure.lines.first ?? "")")
         let target = hasBegun ? snapshot.releases(of: release.stack).rollbackTarget : nil
-        let rollback = (try? target.map(snapshot.rollback))?.undoing(spec)
+        let rollback = try? target.map { try snapshot.rollback(to: $0, after: spec) }
         release.successor = rollback == nil ? nil : release.number + 1
         try end(release, as: .failed, failure: failure)
         guard let target, let rollback else { return }
@@ -159,5 +160,16 @@ extension Transaction {
             }
         }
         _ = try add(rollback, by: author, origin: target.number)
+    }
+}
+
+extension Snapshot {
+    /// The author of a release with the rights that it had then, which outlast its account. Nil if neither is left.
+    func lastingAuthor(of release: StackRelease) -> ReleaseAuthor? {
+        if read(ReleaseContent.self, release.id, \.policy) ?? nil != nil {
+            return ReleaseAuthor(name: release.author, tokenID: ReleaseContent.authorPrefix + release.id)
+        }
+        return release.tokenID.map { has(AccessToken.self, $0) } ?? true
+            ? ReleaseAuthor(name: release.author, tokenID: release.tokenID) : nil
     }
 }

@@ -2,6 +2,7 @@ import APIClient
 import Model
 import Planning
 import Platform
+import Stacks
 import Store
 
 /// The labels of a service for automatic updates of its image.

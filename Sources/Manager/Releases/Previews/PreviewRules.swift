@@ -74,32 +74,3 @@ extension Snapshot {
         )
     }
 }
-
-extension AccessView {
-    /// Checks that the caller may have a copy of a stack's data: it could change the stack, and restore each of its volumes.
-    func checkRight(toDataOf stack: String, _ request: HTTPRequest) throws(Refusal) {
-        guard !isWhole else { return }
-        try checkOwner(of: stack, request)
-        let places = MountingServices(snapshot).places(of: stack)
-        let isDenied = { (record: ClusterVolume) in
-            record.volume.isFolder
-                ? policy?.allows(.admin, .service, labels: record.volume.labels ?? [:]) == false
-                : !allows(.write, record)
-        }
-        guard let denied = places.first(where: isDenied) else { return }
-        throw Refusal(
-            .forbidden,
-            "Permission denied: previews of \(stack) get a copy of its data, and \(caller) lacks "
-                + (denied.volume.isFolder ? "admin of service for a folder" : "write of a volume") + " of that stack")
-    }
-}
-
-extension MountingServices {
-    /// The volumes and folders that the services of a stack mount, without the copies that were given up.
-    func places(of stack: String) -> [ClusterVolume] {
-        snapshot.all(ClusterVolume.self) { record in
-            record.isReleased != true && record.state != .expected
-                && uses(of: record).contains { $0.service.spec.stack == stack }
-        }
-    }
-}

@@ -17,16 +17,15 @@ enum GitRelayRoutes {
             guard commit.utf8.allSatisfy(\.isLowercaseHexDigit) else {
                 throw Refusal(.invalid, "that is no ID of a commit")
             }
-            for manager in managers(api) {
-                let response = try? await manager.send(HTTPRequest(.get, "/git/\(stack)/commits/\(commit)"))
-                if let response, response.status == .ok { return HTTPResponse(body: response.body) }
+            guard let body = await SourceRelay(api: api).file(commit, of: stack) else {
+                throw Refusal(.notFound, "no manager that is up has the commit \(commit.prefix(8))")
             }
-            throw Refusal(.notFound, "no manager that is up has the commit \(commit.prefix(8))")
+            return HTTPResponse(body: body)
         }
         leader.post("/cluster/stacks/{name}/look", .admin(.cluster, .all)) { api, request in
             let path = "/git/\(try stack(of: request))/look"
             await withDiscardingTaskGroup { group in
-                for manager in managers(api) {
+                for manager in SourceRelay(api: api).managers(at: DispatchLevel.gitRelay) {
                     // Only the leader acts on it, and it looks at the repository in its interval in any case.
                     group.addTask {
                         _ = try? await withTimeLimit(lookTime, on: api.clock) {
@@ -45,9 +44,4 @@ enum GitRelayRoutes {
         return name
     }
 
-    private static func managers(_ api: ClusterAPI) -> [HTTPClient] {
-        api.snapshot.all(Node.self) {
-            $0.currentRole == .manager && $0.status.state == .ready && $0.reaches(dispatchLevel: DispatchLevel.gitRelay)
-        }.compactMap { api.nodeClient?($0.id, $0.description.hostname) }
-    }
 }

@@ -94,7 +94,7 @@ struct ReleaseLoop: Sendable {
             }
             try await PreviewCopier(release: release, stack: spec.stack, api: api, clock: clock, report: report).run()
             try await restoreData(of: release, within: spec.timeout ?? ConvergenceWatch.defaultTimeout)
-            awaited = try await rollout.run()
+            awaited = try await rollout.run(prunesFirst: release.dataRollback != nil)
             try await api.change(release) { present, transaction in
                 present.state = .settling
                 present.awaited = awaited
@@ -112,6 +112,7 @@ struct ReleaseLoop: Sendable {
             let rest = failures.count > texts.count ? ["\(failures.count - texts.count) more services have failed"] : []
             return (texts + rest).joined(separator: "\n")
         }
+        try await rollout.prune()
         // The next release removes what is left.
         try? await rollout.removeOutdatedFiles { $0.createdAt < release.createdAt }
         return nil
@@ -138,7 +139,8 @@ struct ReleaseLoop: Sendable {
         let spec = try? snapshot.spec(of: release)
         if let spec, spec.automatic != nil { return try transaction.fail(update: release, spec, failure: failure) }
         let target = snapshot.releases(of: release.stack).rollbackTarget
-        let rollback = spec?.stack.rollsBack == true ? try? target.map(snapshot.rollback) : nil
+        let rollback =
+            spec?.stack.rollsBack == true ? try? target.map { try snapshot.rollback(to: $0, after: spec) } : nil
         release.successor = rollback == nil ? nil : release.number + 1
         try transaction.end(release, as: .failed, failure: failure)
         if let rollback {

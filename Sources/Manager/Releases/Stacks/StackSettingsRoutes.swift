@@ -1,13 +1,15 @@
 import APIClient
 import Access
+import Backups
+import Compose
 import ControlAPI
 import Dispatcher
 import HTTP
-package import Model
+import Model
 import Planning
 import Platform
 import Stacks
-package import Store
+import Store
 
 /// The settings of stacks, and those of the cluster for `git push`.
 enum StackSettingsRoutes {
@@ -16,7 +18,7 @@ enum StackSettingsRoutes {
         let write = RouteRights.write(.service, .byLabels, reach: .never)
         leader.get("/cluster/stacks/{name}/settings", write) { api, request in
             try await api.requireReleases()
-            return try .json(show(try request.capture("name"), to: try api.view(for: request), request, at: api.now()))
+            return try .json(show(try request.capture("name"), to: try api.view(for: request), api))
         }
         leader.post("/cluster/stacks/{name}/settings", write) { api, request in
             try await api.requireReleases()
@@ -53,11 +55,11 @@ enum StackSettingsRoutes {
             .serviceUnavailable, "not all managers support this setting yet. Upgrade clusterd on all managers first")
     }
 
-    private static func show(_ stack: String, to view: AccessView, _ request: HTTPRequest, at now: Timestamp) throws
-        -> PushSettings
-    {
-        try view.checkOwner(of: stack, request)
+    private static func show(_ stack: String, to view: AccessView, _ api: ClusterAPI) throws -> PushSettings {
+        let now = api.now()
+        try view.checkOwner(of: stack)
         var settings = view.snapshot.get(StackSettings.self, stack) ?? StackSettings(of: stack, at: now)
+        if let pause = view.snapshot.pause(ofFollowing: settings, at: now) { settings.upstream?.problem = pause }
         settings.upstream = settings.upstream?.shown
         var cluster = view.snapshot.gitSettings(at: now)
         let host = cluster.host(of: stack).flatMap(RouteHost.init)
@@ -67,6 +69,13 @@ enum StackSettingsRoutes {
             cluster.domain = nil
         }
         var answer = PushSettings(stack: settings, cluster: cluster)
+        if api.proposer.reaches(level: CommandLevel.stackOwners) {
+            if settings.preview == nil { answer.override = try view.snapshot.override(of: stack) ?? StackOverride() }
+            if let newest = view.snapshot.releases(of: stack).last, newest.sourceID != nil, answer.override != nil {
+                answer.editableServices = try view.snapshot.spec(of: newest).stack.services.map(\.name)
+            }
+            answer.images = view.snapshot.all(ImageOwner.self) { $0.stack == stack }.map(\.id)
+        }
         let proxy = view.snapshot.proxySettings
         answer.listeners = proxy.listeners
         answer.readsTraefikLabels = proxy.readsTraefikLabels
@@ -77,12 +86,21 @@ enum StackSettingsRoutes {
     }
 
     private static func store(
-        _ given: StackSettings, _ request: HTTPRequest, _ api: ClusterAPI, in transaction: inout Transaction
+        _ sent: StackSettings, _ request: HTTPRequest, _ api: ClusterAPI, in transaction: inout Transaction
     ) throws {
         let view = try AccessView(transaction.snapshot, for: request)
-        try view.checkOwner(of: given.id, request)
-        try view.check(.write, .service, with: given.accessLabels(in: view.snapshot))
-        let services = view.snapshot.all(Service.self) { $0.spec.stack == given.id }
+        var given = sent
+        given.owner = transaction.get(StackSettings.self, sent.id)?.owner
+        try view.checkOwner(of: given.id)
+        if let parent = given.preview?.parent, !view.allows(.write, given),
+            !transaction.snapshot.has(StackSettings.self, given.id)
+        {
+            // Once its record exists, the rights to a stack include its preview.
+            try view.checkName(given.id, forChildOf: parent)
+        } else {
+            try view.check(.write, .service, with: given.accessLabels(in: view.snapshot))
+        }
+        let services = view.snapshot.services(of: given.id)
         for service in services { try view.check(.write, service) }
         let stored = transaction.get(StackSettings.self, given.id)
         let former = stored ?? StackSettings(of: given.id, at: transaction.now)
@@ -109,9 +127,9 @@ enum StackSettingsRoutes {
         settings.createdAt = former.createdAt
         settings.preview?.hasData =
             stored == nil ? view.snapshot.copiesData(forPreviewsOf: given.preview?.parent) : former.preview?.hasData
-        if let parent = settings.preview?.dataSource { try view.checkRight(toDataOf: parent, request) }
+        if let parent = settings.preview?.dataSource { try view.checkRight(toDataOf: parent) }
         if given.upstream?.approved ?? [:] != former.upstream?.approved ?? [:] {
-            try view.checkRight(toDataOf: given.id, request)
+            try view.checkRight(toDataOf: given.id)
         }
         settings.claimant = view.claimant(of: given, after: former)
         let secrets = [\StackSettings.variables, \.previewVariables].flatMap { variables in
@@ -120,6 +138,16 @@ enum StackSettingsRoutes {
         if !secrets.isEmpty { try view.checkClaim(of: settings) }
         settings.upstream = try given.upstream?.completed(
             from: former.upstream, mayHaveWebhook: api.proposer.reaches(level: CommandLevel.gitHosts))
+        settings.upstream?.authorID =
+            given.upstream?.token != nil && api.proposer.reaches(level: CommandLevel.stackOwners)
+            ? request.headers[AccessToken.callerField] : former.upstream?.authorID
+        // Clients send back what they were shown. A pause ends with its cause.
+        if given.upstream?.problem == view.snapshot.pause(ofFollowing: former, at: transaction.now),
+            given.upstream?.problem != nil
+        {
+            settings.upstream?.problem = former.upstream?.problem
+            settings.upstream?.hasCommitFailed = former.upstream?.hasCommitFailed == true
+        }
         // The leader sends requests to the address, and deploys with other rights than the caller's.
         if settings.upstream != nil, settings != former {
             try view.check(
@@ -152,13 +180,8 @@ enum StackSettingsRoutes {
     }
 }
 
-extension StackSettings: LabelledObject {
+extension StackSettings {
     fileprivate var hasWebhook: Bool { upstream?.webhookSecret != nil || imageWebhookSecret != nil }
-
-    package static var accessKind: AccessPolicy.Kind { .service }
-    package func accessLabels(in snapshot: Snapshot) -> [String: String] {
-        labels.merging([StackLabel.name: id]) { $1 }
-    }
 }
 
 extension Snapshot {

@@ -51,16 +51,28 @@ extension Snapshot {
     }
 
     /// The release that returns a stack to an earlier one.
-    func rollback(to target: StackRelease) throws -> ReleaseSpec {
+    ///
+    /// - Parameter failed: the release whose failure is the cause; nil if a user asks for it.
+    func rollback(to target: StackRelease, after failed: ReleaseSpec? = nil) throws -> ReleaseSpec {
         let later = try releases(of: target.stack).filter { $0.number > target.number }.flatMap {
             try spec(of: $0).stack.services.map(\.name)
         }
-        return try spec(of: target).restoring(
-            number: target.number, after: Set(later), present: all(Service.self) { $0.spec.stack == target.stack })
+        let present = services(of: target.stack)
+        var rollback = try spec(of: target).restoring(number: target.number, after: Set(later), present: present)
+        if let failed { rollback = try rollback.undoing(failed) }
+        rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
+        return rollback
+    }
+
+    /// The override of a stack, which its newest release has.
+    func override(of stack: String) throws -> StackOverride? {
+        try releases(of: stack).last.flatMap { try spec(of: $0).override }
     }
 }
 
 extension Transaction {
+    private static let hazardLimit = 20
+
     /// Adds the next release of a stack. It replaces one that is under way, and the oldest ones are removed.
     ///
     /// - Parameters:
@@ -95,7 +107,15 @@ extension Transaction {
             release.dataRollback?.stoppedServiceIDs =
                 earlier.unfinishedDataRollback?.dataRollback?.stoppedServiceIDs ?? []
         }
-        try put(ReleaseContent(of: release, spec: try Self.stored(spec)))
+        var content = ReleaseContent(of: release, spec: try Self.stored(spec))
+        // Only managers that all know these members name an owner.
+        if get(StackSettings.self, release.stack)?.owner != nil {
+            content.policy = try? AccessView(snapshot, tokenID: author.tokenID).policy
+            release.sourceID = spec.keptSource?.id
+            let hazards = spec.hazards(in: snapshot, returnsData: origin.map { _ in release.dataRollback != nil })
+            release.hazards = hazards.isEmpty ? nil : hazards.prefix(Self.hazardLimit).map { String($0.prefix(300)) }
+        }
+        try put(content)
         try put(release)
         for var former in earlier where former.isUnderWay {
             former.successor = release.number
@@ -116,6 +136,10 @@ extension Transaction {
     static func stored(_ spec: ReleaseSpec) throws -> [UInt8] {
         var spec = spec
         for index in spec.stack.files.indices { spec.stack.files[index].spec.data = nil }
+        spec.sourceContent = nil
+        if spec.keptSource != nil {
+            spec.template = spec.template.map { AppTemplate($0.summary, settings: "", compose: "") }
+        }
         let bytes = try JSON.encode(spec)
         guard bytes.count <= ReleaseContent.limit else {
             throw HTTPError(
@@ -143,7 +167,7 @@ extension Transaction {
 
     /// Forgets the releases and the settings of a stack. The leader stops a release that is under way.
     ///
-    /// - Parameter keepsPreview: keeps the settings of a preview, and lets it expire soon. The leader then finishes its removal if
+    /// - Parameter keepsPreview: keeps the record of a copy or a preview, and lets a preview expire soon. The leader then finishes its removal if
     ///   the caller does not.
     /// - Returns: false if it had none.
     mutating func forget(stack: String, keepsPreview: Bool = false) throws -> Bool {
@@ -156,6 +180,8 @@ extension Transaction {
             try put(settings)
             return true
         }
+        // The deployers of the original have their rights to a copy only by its record.
+        if keepsPreview, get(StackSettings.self, stack)?.parent != nil { return true }
         delete(StackSettings.self, stack)
         return count > before
     }
@@ -163,14 +189,19 @@ extension Transaction {
     /// Notes that a user has removed a service. The stack ends with its last service. A release that is under way ends too, because
     /// it would create the service again.
     mutating func noteRemoval(of service: Service) throws {
-        guard let stack = service.spec.stack, !service.spec.isOneTimeCommand,
-            let newest = snapshot.releases(of: stack).last
-        else { return }
+        guard let stack = service.spec.stack, !service.spec.isOneTimeCommand else { return }
+        guard let newest = snapshot.releases(of: stack).last else {
+            let isEmpty = !snapshot.contains(Service.self) { $0.spec.stack == stack }
+            if isEmpty, let record = get(StackSettings.self, stack), record.isBlank, record.parent == nil {
+                delete(StackSettings.self, stack)
+            }
+            return
+        }
         try snapshot.refuseWhileRestoring(stack)
         guard snapshot.contains(Service.self, where: { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }) else {
             for release in snapshot.releases(of: stack) { try remove(release) }
-            // The settings of a preview say when its volumes are removed.
-            if get(StackSettings.self, stack)?.preview == nil { delete(StackSettings.self, stack) }
+            // The record of a preview or a copy is needed to remove its networks and volumes.
+            if get(StackSettings.self, stack)?.parent == nil { delete(StackSettings.self, stack) }
             return
         }
         guard newest.isUnderWay,
@@ -193,5 +224,15 @@ extension Transaction {
         try DataRollbackStep.cancelHeld(by: release, in: &self)
         delete(StackRelease.self, release.id)
         delete(ReleaseContent.self, release.id)
+    }
+}
+
+extension ReleaseSpec {
+    /// See `hazards(over:readsTraefikLabels:returnsData:)`.
+    func hazards(in snapshot: Snapshot, returnsData: Bool? = nil) -> [String] {
+        hazards(
+            over: snapshot.services(of: stack.name),
+            readsTraefikLabels: snapshot.proxySettings.readsTraefikLabels == true,
+            returnsData: returnsData)
     }
 }

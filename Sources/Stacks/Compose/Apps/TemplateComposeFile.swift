@@ -28,7 +28,7 @@ struct TemplateComposeFile {
 
     init(_ text: String, variables: [String: String]) throws(ComposeError) {
         self.variables = variables
-        do { root = Self.setting(try YAMLDocument(text).root) } catch {
+        do { root = Setting(unread: try YAMLDocument(text).root, in: AppTemplate.composeFile) } catch {
             throw ComposeError(error.message, at: Place(file: AppTemplate.composeFile, line: error.mark.line))
         }
         guard root["services"]?.fields?.isEmpty == false else { throw Self.error("it has no services") }
@@ -224,18 +224,6 @@ struct TemplateComposeFile {
         guard source.hasPrefix(bytes: ".") || source.hasPrefix(bytes: "~") else { return nil }
         let path = Folders(project: "/", home: "/home").resolve(source).dropFirst()
         return path.isEmpty ? "data" : String(path)
-    }
-
-    private static func setting(_ node: YAMLNode) -> Setting {
-        let place = Place(file: AppTemplate.composeFile, line: node.mark.line)
-        switch node.content {
-        case .scalar(let scalar): return Setting(.scalar(scalar), at: place)
-        case .sequence(let nodes): return Setting(.list(nodes.map(setting)), at: place)
-        case .mapping(let entries):
-            var fields = Fields()
-            for entry in entries { fields[entry.key.text ?? ""] = setting(entry.value) }
-            return Setting(.fields(fields), at: place)
-        }
     }
 
     private static func error(_ message: String) -> ComposeError {

@@ -3,6 +3,19 @@ import YAML
 
 /// Changes of a mapping. They leave other values as they are.
 extension Setting {
+    /// A node as it is written, with its variables and short forms, to be changed and written again.
+    init(unread node: YAMLNode, in file: String) {
+        let place = Place(file: file, line: node.mark.line)
+        switch node.content {
+        case .scalar(let scalar): self.init(.scalar(scalar), at: place)
+        case .sequence(let nodes): self.init(.list(nodes.map { Setting(unread: $0, in: file) }), at: place)
+        case .mapping(let entries):
+            var fields = Fields()
+            for entry in entries { fields[entry.key.text ?? ""] = Setting(unread: entry.value, in: file) }
+            self.init(.fields(fields), at: place)
+        }
+    }
+
     mutating func set(_ key: String, _ value: Setting?) {
         guard var fields else { return }
         fields[key] = value

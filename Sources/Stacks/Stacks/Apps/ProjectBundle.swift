@@ -1,5 +1,5 @@
 import APIClient
-package import Compose
+import Compose
 package import Model
 import Platform
 
@@ -47,8 +47,8 @@ package struct ProjectBundle {
     /// Writes the files to an empty folder, and reads their stack. The folder must stay until the stack is deployed.
     ///
     /// - Parameter variables: those that the files may read.
-    package func stack(in folder: String, _ given: PushSettings, variables: [String: StackSettings.Variable]) throws
-        -> Stack
+    package func definition(in folder: String, _ given: PushSettings, variables: [String: StackSettings.Variable])
+        throws -> StackDefinition
     {
         try write(to: folder)
         var settings = given
@@ -60,7 +60,7 @@ package struct ProjectBundle {
             return try PushedProject(
                 Checkout(root: folder, title: "the project"), settings: settings, variables: variables,
                 buildsFromAddresses: true
-            ).stack
+            ).definition
         } catch let error as ComposeError { throw Failure("\(error)") }
     }
 }

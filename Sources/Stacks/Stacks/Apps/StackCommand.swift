@@ -22,16 +22,26 @@ struct StackCommand: Decodable {
             start: "app install --env-file=- --name STACK", end: "", options: ["domain", "label", "yes"],
             takesArguments: true, plan: "app install --env-file=- --name STACK --plan"),
         "app upgrade": Form(start: "app upgrade", options: ["label", "yes"], plan: "app upgrade --plan"),
+        "backup restore": Form(
+            start: "backup restore --stack STACK", end: "", options: ["backup", "yes"],
+            plan: "backup restore --stack STACK --plan"),
         "stack configure": Form(start: "stack configure --token-file=-", options: ["follow", "branch"]),
         "stack deploy": Form(start: "stack deploy --bundle=-", options: ["prune"], plan: "stack plan --bundle=-"),
-        "stack env set": Form(start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable"]),
-        "stack env unset": Form(start: "stack env --yes", end: "unset STACK", takesArguments: true),
+        "stack edit": Form(start: "stack edit --file=-", plan: "stack edit --file=- --plan"),
+        "stack edit service": Form(
+            start: "stack edit", options: ["service", "image", "label"], plan: "stack edit --plan"),
+        "stack env set": Form(
+            start: "stack env --env-file=-", end: "set STACK", options: ["secret", "as-variable", "service"],
+            plan: "stack env --env-file=- --plan"),
+        "stack env unset": Form(
+            start: "stack env --yes", end: "unset STACK", takesArguments: true, plan: "stack env --plan"),
         "stack restart": Form(start: "stack restart"),
         "stack rm": Form(start: "stack rm", options: ["volumes", "yes"], plan: "stack rm --plan"),
         "stack rollback": Form(
             start: "stack rollback", options: ["to", "with-data", "partial", "yes"], plan: "stack rollback --plan"),
         "stack start": Form(start: "stack start"),
         "stack stop": Form(start: "stack stop"),
+        "stack upgrade": Form(start: "stack upgrade", options: ["yes"], plan: "stack upgrade --plan"),
     ]
 
     let command: String

@@ -35,6 +35,18 @@ struct ObjectNames {
         return spec
     }
 
+    /// The spec of a running service as a release has it: without IDs, and without what the managers fill in.
+    func portable(_ running: ServiceSpec) -> ServiceSpec {
+        var spec = running.naming(networks)
+        spec.taskTemplate.forceUpdate = nil
+        guard var container = spec.taskTemplate.containerSpec else { return spec }
+        for kind in [FileKind.secret, .config] {
+            kind.set(kind.references(container).map { kind.reference(nil, $0.name ?? "", $0.file) }, in: &container)
+        }
+        spec.taskTemplate.containerSpec = container
+        return spec
+    }
+
     /// The spec with the IDs of its secrets and configs.
     ///
     /// - Parameter unknown: `StackFile.key` of the files that keep only their names.

@@ -22,15 +22,6 @@ struct RouteHandover {
         }
     }
 
-    /// Whether a service that is pruned can stay until its successors run. It cannot if they may need its ports or its data.
-    func canWait(_ service: Service) -> Bool {
-        let hasFiles =
-            service.spec.taskTemplate.containerSpec?.mounts?.contains { $0.readOnly != true && $0.type != .tmpfs }
-            == true
-        return !hasFiles && service.spec.endpointSpec?.ports?.isEmpty != false
-            && !takers(from: service).isEmpty
-    }
-
     /// Traefik's labels count too, because the client may not read whether they are turned on.
     private static func places(of spec: ServiceSpec) -> Set<String> {
         var settings = ProxySettings()

@@ -21,6 +21,16 @@ package struct StackChanges {
         /// Whether the service has a port now that is in the way of this one, and gives it up.
         func frees(_ port: PortConfig) -> Bool { existing?.blocks(port) == true && !spec.blocks(port) }
 
+        /// Whether the service cannot run beside one that is pruned: it gets its port or its data, or is the same program under another
+        /// name, with the ports or the room of a node.
+        func needsPlace(of old: Service) -> Bool {
+            let gained = spec.writtenPlaces.filter { existing?.spec.writtenPlaces.contains($0) != true }
+            let isRenamed = existing == nil && spec.pinnedImage.repository == old.spec.pinnedImage.repository
+            return (spec.endpointSpec?.ports ?? []).contains(where: old.blocks)
+                || gained.contains(where: old.spec.writtenPlaces.contains)
+                || isRenamed && (old.spec.isOnHostNetwork || old.spec.taskTemplate.resources?.reservations != nil)
+        }
+
         /// For one of `portHandovers`: `service shop_web gives up port 8080`.
         package var handoverText: String {
             let ports = (existing?.spec.endpointSpec?.ports ?? []).filter(frees)
@@ -93,6 +103,13 @@ package struct StackChanges {
             later.services[index].previousSpec = later.services[index].spec
         }
         outdatedFiles = later.outdatedFiles(of: stack)
+    }
+
+    /// A copy of the changes that does not count these services as left over.
+    package func sparing(_ names: [String]) -> StackChanges {
+        var changes = self
+        changes.leftOver.removeAll { names.contains($0.name ?? "") }
+        return changes
     }
 
     /// Puts the file and the line before the message of a failure.
@@ -202,6 +219,13 @@ package struct StackChanges {
 }
 
 extension ServiceSpec {
+    /// The volumes and folders that its containers write to.
+    var writtenPlaces: [String] {
+        (taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }.compactMap {
+            $0.volumeName ?? $0.folder
+        }
+    }
+
     /// Keeps the platforms that `docker stack deploy` has read from the image. Removing them would replace all tasks.
     fileprivate mutating func keepPlatforms(of former: ServiceSpec) {
         guard taskTemplate.placement?.platforms == nil, former.labels?[Stack.platformLabel] == nil,

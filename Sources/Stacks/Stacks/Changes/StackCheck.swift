@@ -76,18 +76,13 @@ package struct StackCheck {
     /// A service that was renamed in the file would run twice on its volume, which destroys a database.
     private func checkLeftOverWriters() throws {
         guard !release.prunes else { return }
-        let written = { (spec: ServiceSpec) in
-            (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }.compactMap {
-                $0.volumeName ?? $0.folder
-            }
-        }
         for new in changes.services where new.existing == nil {
             for old in changes.leftOver where old.spec.mode?.replicated?.replicas != 0 && !old.spec.isJob {
                 // Different programs often share a folder, such as one with certificates.
                 let isSameImage =
                     new.spec.pinnedImage.repository == old.spec.pinnedImage.repository
                     || new.spec.labels?[PinnedImage.builtLabel] != nil
-                let shared = written(new.spec).filter(written(old.spec).contains)
+                let shared = new.spec.writtenPlaces.filter(old.spec.writtenPlaces.contains)
                 guard let place = shared.first(where: { isSameImage || !NodeVolume.isFolder($0) }) else { continue }
                 throw Failure(
                     "the new service \(new.spec.name ?? "") and \(old.name ?? ""), which is no longer in the files, would both write to "

@@ -15,6 +15,11 @@ package struct StackState: Sendable {
     /// The stack's releases, the oldest first; nil if the managers keep none.
     package var releases: [StackRelease]?
 
+    package init(services: [Service] = [], networks: [Network] = []) {
+        self.services = services
+        self.networks = networks
+    }
+
     package static func load(_ engine: EngineClient) async throws -> StackState {
         var state = StackState()
         state.networks = try await engine.clusterNetworks()

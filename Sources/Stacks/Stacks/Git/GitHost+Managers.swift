@@ -5,13 +5,17 @@ package import HTTP
 import Model
 import Platform
 
-/// The exchange between managers, through the leader: a commit that only one of them has received, and the news of a webhook.
+/// The exchange between managers, through the leader: commits and sources that only some of them have, and the news of a webhook.
 extension GitHost {
     private static let pieceBytes = 256 << 10
 
     /// Adds the routes that the leader calls on a manager's node.
     package func register(forLeaderIn router: inout Router) {
         router.get("/git/{name}/commits/{id}") { try await self.pack($0) }
+        router.post("/git/{name}/sources/{id}") { request in
+            try await self.sources.store(request.body, as: try request.capture("id"), loop: self.loop)
+            return HTTPResponse(.noContent)
+        }
         router.post("/git/{name}/look") { request in
             self.requestLook(at: try request.capture("name"))
             return HTTPResponse(.noContent)
@@ -30,9 +34,10 @@ extension GitHost {
         try await repository.add(commit, fromPackAt: file)
     }
 
-    /// Answers with a pack of one commit, without its history.
+    /// Answers with a file of `sources`, or else with a pack of one commit, without its history.
     private func pack(_ request: HTTPRequest) async throws -> HTTPResponse {
         let (stack, commit) = (try request.capture("name"), try request.capture("id"))
+        if let body = sources.body(of: commit) { return HTTPResponse(body: body) }
         guard Stack.isName(stack), GitRepository.isCommit(commit), await repository(of: stack).git.commit(commit) != nil
         else {
             throw HTTPError(.notFound, "this manager does not have the commit")

@@ -12,15 +12,28 @@ import Synchronization
 package final class GitHost: Sendable {
     /// The stacks as a manager knows them.
     package struct ClusterState: Sendable {
+        /// The records, without the followed repositories that are paused.
         let settings: [StackSettings]
         /// The names of the stacks that have a release from git.
         let pushed: Set<String>
+        /// The stack of each file that `SourceFiles` is to have.
+        let sources: [String: String]
         let isLeading: Bool
 
-        package init(settings: [StackSettings], pushed: Set<String>, isLeading: Bool) {
+        /// - Parameter releases: of all stacks.
+        package init(settings: [StackSettings], releases: [StackRelease], isLeading: Bool) {
             self.settings = settings
-            self.pushed = pushed
             self.isLeading = isLeading
+            pushed = Set(releases.filter { $0.source != nil }.map(\.stack))
+            let previews = Set(settings.filter { $0.preview != nil }.map(\.id))
+            let running = Dictionary(
+                grouping: releases.filter { $0.state == .done && !previews.contains($0.stack) }, by: \.stack
+            )
+            .values.compactMap { $0.max { $0.number < $1.number } }
+            let files = releases.map { ($0.sourceID, $0.stack) } + running.map { ($0.source?.commit, $0.stack) }
+            sources = Dictionary(
+                files.compactMap { name, stack in name.flatMap { SourceFiles.isName($0) ? ($0, stack) : nil } }
+            ) { $1 }
         }
     }
 
@@ -46,6 +59,7 @@ package final class GitHost: Sendable {
 
     /// To be woken when `ClusterState` may have changed.
     package let stackChanges = Signal()
+    package let sources: SourceFiles
     let directory: String
     let loop: EventLoop
     let proxyVariables: [String: String]
@@ -62,6 +76,7 @@ package final class GitHost: Sendable {
     package init(directory: String, runDirectory: String, proxyVariables: [String: String], loop: EventLoop) {
         self.proxyVariables = proxyVariables.filter { !$0.value.isEmpty }
         self.directory = directory
+        sources = SourceFiles(folder: directory + "/sources")
         self.runDirectory = runDirectory
         self.loop = loop
     }
@@ -77,6 +92,7 @@ package final class GitHost: Sendable {
             try Files.remove(runDirectory + "/git")
             try Files.remove(directory + "/work")
         }
+        sources.remove([], withDrafts: true)
         self.api.withLock { $0 = api }
         stateSource.withLock { $0 = state }
         await GitUpkeep(host: self).run()

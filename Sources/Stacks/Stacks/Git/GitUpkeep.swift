@@ -4,7 +4,7 @@ import Model
 import Platform
 
 /// The periodic work for stacks from git. The leader polls the repositories that stacks follow, and removes expired previews. Each
-/// manager removes the repositories of stacks that are gone.
+/// manager fetches the sources that it lacks, and removes the sources and repositories that nothing needs.
 actor GitUpkeep {
     private enum Limits {
         /// The longest wait of the leader while a stack is a preview, whose end is a time of day.
@@ -15,6 +15,8 @@ actor GitUpkeep {
         static let sweep: Duration = .seconds(3_600)
         /// Stacks that are worked on at once. Pushes need places too.
         static let atOnce = 4
+        /// Between two attempts to fetch a source. Git hands a commit out only after the end of its push.
+        static let fetchPauses = Backoff(from: .seconds(1), to: .seconds(600))
     }
 
     private let host: GitHost
@@ -22,6 +24,9 @@ actor GitUpkeep {
     /// When each stack was last worked on, and what it followed then.
     private var last: [String: (time: Duration, target: [String?])] = [:]
     private var unused: Set<String> = []
+    private var unusedSources: Set<String> = []
+    /// The sources that were missing at the last attempt to fetch them, and when the next one is due.
+    private var fetching = (names: Set<String>(), due: Duration.zero, pauses: Limits.fetchPauses)
     private var clock: any TimeSource { host.loop.time }
 
     init(host: GitHost) {
@@ -38,11 +43,33 @@ actor GitUpkeep {
                 on: state.isLeading ? state.settings.filter { $0.upstream != nil || $0.preview != nil } : [])
             if clock.monotonic - swept >= Limits.sweep {
                 swept = clock.monotonic
+                let unneeded = Set(host.sources.names).subtracting(state.sources.keys)
+                host.sources.remove(unneeded.intersection(unusedSources))
+                unusedSources = unneeded
                 await sweep(keeping: state.pushed.union(state.settings.map { $0.preview?.parent ?? $0.id }))
             }
-            return min(next ?? Limits.sweep, swept + Limits.sweep - clock.monotonic)
+            return min(
+                next ?? Limits.sweep, fetchSources(Set(state.sources.keys)) ?? Limits.sweep,
+                swept + Limits.sweep - clock.monotonic)
         }
         await running.stop()
+    }
+
+    /// Starts to fetch the sources that are missing.
+    ///
+    /// - Returns: the time until the next attempt; nil if none is missing, or an attempt is under way.
+    private func fetchSources(_ wanted: Set<String>) -> Duration? {
+        // No stack has this name.
+        let (job, present) = ("/sources", Set(host.sources.names))
+        let missing = wanted.subtracting(present)
+        // Packs are large. Other files wait for a sweep, because they arrive before their releases.
+        if missing.isEmpty { host.sources.remove(present.subtracting(wanted).filter(GitRepository.isCommit)) }
+        guard !missing.isEmpty, !running.contains(job) else { return nil }
+        if !missing.isSubset(of: fetching.names) { fetching = (missing, .zero, Limits.fetchPauses) }
+        guard clock.monotonic >= fetching.due else { return fetching.due - clock.monotonic }
+        fetching.due = clock.monotonic + fetching.pauses.next()
+        running.start(job) { [host] in await host.completeSources() }
+        return nil
     }
 
     /// Starts the work that is due, the longest waiting first. The end of a job wakes the loop.
@@ -53,7 +80,7 @@ actor GitUpkeep {
         last = last.filter { names.contains($0.key) }
         let waits = all.filter { !running.contains($0.id) }.map { (settings: $0, wait: wait(for: $0)) }
         let due = waits.filter { $0.wait <= .zero }.sorted { ($0.wait, $0.settings.id) < ($1.wait, $1.settings.id) }
-        for (settings, _) in due.prefix(Limits.atOnce - running.count) {
+        for (settings, _) in due.prefix(max(Limits.atOnce - running.count, 0)) {
             let expectsChange = last[settings.id] == nil
             last[settings.id] = (clock.monotonic, Self.target(of: settings))
             running.start(settings.id) { await self.work(on: settings, expectsChange: expectsChange) }

@@ -20,8 +20,8 @@ package struct ComposeText: Codable, Sendable {
 
     var compose: String
     var variables: [String: String]?
-    /// The values of the stack's secrets that no service may show. They are no part of the request.
-    var hiddenValues: [String] = []
+    /// The stack's secrets and its override, which are no part of the request.
+    var settings: PushSettings?
     /// The files for `env_file`, `include`, secrets and configs, by their paths relative to the Compose file.
     var files: [String: String]?
     var prunes: Bool?
@@ -29,28 +29,28 @@ package struct ComposeText: Codable, Sendable {
     /// Reads the stack on a thread of its own.
     ///
     /// - Throws: `ComposeError`; `HTTPError` 429 while too many texts are being read.
-    func load(as name: String) async throws -> Stack {
+    func load(as name: String) async throws -> StackDefinition {
         defer { Self.readings.subtract(1, ordering: .relaxed) }
         guard Self.readings.add(1, ordering: .relaxed).newValue <= Limits.readingsAtOnce else {
             throw HTTPError(.tooManyRequests, "the leader is reading too many Compose files. Try again in a moment")
         }
-        return try await runOnThread(named: "compose") { try stack(named: name) }
+        return try await runOnThread(named: "compose") { try definition(of: name) }
     }
 
     /// - Throws: `ComposeError`.
-    func stack(named name: String) throws -> Stack {
+    func definition(of name: String) throws -> StackDefinition {
         guard Stack.isName(name) else {
             throw ComposeError("the name of a stack may only have letters, digits, - and _", at: nil)
         }
         var sources = ProjectSources(folder: Self.folder, variable: { variables?[$0] }, read: read)
-        sources.hiddenValues = hiddenValues
+        sources.hiddenValues = settings?.stack.variables.values.filter(\.isHidden).map(\.value) ?? []
         let project = try Project(Project.Request(files: [Self.mainFile], name: name), from: sources)
         guard !project.services.isEmpty else {
             throw ComposeError("the file has no services, or only those of profiles that are off", at: nil)
         }
-        let stack = try Stack(name, of: project, from: sources)
-        for service in stack.services { try checkMounts(of: service, in: stack) }
-        return stack
+        let definition = try StackDefinition(name, of: project, from: sources, settings: settings)
+        for service in definition.stack.services { try checkMounts(of: service, in: definition.stack) }
+        return definition
     }
 
     private func read(_ path: String, limit: Int) throws -> [UInt8]? {

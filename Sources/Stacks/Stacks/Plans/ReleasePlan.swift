@@ -7,6 +7,8 @@ import Platform
 /// What a release would change, or why it cannot be made. For clients that cannot read Compose files themselves.
 package struct ReleasePlan: Codable, Sendable {
     var errors: [PlanMessage] = []
+    /// See `ReleaseSpec.hazards`.
+    var hazards: [String] = []
     var warnings: [PlanMessage] = []
     var changes: [PlannedObject] = []
     /// The body of the request that deploys it. Nil after an error, and for a rollback.
@@ -19,14 +21,16 @@ package struct ReleasePlan: Codable, Sendable {
         of text: ComposeText, as name: String, _ engine: EngineClient, checkRights: (ReleaseSpec) throws -> Void
     ) async throws {
         var text = text
-        if Stack.isName(name), let stored = try? await engine.settings(of: name).stack.variables {
-            text.variables = stored.mapValues(\.value).merging(text.variables ?? [:]) { _, given in given }
-            text.hiddenValues = stored.values.filter(\.isHidden).map(\.value)
+        if Stack.isName(name), let settings = try? await engine.settings(of: name) {
+            text.variables = settings.stack.variables.mapValues(\.value).merging(text.variables ?? [:]) { _, given in
+                given
+            }
+            text.settings = settings
         }
         var spec: ReleaseSpec
         do {
-            spec = ReleaseSpec(
-                try await placeData(of: try await text.load(as: name), engine), prunes: text.prunes ?? false)
+            spec = try await text.load(as: name).release(prunes: text.prunes ?? false)
+            spec.stack = try await placeData(of: spec.stack, engine)
         } catch let error as ComposeError {
             let advice =
                 ", because a pasted text has no folder. Use variables or external secrets, or deploy with 'clusterctl stack deploy'"
@@ -36,7 +40,10 @@ package struct ReleasePlan: Codable, Sendable {
         warnings += spec.stack.notices.map { PlanMessage(placed: $0.description) }
         dropBuilds(from: &spec.stack)
         try checkRights(spec)
-        try await spec.stack.keepUpdatedImages(engine)
+        let continuation = try await engine.continuation(of: spec)
+        spec = continuation.release
+        hazards = continuation.hazards
+        warnings += continuation.setBack.map { PlanMessage("a change by hand is set back: \($0)") }
         guard let changes = try await plan(spec, engine, changes: { try StackChanges(spec.stack, from: $0) }) else {
             return
         }
@@ -47,6 +54,8 @@ package struct ReleasePlan: Codable, Sendable {
 
     /// Plans a rollback.
     package init(ofRollback spec: ReleaseSpec, _ engine: EngineClient) async throws {
+        hazards = await engine.hazards(
+            of: spec, over: try await engine.services(inStack: spec.stack.name), returnsData: false)
         _ = try await plan(spec, engine) { try spec.changes(from: $0) }
     }
 
@@ -111,6 +120,7 @@ package struct ReleasePlan: Codable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case errors = "Errors"
+        case hazards = "Hazards"
         case warnings = "Warnings"
         case changes = "Changes"
         case release = "Release"

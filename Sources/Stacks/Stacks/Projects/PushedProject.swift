@@ -10,7 +10,7 @@ package struct PushedProject {
     /// The names under which a repository may have its Compose file.
     package static let composeFiles = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"]
 
-    package private(set) var stack: Stack
+    package private(set) var definition: StackDefinition
     /// The Dockerfile that Martlet has written; nil if the repository has its own.
     package private(set) var written: (language: Language, dockerfile: String)?
 
@@ -21,12 +21,13 @@ package struct PushedProject {
 
     /// - Parameters:
     ///   - variables: those that the commit may read.
+    ///   - revision: the commit; nil for a template.
     ///   - exposedPorts: see `needsExposedPorts`.
     ///   - buildsFromAddresses: whether the context of a build may be a git address.
     /// - Throws: `Failure` or `ComposeError`.
     package init(
         _ checkout: Checkout, settings: PushSettings, variables: [String: StackSettings.Variable],
-        exposedPorts: [UInt16] = [], buildsFromAddresses: Bool = false
+        revision: String? = nil, exposedPorts: [UInt16] = [], buildsFromAddresses: Bool = false
     ) throws {
         let (name, host) = (settings.stack.id, settings.cluster.host(of: settings.stack.id))
         let tree = ProjectTree(checkout: checkout, path: checkout.root + (settings.stack.folder.map { "/" + $0 } ?? ""))
@@ -60,22 +61,25 @@ package struct PushedProject {
         // No Compose file has asked for the secrets in such a file to be shown.
         sources.hiddenValues = variables.values.filter { $0.isHidden || $0.isSecret && !replaced.isEmpty }.map(\.value)
         replacedFiles = replaced.sorted()
-        stack = try Stack(name, of: project, from: sources)
+        definition = try StackDefinition(name, of: project, from: sources, settings: settings, revision: revision)
+        // A generated project gives all variables to its processes.
+        if !files.isEmpty { definition.noteUse(of: variables.keys) }
         for (index, service) in stack.services.enumerated() {
             try Self.check(service, in: stack, checkout, buildsFromAddresses)
-            stack.services[index].build = try service.build.map {
+            definition.stack.services[index].build = try service.build.map {
                 try Self.build($0, of: service, with: variables, checkout)
             }
         }
-        if let preview = settings.stack.preview {
-            try stack.isolate(
+        let preview = settings.stack.preview
+        if let preview {
+            try definition.stack.isolate(
                 on: host, settings.proxy, settings.stack.previewOptions ?? .init(), hasData: preview.hasData == true)
-        } else if let host {
-            stack.addRoute(on: host)
         }
-        stack.add(labels: settings.stack.labels)
-        stack.rollsBack = true
+        definition.complete(host: preview == nil ? host : nil, labels: settings.stack.labels)
+        definition.stack.rollsBack = true
     }
+
+    package var stack: Stack { definition.stack }
 
     /// A build with the variables that its Dockerfile has an `ARG` for, and with the values of the secrets that it mounts.
     private static func build(

@@ -1,6 +1,16 @@
 package import APIClient
+import Compose
 import HTTP
 package import Model
+
+/// A release with what it keeps of the running stack, and what its user must know of that.
+package struct Continuation {
+    package var release: ReleaseSpec
+    /// See `ReleaseSpec.hazards`.
+    package var hazards: [String] = []
+    /// See `ReleaseSpec.changesSetBack`.
+    package var setBack: [String] = []
+}
 
 extension EngineClient {
     /// The path of a stack's releases.
@@ -16,6 +26,35 @@ extension EngineClient {
         do { return try await releases(of: stack) } catch let error as EngineError where error.isUnknownCall {
             return nil
         }
+    }
+
+    /// The source of a release; nil if the managers keep none.
+    package func source(of release: StackRelease) async throws -> StackSource? {
+        guard release.sourceID != nil else { return nil }
+        return try await fetch(StackSource.self, Self.releases(of: release.stack) + ["\(release.number)", "source"])
+    }
+
+    /// Completes a release with what it keeps of the running stack. Plans and deployments both begin with this.
+    package func continuation(of given: ReleaseSpec) async throws -> Continuation {
+        var result = Continuation(release: given)
+        try await result.release.stack.keepUpdatedImages(self)
+        let state = try await StackState.load(self)
+        let newest = try await releasesIfKept(of: given.stack.name)?.last
+        var former: ReleaseSpec?
+        if let newest { former = try await spec(of: newest) }
+        try result.release.continuing(former, isDone: newest?.state == .done, in: state)
+        if let former, newest?.state == .done, given.keepsChanges != true {
+            result.setBack = try result.release.changesSetBack(since: former, in: state)
+        }
+        result.hazards = await hazards(of: result.release, over: state.services(of: given.stack.name))
+        return result
+    }
+
+    /// See `ReleaseSpec.hazards`.
+    package func hazards(of release: ReleaseSpec, over present: [Service], returnsData: Bool? = nil) async -> [String] {
+        let all = [true, false].map { release.hazards(over: present, readsTraefikLabels: $0, returnsData: returnsData) }
+        guard all[0] != all[1] else { return all[0] }
+        return all[(try? await settings(of: release.stack.name).readsTraefikLabels) == true ? 0 : 1]
     }
 
     /// The settings of a release.

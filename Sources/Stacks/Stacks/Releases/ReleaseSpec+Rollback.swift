@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 package import Model
 
@@ -13,10 +14,28 @@ extension ReleaseSpec {
         let known = later.union(stack.services.map(\.name))
         rollback.spared = oneTimeServices + present.compactMap(\.name).filter { !known.contains($0) }
         rollback.images = images.mapValues { Image(name: $0.name) }
-        (rollback.logins, rollback.timeoutNanoseconds, rollback.source) = (logins, timeoutNanoseconds, source)
-        rollback.compose = compose
-        rollback.template = template
+        rollback.takeDefinition(of: self)
+        rollback.timeoutNanoseconds = timeoutNanoseconds
         rollback.reason = "rollback to \(number)"
+        return rollback
+    }
+
+    /// The rollback of a release that has failed: with the digests that ran before it, and with the changes by hand that it had kept.
+    package func undoing(_ failed: ReleaseSpec) throws -> ReleaseSpec {
+        var rollback = self
+        if failed.keepsChanges == true {
+            try rollback.keepChanges(in: failed.stack.services.map(\.spec), since: failed)
+        }
+        guard failed.keepsChanges == true || failed.automatic != nil else { return rollback }
+        for service in rollback.stack.services {
+            guard let image = failed.images[service.name].map({ $0.former ?? $0.name }) else { continue }
+            var spec = service.spec
+            if PinnedImage(image).familiarName != spec.pinnedImage.familiarName {
+                spec.taskTemplate.containerSpec?.image = image
+            }
+            rollback.replace(spec)
+            rollback.images[service.name] = Image(name: image)
+        }
         return rollback
     }
 

@@ -10,6 +10,7 @@ extension ReleaseSpec {
         spec.prunes = false
         spec.reruns = [:]
         spec.basis = nil
+        spec.keepsChanges = nil
         spec.images = images.mapValues { Image(name: $0.name, former: $0.name) }
         for service in present {
             let (name, running) = (service.name ?? "", service.spec.pinnedImage)
@@ -37,13 +38,18 @@ extension ReleaseSpec {
         return places.map { stack.services[$0].name }
     }
 
-    /// The rollback of an automatic update, with the digests that ran before that update.
-    package func undoing(_ update: ReleaseSpec) -> ReleaseSpec {
-        var rollback = self
-        for (name, image) in update.images where images[name] != nil {
-            rollback.images[name] = Image(name: image.former ?? image.name)
+    /// Gives services newer builds of the images that they have.
+    ///
+    /// - Parameter digests: by the names of the services.
+    package mutating func take(builds digests: [String: String]) {
+        for service in stack.services {
+            guard let digest = digests[service.name], case var spec = service.spec else { continue }
+            // An image that was set by hand has a digest.
+            spec.taskTemplate.containerSpec?.image = service.spec.pinnedImage.name
+            replace(spec)
+            let image = PinnedImage(name: spec.pinnedImage.familiarName, digest: digest)
+            images[service.name] = Image(name: image.description, former: images[service.name]?.former)
         }
-        return rollback
     }
 }
 

@@ -32,7 +32,7 @@ package struct ReleaseSpec: Codable, Sendable {
         }
     }
 
-    /// The stack as it was when a deployment from git began. The leader refuses the release if it has changed since.
+    /// The stack as it was when a deployment began. The leader refuses the release if it has changed since.
     package struct Basis: Codable, Sendable, Equatable {
         /// The version of its settings; 0 without any.
         let settings: UInt64
@@ -87,9 +87,34 @@ package struct ReleaseSpec: Codable, Sendable {
     package var basis: Basis?
     /// The Compose file of a release from a `ComposeText`, for later editing. Its variables and other files are not kept.
     package var compose: String?
-    /// The template that the stack is installed from.
+    /// The template that the stack is installed from. A stored release with `keptSource` has only its summary.
     package var template: AppTemplate?
+    /// The address or folder that the user has named for the template; nil for the cluster's templates.
+    package var templateOrigin: String?
+    /// Nil from clients and managers before `CommandLevel.stackOwners`, as are the next five.
+    package var override: StackOverride?
+    /// The source, on its way to the managers.
+    package var sourceContent: StackSource?
+    /// The API never shows it.
+    package var keptSource: KeptSource?
+    /// The variables that the source and the override use.
+    package var variableNames: [String]?
+    /// Whether it keeps what users have changed by hand, and changes only what differs from the definition of the release before.
+    package var keepsChanges: Bool?
+    /// The definitions of the services to which it adds such changes or protections, by their names.
+    var defined: [String: ServiceSpec]?
     package var automatic: AutomaticUpdate?
+
+    /// The release as the API shows it to those who may read the stack.
+    package var shown: ReleaseSpec {
+        var spec = self
+        spec.logins = [:]
+        spec.compose = nil
+        spec.keptSource = nil
+        // It may have the content of secrets.
+        spec.override = nil
+        return spec
+    }
 
     /// Whether a service is new, or may get another image.
     package var changesImage: Bool {
@@ -136,24 +161,28 @@ package struct ReleaseSpec: Codable, Sendable {
     ///
     /// - Parameter written: the names of the services that this rollout has written. Their images are not looked up again.
     package func changes(from state: StackState, written: Set<String> = []) throws -> StackChanges {
-        let (present, spared) = (state.services.byName, Set(spared))
-        var (stack, state) = (stack, state)
-        let keys = Set(stack.services.filter { spared.contains($0.name) }.map(\.key))
-        stack.services.removeAll { keys.contains($0.key) }
-        for index in stack.services.indices { for key in keys { stack.services[index].dependencies[key] = nil } }
+        let present = state.services.byName
+        var state = state
         state.failed = Set(
             reruns.compactMap { name, count in
                 present[name].flatMap { $0.spec.taskTemplate.forceUpdate ?? 0 == count ? $0.id : nil }
             })
-        var changes = try StackChanges(stack, from: state) { service in
+        return try StackChanges(stackToWrite, from: state) { service in
             guard let image = images[service.name], !written.contains(service.name) else { return false }
             guard let wanted = image.digest, let running = present[service.name]?.spec.pinnedImage.digest else {
                 return image.isRefreshed
             }
             return wanted != running
-        }
-        changes.leftOver.removeAll { spared.contains($0.name ?? "") }
-        return changes
+        }.sparing(spared)
+    }
+
+    /// The stack without the services that are spared.
+    package var stackToWrite: Stack {
+        var stack = stack
+        let keys = Set(stack.services.filter { spared.contains($0.name) }.map(\.key))
+        stack.services.removeAll { keys.contains($0.key) }
+        for index in stack.services.indices { for key in keys { stack.services[index].dependencies[key] = nil } }
+        return stack
     }
 
     /// The header with the author's login at the registry of a service's image; none without a login.
@@ -189,6 +218,7 @@ package struct ReleaseSpec: Codable, Sendable {
         guard stack.services.allSatisfy({ $0.spec.stack == name }) else {
             throw Failure("each service of a release needs the label \(Stack.nameLabel)=\(name)")
         }
+        guard override?.text.utf8.count ?? 0 <= StackOverride.limit else { throw Failure("the override is too large") }
         let ranges = stack.services.flatMap(\.portRanges)
         guard ranges.count <= Limits.portRanges, ranges.allSatisfy({ $0.published.upperBound <= UInt16.max }) else {
             throw Failure("a release can have up to \(Limits.portRanges) ranges of ports, each below 65536")
@@ -213,5 +243,12 @@ package struct ReleaseSpec: Codable, Sendable {
         case compose = "Compose"
         case template = "Template"
         case automatic = "Automatic"
+        case templateOrigin = "TemplateOrigin"
+        case override = "Override"
+        case sourceContent = "SourceContent"
+        case keptSource = "KeptSource"
+        case variableNames = "VariableNames"
+        case keepsChanges = "KeepsChanges"
+        case defined = "Defined"
     }
 }

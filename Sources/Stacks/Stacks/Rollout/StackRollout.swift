@@ -32,6 +32,9 @@ package struct StackRollout {
     /// The names of those that it has updated, or that an earlier leader has written for the release.
     private var updated: Set<String> = []
 
+    /// The services that the release removes. Each stays until another one needs its place, so that a failure costs nothing that ran.
+    private var leftOver: [Service] = []
+
     private var stack: Stack { release.stack }
 
     package init(
@@ -50,15 +53,15 @@ package struct StackRollout {
 
     /// Makes the changes, and again those that another client has undone meanwhile.
     ///
-    /// - Returns: the IDs of the services to wait for.
-    package mutating func run() async throws -> [String] {
+    /// - Parameter prunesFirst: whether the services that the stack no longer has go before anything is written.
+    /// - Returns: the IDs of the services to wait for. `prune` follows once they run.
+    package mutating func run(prunesFirst: Bool = false) async throws -> [String] {
         var state = try await StackState.load(engine)
         var changes = try release.changes(from: state)
         let unfinished = changes.unfinished.compactMap(\.name)
         updated = Set(release.changed).subtracting(changes.services.map(\.service.name))
-        // First, because a service with another name may need their ports. Those that pass routes on serve them until the end.
-        let pruned = release.prunes ? changes.leftOver : []
-        for service in pruned where !routes.canWait(service) { try await remove(service) }
+        leftOver = release.prunes ? changes.leftOver : []
+        if prunesFirst { try await removeLeftOver { _ in true } }
         for attempt in 1...Retry.attempts {
             if changes.networks.isEmpty, changes.files.isEmpty, changes.services.isEmpty { break }
             let former = changes.services.compactMap(\.existing).byName
@@ -72,15 +75,26 @@ package struct StackRollout {
             let isDone = changes.files.isEmpty && changes.services.allSatisfy { Self.isFutile($0, after: former) }
             if !isOvertaken, isDone { break }
         }
-        for service in pruned where routes.canWait(service) {
-            try await waitForTakers(from: service) { _ in true }
-            try await remove(service)
-        }
         let (present, awaited) = (state.services.byName, written.union(updated).union(unfinished))
         // What runs before other tasks may have nothing to do now. If it fails, they do not start.
         return stack.services.filter { awaited.contains($0.name) && $0.spec.group?.role != .before }.compactMap {
             present[$0.name]?.id
         }
+    }
+
+    /// Removes the services that the stack no longer has, if the release asks for that.
+    package mutating func prune() async throws {
+        guard release.prunes else { return }
+        let kept = Set(stack.services.map(\.name) + release.spared)
+        leftOver = try await engine.services(inStack: stack.name).filter {
+            !kept.contains($0.name ?? "") && !$0.spec.isOneTimeCommand
+        }
+        try await removeLeftOver { _ in true }
+    }
+
+    private mutating func removeLeftOver(where isRemoved: (Service) -> Bool) async throws {
+        for service in leftOver where isRemoved(service) { try await remove(service) }
+        leftOver.removeAll(where: isRemoved)
     }
 
     /// Creates a secret or config.
@@ -144,10 +158,16 @@ package struct StackRollout {
                 freeing += [handedOver[holder.id]].compactMap(\.self)
                 report(.init(handover.handoverText))
             }
+            try await removeLeftOver(where: change.needsPlace)
             try await waitForPorts(of: change, from: freeing)
             change.existing = change.existing.map { handedOver[$0.id] ?? $0 }
             do { try await writeWithFiles(change, objects) } catch let error as EngineError where error.isAboutSettings
             {
+                guard leftOver.isEmpty else {
+                    // `StackCheck` has accepted the service without these, so one of them is in its way.
+                    try await removeLeftOver { _ in true }
+                    throw Overtaken(cause: error)
+                }
                 throw Failure(DeploymentObjection(service: change.spec, error).text(in: stack))
             }
             written.insert(change.service.name)

@@ -1,8 +1,9 @@
 package import APIClient
+package import Compose
 import HTTP
 package import Model
 
-/// All settings that a deployment from git needs: the answer to `GET /cluster/stacks/NAME/settings`.
+/// All settings that a deployment needs: the answer to `GET /cluster/stacks/NAME/settings`.
 package struct PushSettings: Codable, Sendable {
     /// At version 0 if none are stored.
     package var stack: StackSettings
@@ -13,6 +14,12 @@ package struct PushSettings: Codable, Sendable {
     package var readsTraefikLabels: Bool?
     /// The address of the stack's webhook; nil if it has none, or the dashboard has no host.
     package var webhookURL: String?
+    /// That of the newest release; nil for a preview, and from managers before `CommandLevel.stackOwners`.
+    package var override: StackOverride?
+    /// The services that an edit of the override can change, because the managers have their source.
+    package var editableServices: [String]?
+    /// The repositories of the images that the stack owns.
+    package var images: [String]?
 
     package init(stack: StackSettings, cluster: GitSettings) {
         self.stack = stack
@@ -34,6 +41,9 @@ package struct PushSettings: Codable, Sendable {
         case listeners = "Listeners"
         case readsTraefikLabels = "TraefikLabels"
         case webhookURL = "WebhookURL"
+        case override = "Override"
+        case editableServices = "EditableServices"
+        case images = "Images"
     }
 }
 

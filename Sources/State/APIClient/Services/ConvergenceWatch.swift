@@ -139,9 +139,13 @@ package struct ConvergenceWatch: Sendable {
         _ service: Service, _ convergence: Convergence, since: Duration, start: Duration, _ isFirstReading: Bool
     ) -> Verdict {
         let unchanged = clock.monotonic - since
+        // Lists, alerts and the timeline show only the first line of a release's failure.
+        let reason =
+            convergence.lines.first { !$0.isDone && !$0.reason.isEmpty && stack != nil }.map { ": \($0.reason)" } ?? ""
         switch convergence.verdict {
         case .converged where !isRollback && !isScaling && service.updateStatus?.state == "rollback_completed":
-            return .failed("was rolled back: new tasks failed, and the previous settings are in use again")
+            let cause = service.updateStatus?.message?.cut(bytes: ": ").after.map { " (\($0))" } ?? ""
+            return .failed("was rolled back: new tasks failed\(cause), and the previous settings are in use again")
         case .converged:
             // With a timeout below the watch time, the state at its end counts.
             let probation = min(max(convergence.longestFailedRun ?? .zero, .zero), Self.longestProbation)
@@ -154,13 +158,13 @@ package struct ConvergenceWatch: Sendable {
         case .stuck(let why): return .failed("failed\(service.hasTimedOut ? "" : " to start"): \(why)")
         case .converging:
             if convergence.isWaitingForNodes, unchanged >= Self.placementPatience {
-                return .failed("cannot be scheduled")
+                return .failed("cannot be scheduled" + reason)
             }
         }
         // A job takes as long as its work does.
         guard isOver(since: start), !service.spec.isJob || timeout != nil else { return .waiting }
         let limit = DurationText.human(timeout ?? Self.defaultTimeout).firstLowercased
-        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)")
+        return .failed("is not \(service.spec.isJob ? "complete" : "running") after \(limit)" + reason)
     }
 
     /// How long the managers are left alone after a reading. Thousands of tasks take them a while to tell of, and they have other work

@@ -18,6 +18,8 @@ public struct ReachLimit: Sendable {
     private let lack: String?
     /// The isolation that the caller's token requires.
     public let isolation: Isolation
+    /// The images that a build may use and name.
+    public private(set) var images = ImageLimit.unlimited
 
     /// Nil for a caller who may read all networks.
     private var networks: Set<String>?
@@ -32,6 +34,7 @@ public struct ReachLimit: Sendable {
             labels[String(key)] = value.map(String.init)
         }
         self.init(lack: request.headers[Self.field], isolation: Isolation(labels: labels))
+        images = ImageLimit(request.headers)
         networks = request.headers[Self.networksField].map { Set($0.words.dropFirst().map(String.init)) }
     }
 

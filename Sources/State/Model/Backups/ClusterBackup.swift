@@ -47,6 +47,8 @@ public struct ClusterBackup: ClusterObject {
     public var removalError: String?
     /// The images that it was to save. Only the newest backup keeps this list.
     public var images: [BackupImage]?
+    /// The stacks in its state, without previews. Needs `CommandLevel.stackOwners`.
+    public var stacks: [String]?
     /// The result of the last check of its state and images.
     public var reading: BackupDamage.Reading?
 
@@ -183,9 +185,10 @@ public enum BackupTag {
     public static let backup = "backup="
     public static let volume = "volume="
     public static let node = "node="
-    /// These two tell the snapshots in the repository `cluster` apart.
+    /// These three tell the snapshots in the repository `cluster` apart.
     public static let state = "state"
     public static let images = "images"
+    public static let sources = "sources"
     /// On the state of a cluster with a `BackupConfiguration.Takeover`: its time follows the first, and the second marks a confirmed one.
     public static let takeover = "takeover="
     public static let confirmed = "confirmed"

@@ -36,6 +36,8 @@ public enum DispatchLevel {
     public static let pathProbes = 2
     /// An agent answers `challenge`, and takes `copy`.
     public static let copies = 2
+    /// A manager's node keeps the sources of stacks.
+    public static let stackSources = 2
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -58,6 +58,8 @@ public struct RouteSummary: Codable, Sendable, Equatable {
     /// Where it sends clients instead.
     public var redirect: String?
     public var isInMaintenance = false
+    /// The options that keep strangers out, as `WebRoute.protections` names them; nil for an open route.
+    public var protections: [String]?
     /// True if its next request wakes its stack.
     public var isAsleep: Bool?
     /// True if its requests wait for the first task after a sleep.
@@ -83,6 +85,7 @@ public struct RouteSummary: Codable, Sendable, Equatable {
         case tasks = "Tasks"
         case redirect = "Redirect"
         case isInMaintenance = "Maintenance"
+        case protections = "Protections"
         case isAsleep = "Asleep"
         case isWaking = "Waking"
         case certificate = "Certificate"

@@ -80,6 +80,15 @@ public struct WebRoute: Codable, Sendable, Equatable {
     /// Whether any request goes to a task.
     public var reachesTasks: Bool { problem == nil && options.redirect == nil }
 
+    /// The options that keep strangers out, by the names of their labels.
+    public var protections: [String] {
+        let all = [
+            ("login", options.audience != nil), ("forward-auth", options.forwardAuth != nil),
+            ("auth", options.login != nil || files.users != nil), ("allow", options.allowedRanges != nil),
+        ]
+        return all.filter(\.1).map(\.0)
+    }
+
     /// Whether the proxy needs a certificate for the host.
     public var needsCertificate: Bool { tls == .required || tls == .optional }
 

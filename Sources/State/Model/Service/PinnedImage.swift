@@ -2,6 +2,8 @@ import Platform
 
 /// A service's image: the name that its user gave and, behind an `@`, the digest that the name stood for at that time.
 public struct PinnedImage: Sendable, Hashable, CustomStringConvertible {
+    /// The repository of the images in which the files of projects travel.
+    public static let projectFiles = "project-files"
     /// In a call to the leader: the image of the service as the manager that was asked knows it, a whole name with or without a digest.
     public static let field = "X-Martlet-Service-Image"
 

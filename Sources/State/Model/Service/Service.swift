@@ -30,9 +30,11 @@ public struct Service: SpecifiedObject {
     public var volumePlaces: [VolumePlace]?
     /// Whether the bindings of its slots are stored as `ClusterVolume`.
     public var hasVolumeRecords: Bool?
-    /// Set once a token with labels has written or run it. Its tasks then displace and join only those of this team. An extra field, as are
-    /// the next three.
+    /// The team whose trust it has in routes, groups and network policies; nil for that of the administrators. See
+    /// `ServiceRules.team(of:after:writer:)`. An extra field, as are the next four.
     public var team: Team?
+    /// The team that has changed or run it last, if that is not `team`. Its tasks displace only those of this team, or else of `team`.
+    public var lastTeam: Team?
     /// Whether a caller without labels has chosen its priority since the team's last change. Nil for no.
     public var displacesOtherTeams: Bool?
     /// Set once a token with labels has written its containers.
@@ -79,6 +81,7 @@ public struct Service: SpecifiedObject {
         case volumePlaces = "VolumePlaces"
         case hasVolumeRecords = "HasVolumeRecords"
         case team = "Team"
+        case lastTeam = "LastTeam"
         case displacesOtherTeams = "DisplacesOtherTeams"
         case volumeLimit = "VolumeLimit"
         case mainName = "MainName"

@@ -20,7 +20,7 @@ public struct Team: Codable, Sendable, Equatable, CustomStringConvertible {
 }
 
 extension Service {
-    /// Whether its last author could change the other service too.
+    /// Whether its team could change the other service too.
     public func controls(_ other: Service) -> Bool { team?.owns(other.spec.labels) ?? true }
 }
 

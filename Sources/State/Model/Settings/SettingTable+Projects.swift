@@ -92,7 +92,8 @@ extension SettingTable {
 
     /// The members of `StackSettings`, by `memberNames`.
     package static let stackSettings = SettingTable([
-        "StackSettings.version StackSettings.createdAt StackSettings.updatedAt StackSettings.claimant": .harmless,
+        "StackSettings.version StackSettings.createdAt StackSettings.updatedAt StackSettings.claimant StackSettings.owner":
+            .harmless,
         "StackSettings.id StackSettings.preview": .init(.claims, preview: .adapt),
         "StackSettings.labels": .init(.claims),
         "StackSettings.variables": .init(.runsCommand, preview: .drop),

@@ -5,6 +5,8 @@ public struct ReleaseContent: ClusterObject {
     public static let table = "release-content"
     /// The most bytes of `spec`. In Base64 they must fit into one proposal.
     public static let limit = 2_800_000
+    /// Followed by the ID of a release, it takes the place of a token's ID, and stands for `policy`.
+    public static let authorPrefix = "release:"
 
     /// The ID of the release.
     public var id: String
@@ -13,6 +15,9 @@ public struct ReleaseContent: ClusterObject {
     public var updatedAt: Timestamp
     /// The JSON of a `ReleaseSpec`, without the data of secrets and configs.
     public var spec: Base64Bytes
+    /// The rights that its author had, with which automatic updates go on; nil for an author who may do everything. Needs
+    /// `CommandLevel.stackOwners`.
+    public var policy: AccessPolicy?
 
     public var name: String? { nil }
 
@@ -29,5 +34,6 @@ public struct ReleaseContent: ClusterObject {
         case createdAt = "CreatedAt"
         case updatedAt = "UpdatedAt"
         case spec = "Spec"
+        case policy = "Policy"
     }
 }

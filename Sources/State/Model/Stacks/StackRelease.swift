@@ -74,6 +74,10 @@ public struct StackRelease: ClusterObject {
     public var data: ReleaseData?
     /// Nil unless it is a rollback with data.
     public var dataRollback: DataRollback?
+    /// The name of the file in which the managers keep its source. Needs `CommandLevel.stackOwners`, as does `hazards`.
+    public var sourceID: String?
+    /// The effects that need a user's agreement, such as a route that loses its login; nil for none.
+    public var hazards: [String]?
 
     public var name: String? { nil }
     public var isUnderWay: Bool { state == .applying || state == .settling }
@@ -116,5 +120,7 @@ public struct StackRelease: ClusterObject {
         case endedAt = "EndedAt"
         case data = "Data"
         case dataRollback = "DataRollback"
+        case sourceID = "SourceID"
+        case hazards = "Hazards"
     }
 }

@@ -8,6 +8,8 @@ extension StackSettings {
         public var intervalSeconds: Int
         /// The access token with whose rights the branch is deployed. The API never shows it.
         public var token: String?
+        /// The ID of the user or token that has given `token`; nil for a caller who may do everything.
+        public var authorID: String?
         /// A pattern such as `v*`. The tag with the highest version is deployed instead of the branch.
         public var tags: String?
         /// The private key for an ssh address, in PEM. The API never shows it.
@@ -61,6 +63,7 @@ extension StackSettings {
             case url = "URL"
             case intervalSeconds = "IntervalSeconds"
             case token = "Token"
+            case authorID = "AuthorID"
             case tags = "Tags"
             case sshKey = "SSHKey"
             case deployKey = "DeployKey"

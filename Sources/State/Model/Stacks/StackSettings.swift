@@ -1,7 +1,30 @@
 public import Platform
 
-/// The settings of a stack that are not in its files: its variables, and how git deploys it.
+/// The record of a stack: its owner, its variables, and how git deploys it.
 public struct StackSettings: ClusterObject {
+    /// Whom a stack belongs to. Needs `CommandLevel.stackOwners`.
+    public struct Owner: Codable, Sendable, Equatable, CustomStringConvertible {
+        /// Nil for the administrators. The stack's services have the trust of this team in routes, groups and network policies.
+        public var team: Team?
+        /// The stack that a deployer has restored under this name.
+        public var original: String?
+
+        public init(team: Team?, original: String? = nil) {
+            self.team = team
+            self.original = original
+        }
+
+        public var description: String {
+            guard let team else { return "administrators" }
+            return Array(team.labels.keys) == [StackLabel.name] ? "deployers" : team.description
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case team = "Team"
+            case original = "Original"
+        }
+    }
+
     /// A value for `${NAME}` in the Compose files, and for the environment of a stack without such files.
     public struct Variable: Codable, Sendable, Equatable {
         public var value: String
@@ -100,8 +123,21 @@ public struct StackSettings: ClusterObject {
     /// The team's token that has chosen `labels`; nil if an administrator has chosen or confirmed them. An administrator's request
     /// confirms them with an empty text.
     public var claimant: String?
+    /// Nil before the first deployment. The managers set it, and ignore it in requests.
+    public var owner: Owner?
 
     public var name: String? { nil }
+    /// The stack that this one belongs to, as its preview or its copy.
+    public var parent: String? { preview?.parent ?? owner?.original }
+
+    /// Whether it has nothing but the owner.
+    public var isBlank: Bool {
+        var blank = StackSettings(of: id, at: createdAt)
+        blank.version = version
+        blank.updatedAt = updatedAt
+        blank.owner = owner
+        return self == blank
+    }
 
     public init(of stack: String, at now: Timestamp) {
         id = stack
@@ -133,5 +169,6 @@ public struct StackSettings: ClusterObject {
         case preview = "Preview"
         case imageWebhookSecret = "ImageWebhookSecret"
         case claimant = "Claimant"
+        case owner = "Owner"
     }
 }

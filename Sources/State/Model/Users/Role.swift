@@ -1,3 +1,5 @@
+import Platform
+
 /// A ready policy for a user or a token.
 public struct Role: Codable, Sendable, Hashable, CustomStringConvertible {
     /// The roles, from the weakest to the strongest.
@@ -29,6 +31,11 @@ public struct Role: Codable, Sendable, Hashable, CustomStringConvertible {
 
     /// `deployer of shop, blog`
     public var description: String { name.rawValue + (stacks.map { " of " + $0.joined(separator: ", ") } ?? "") }
+
+    /// Whether it has this access to the images of all stacks.
+    public func reachesAllImages(_ access: AccessPolicy.Access) -> Bool {
+        stacks == nil && AccessPolicy([self]).allows(access, .image)
+    }
 
     /// The rules of its policy.
     ///
@@ -72,5 +79,37 @@ extension AccessPolicy {
     public init(_ roles: [Role], git: GitSettings? = nil) {
         var seen: Set<Rule> = []
         self.init(rules: roles.flatMap { $0.rules(git: git) }.filter { seen.insert($0).inserted })
+    }
+}
+
+extension AccessPolicy {
+    /// The policy with each rule for a stack repeated for the previews and copies of that stack.
+    ///
+    /// - Parameters:
+    ///   - git: a rule that allows the host which a push gives its stack also allows those of the previews.
+    ///   - children: returns the names of the previews and copies of a stack.
+    public func including(git: GitSettings?, _ children: (_ stack: String) -> [String]) -> AccessPolicy {
+        var policy = self
+        for rule in rules {
+            guard let stack = rule.stack else { continue }
+            policy.rules += children(stack).map { child in
+                var copy = rule
+                copy.labels = rule.labels?.map {
+                    $0 == "\(StackLabel.name)=\(stack)" ? "\(StackLabel.name)=\(child)" : $0
+                }
+                if let host = git?.host(of: stack), rule.domains?.contains(host) == true {
+                    copy.domains? += [git?.host(of: child)].compactMap(\.self)
+                }
+                return copy
+            }
+        }
+        return policy
+    }
+}
+
+extension AccessPolicy.Rule {
+    /// The stack that its labels limit it to.
+    public var stack: String? {
+        labels?.lazy.compactMap { $0.after(bytes: StackLabel.name + "=") }.first.map(String.init)
     }
 }

@@ -87,6 +87,8 @@ public enum CommandLevel {
     public static let stackBackups = 15
     /// `Cluster.hasDefaultNetwork` and `Network.isDefault`.
     public static let defaultNetwork = 15
+    /// The owners of stacks and of built images, and the overrides and sources of releases.
+    public static let stackOwners = 15
     /// The level of managers that announce none.
     public static let first = 1
 }

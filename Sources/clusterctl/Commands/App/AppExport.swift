@@ -21,7 +21,11 @@ enum AppExport: Command {
             throw Failure("\(folder) exists, and is no empty folder")
         }
         let images = try await session.engine.updatedImages(of: application.name).mapValues(\.updated)
-        try ProjectBundle(texts: application.project.files(with: images)).write(to: folder)
+        var files = application.project.files(with: images)
+        if let override = application.settings.override, !override.isEmpty {
+            files["compose.override.yaml"] = override.text
+        }
+        try ProjectBundle(texts: files).write(to: folder)
         session.console.line(
             "\(folder)/compose.yaml is written. Keep .env and the folder secrets out of git: they have the passwords")
     }

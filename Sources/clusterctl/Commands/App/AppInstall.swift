@@ -32,14 +32,16 @@ enum AppInstall: Command {
         try StackFileArguments.checkName(name)
         let application = try Application(template, await session.engine.settings(of: name), arguments, session)
         try await checkIsNew(application, session)
-        try await application.withStack { stack in
+        try await application.withDefinition { definition in
+            let deployment = try await application.deployment(
+                of: definition, reason: "install \(template.summary.id)", arguments, session)
             if arguments.flag("plan") {
+                try await deployment.plan(in: session)
                 showSettings(of: application.project, session)
-                _ = try await StackPlan.show(stack, files: .all, prunes: true, session)
             }
-            try await arguments.agree(to: application.requests(of: stack), in: session)
+            try await arguments.agree(to: application.requests(of: definition.stack), in: session)
             guard !arguments.flag("plan") else { return }
-            try await application.deploy(stack, reason: "install \(template.summary.id)", arguments, session)
+            try await application.run(deployment, session)
             conclude(application, session)
         }
     }
@@ -64,7 +66,7 @@ enum AppInstall: Command {
         throw Failure(
             "the volume \(left.name) is left from an earlier stack \(name), and new passwords would not fit its data",
             hint:
-                "Use --name, or remove the data with 'clusterctl stack rm --volumes \(name)', or give the former values of "
+                "Bring it back with 'clusterctl backup restore --stack \(name)', or use --name, or remove the data with 'clusterctl stack rm --volumes \(name)', or give the former values of "
                 + "\(application.project.newSecrets.joined(separator: ", ")) with --set.")
     }
 

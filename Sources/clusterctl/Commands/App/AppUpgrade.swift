@@ -13,28 +13,34 @@ enum AppUpgrade: Command {
             TemplateSourceOption.option, .flag("plan", "Only show the changes"), .flag("yes", short: "y", "Do not ask"),
         ] + ConvergenceWait.options,
         notes: [
-            "Passwords, domains, labels and the variables that you have set stay. If backups are on, the data is saved before an image changes.",
+            "It takes the template from where the installation did, and the newer builds of its images.",
+            "Passwords, domains, labels, the override and the variables that you have set stay. If backups are on, the data is saved before an image changes.",
             "A release that fails is rolled back. 'clusterctl stack rollback --with-data' also returns the data.",
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let former = try await Application(installedAs: arguments.positionals[0], session)
-        let source = TemplateSourceOption(arguments: arguments, session: session)
+        let source = TemplateSourceOption(arguments: arguments, session: session, origin: former.origin)
         let template = try await source.template(former.template.summary.id, isFresh: true)
         let application = try Application(template, former.settings, arguments, after: former, session)
         let versions = [former.template, template].map { $0.summary.version ?? "unknown" }
         let step = versions[0] == versions[1] ? "" : ", from version \(versions[0]) to \(versions[1])"
         session.console.line(
             "The template \(template.summary.id) \(template == former.template ? "is the same" : "has changed" + step)")
-        let agreed = try await former.withStack(former.requests)
-        try await application.withStack { stack in
-            let hasChanges = try await StackPlan.show(stack, files: .all, prunes: true, session)
-            let requests = application.requests(of: stack).filter { !agreed.contains($0) }
+        let agreed = try await former.withDefinition { former.requests(of: $0.stack) }
+        let builds = try await StackUpgradeCommand.planIfKnown(of: former.name, session)?.builds ?? [:]
+        try await application.withDefinition { definition in
+            var deployment = try await application.deployment(
+                of: definition, reason: "upgrade to \(versions[1].prefix(40))", arguments, session)
+            deployment.newerBuilds = builds
+            let hasChanges = try await deployment.plan(in: session)
+            let requests = application.requests(of: definition.stack).filter { !agreed.contains($0) }
             try await arguments.agree(to: requests, in: session)
             guard !arguments.flag("plan"), hasChanges || application.project.variables != former.project.variables
             else { return }
             if requests.isEmpty { try await arguments.confirm("Deploy these changes?", in: session) }
-            try await application.deploy(stack, reason: "upgrade to \(versions[1].prefix(40))", arguments, session)
+            deployment.isAgreed = true
+            try await application.run(deployment, session)
         }
     }
 }

@@ -19,6 +19,11 @@ struct Application {
     let template: AppTemplate
     let settings: PushSettings
     let project: TemplateProject
+    /// See `ReleaseSpec.templateOrigin`.
+    var origin: String?
+
+    /// The variables as the managers have them.
+    private var storedVariables: [String: StackSettings.Variable]
 
     var name: String { settings.stack.id }
 
@@ -46,7 +51,9 @@ struct Application {
                     ? nil : "Give it with --domain. To try it without DNS, use a name that ends with .test.")
         }
         self.template = template
+        storedVariables = settings.stack.variables
         self.settings = settings
+        origin = TemplateSourceOption.origin(arguments) ?? former?.origin
         let unknown = given.keys.filter { [project] name in
             !project.names.contains(name) && name != TemplateProject.labelsVariable
                 && template.compose.cut(bytes: name).after == nil
@@ -58,54 +65,80 @@ struct Application {
     }
 
     /// The application that a stack runs.
-    init(installedAs stack: String, _ session: Session) async throws {
+    ///
+    /// - Parameter edit: changes its variables or its override.
+    init(installedAs stack: String, _ session: Session, edit: (inout PushSettings) throws -> Void = { _ in })
+        async throws
+    {
         try StackFileArguments.checkName(stack)
         let releases = try await session.engine.releases(of: stack)
         guard let release = releases.current ?? releases.last,
-            let template = try await session.engine.spec(of: release).template
+            case let spec = try await session.engine.spec(of: release),
+            var template = spec.template
         else {
             throw Failure(
                 releases.isEmpty ? "there is no stack \(stack)" : "the stack \(stack) was not deployed from a template",
                 hint: "Run 'clusterctl stack ls' to list the stacks.")
         }
-        try self.init(template, await session.engine.settings(of: stack), Arguments(path: []), session)
+        if template.compose.isEmpty { template = try await session.engine.source(of: release)?.template ?? template }
+        var settings = try await session.engine.settings(of: stack)
+        let stored = settings.stack.variables
+        try edit(&settings)
+        try self.init(template, settings, Arguments(path: []), session)
+        storedVariables = stored
+        origin = spec.templateOrigin
     }
 
-    /// Calls `body` with the stack, while its files exist.
-    func withStack<Value>(_ body: (Stack) async throws -> Value) async throws -> Value {
+    /// Calls `body` with the definition of the stack, while its files exist.
+    func withDefinition<Value>(_ body: (StackDefinition) async throws -> Value) async throws -> Value {
         // A setting in `.env` may have the name of the variable that it is made from.
         let variables = project.variables.filter { project.environment[$0.key] ?? $0.value.value == $0.value.value }
+        var settings = settings
+        settings.stack.variables = project.variables
         return try await TemporaryFolder.with { folder in
-            try await body(ProjectBundle(texts: project.files).stack(in: folder, settings, variables: variables))
+            var definition = try ProjectBundle(texts: project.files).definition(
+                in: folder, settings, variables: variables)
+            definition.noteUse(of: project.names.union([TemplateProject.labelsVariable]))
+            return try await body(definition)
         }
     }
 
     /// What its services ask for beyond their stack.
     func requests(of stack: Stack) -> [String] { TemplateReach.requests(of: stack, chosen: project.labels) }
 
-    /// Stores the variables, and deploys the stack. A password is stored before any data depends on it.
+    /// The deployment of its definition. It keeps what users have changed by hand.
     ///
     /// - Parameter arguments: with the options of `ConvergenceWait`.
-    func deploy(_ stack: Stack, reason: String, _ arguments: Arguments, _ session: Session) async throws {
+    func deployment(of definition: StackDefinition, reason: String, _ arguments: Arguments, _ session: Session)
+        async throws -> StackDeployment
+    {
+        var release = definition.release(prunes: true)
+        release.template = template
+        release.sourceContent?.template = template
+        release.templateOrigin = origin
+        release.reason = reason
+        release.keepsChanges = true
+        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
+        // A token may lack the right to ask.
+        if (try? await session.backups())?.settings?.isEnabled == true { release.stack.savesData = true }
+        // A first release has nothing to return to, and its tasks may still be waiting for large images.
+        release.stack.rollsBack = try await !session.engine.releases(of: name).isEmpty
+        var deployment = StackDeployment(release, files: .all, arguments)
+        deployment.buildsOnWorker = true
+        deployment.logins = settings.stack.logins ?? [:]
+        return deployment
+    }
+
+    /// Stores the variables, and runs a deployment. A password is stored before any data depends on it.
+    func run(_ deployment: StackDeployment, _ session: Session) async throws {
         let newest = try await session.engine.releases(of: name).last
-        let (former, wanted) = (settings.stack.variables, project.variables)
+        let (former, wanted) = (storedVariables, project.variables)
         try await session.engine.editSettings(of: name) { stored in
             guard stored.variables == former else {
                 throw Failure("the variables of \(name) were changed in the meantime", hint: "Run the command again.")
             }
             stored.variables = wanted
         }
-        var release = ReleaseSpec(stack, prunes: true)
-        release.template = template
-        release.reason = reason
-        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
-        // A token may lack the right to ask.
-        if (try? await session.backups())?.settings?.isEnabled == true { release.stack.savesData = true }
-        // A first release has nothing to return to, and its tasks may still be waiting for large images.
-        release.stack.rollsBack = newest != nil
-        var deployment = StackDeployment(release, files: .all, arguments)
-        deployment.buildsOnWorker = true
-        deployment.logins = settings.stack.logins ?? [:]
         do { try await deployment.run(in: session) } catch {
             // Without a release, nothing has got the new values.
             if let releases = try? await session.engine.releases(of: name), releases.last?.id == newest?.id {

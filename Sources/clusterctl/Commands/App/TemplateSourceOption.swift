@@ -1,4 +1,5 @@
 import APIClient
+import Glibc
 import HTTP
 import Model
 import Platform
@@ -11,6 +12,13 @@ struct TemplateSourceOption {
 
     let arguments: Arguments
     let session: Session
+    /// Where the application was installed from, if that was not the cluster's templates.
+    var origin: String?
+
+    /// The value of `--templates`, which stays valid in other folders.
+    static func origin(_ arguments: Arguments) -> String? {
+        arguments.value("templates").map { Files.resolved($0) ?? PrivateURL($0).description }
+    }
 
     func summaries() async throws -> [AppTemplate.Summary] { try await read([]) { try $0.summaries() } }
 
@@ -19,10 +27,22 @@ struct TemplateSourceOption {
         try await read([id], query: isFresh ? [("fresh", "1")] : []) { try $0.template(id) }
     }
 
+    /// Another user may have recorded the origin. A manager that runs the command for the dashboard must not open its own files for it.
+    private static func checked(_ origin: String) throws -> String {
+        let isPublic = ["https", "http"].contains(GitAddress(origin)?.scheme ?? "")
+        guard isPublic || getenv("MARTLET_STACK") == nil && (GitAddress(origin) != nil || Files.isDirectory(origin))
+        else {
+            throw Failure(
+                "the application was installed from \(Terminal.harmless(origin)), which cannot be read here",
+                hint: "Run 'clusterctl app upgrade' where it can, or name another place with --templates.")
+        }
+        return origin
+    }
+
     private func read<Value: Decodable & Sendable>(
         _ path: [String], query: [(String, String?)] = [], _ body: (TemplateFolder) throws -> Value
     ) async throws -> Value {
-        guard let place = arguments.value("templates") else {
+        guard let place = try arguments.value("templates") ?? origin.map(Self.checked) else {
             do {
                 return try await session.engine.fetch(Value.self, ["cluster", "templates"] + path, query: query)
             } catch let error

@@ -2,6 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
+import Stacks
 
 /// Restores a volume, or all data of a stack or a service, from a backup.
 enum BackupRestore: Command {
@@ -19,6 +20,8 @@ enum BackupRestore: Command {
             .value(
                 "as", "NAME", "Restore into a new volume, or with --stack as a second, isolated stack. No task stops"),
             .flag("empty", "On another node, start the tasks without those of their volumes that have no backup"),
+            .flag("keep-data", "For a removed stack: bring back only the stack, and leave its volumes as they are"),
+            .flag("plan", "Show what would be restored, without changing anything"),
             .flag("yes", short: "y", "Replace the volume without a question"),
             .flag("detach", short: "d", "Do not wait"),
             .flag("cancel", "End a restore that is under way"),
@@ -27,6 +30,7 @@ enum BackupRestore: Command {
             "The files are fetched while the tasks run. Then the tasks restart with them. The former data is set aside, or kept as a snapshot.",
             "On another node, the other volumes of these tasks are restored too.",
             "--stack and --service take the newest backup that has all of their data.",
+            "A stack that was removed comes back whole, with its variables, keys, secrets and images.",
         ],
         examples: [
             .init("clusterctl backup restore shop_data", "Go back to the newest backup"),
@@ -37,6 +41,7 @@ enum BackupRestore: Command {
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let scope = try BackupScope(arguments)
         if let stack = arguments.value("stack"), let name = arguments.value("as"), arguments.positionals.isEmpty {
+            guard !arguments.flag("plan") else { throw arguments.usage("--plan cannot be used with --stack and --as") }
             return try await SecondStack.restore(stack, as: name, arguments, in: session)
         }
         if let title = scope.title { return try await restore(scope, called: title, arguments, in: session) }
@@ -68,11 +73,15 @@ enum BackupRestore: Command {
             let rows = try await session.volumeBackups(named: nil, in: nil, of: scope)
             return try await cancel(rows.map(\.value.volume.shortName), called: title, in: session)
         }
+        if let stack = scope.stack, try await session.engine.services(inStack: stack).isEmpty {
+            if try await RemovedStack(name: stack, arguments: arguments, session: session).restore() { return }
+        }
+        guard !arguments.flag("keep-data") else { throw arguments.usage("--keep-data is for a stack that was removed") }
         try await run(OperationRequest(), at: ["restore"], scope: scope, arguments, in: session)
     }
 
     /// Shows the plan, asks before data is replaced, and restores from the backup that the plan has named.
-    private static func run(
+    static func run(
         _ wanted: OperationRequest, at path: [String], scope: BackupScope = BackupScope(), from origin: String? = nil,
         _ arguments: Arguments, in session: Session
     ) async throws {
@@ -90,6 +99,7 @@ enum BackupRestore: Command {
                 Terminal.harmless("\(plan.plan), from \(origin ?? "the backup \(plan.backupID ?? "")")"))
             session.console.warn(of: plan.warnings)
         }
+        guard !arguments.flag("plan") else { return }
         let replacing = plans.filter { !$0.source.isEmpty }
         if !replacing.isEmpty {
             let lost = Set(replacing.filter { $0.source != $0.target }.map(\.source)).sorted()

@@ -23,6 +23,7 @@ enum GitDeploy: Command {
             .flag("running", "Deploy the commit that the stack runs, as 'clusterctl stack rebuild' has a manager do"),
             .flag("preview", "With --branch: deploy the commit as the preview of that branch"),
             .flag("hook", "Read the branches of a push from standard input, as git's pre-receive hook"),
+            Hazards.option,
         ] + freshOptions, notes: ["Only committed files are used, and only the variables of 'clusterctl stack env'."])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -31,6 +32,8 @@ enum GitDeploy: Command {
         var deployment = CommitDeployment(git: Git(loop: try EventLoop(name: "git")), session: session)
         deployment.reason = arguments.value("reason") ?? deployment.reason
         (deployment.usesCache, deployment.pulls) = (!arguments.flag("no-cache"), arguments.flag("pull"))
+        deployment.keepsChanges = arguments.flag("running")
+        deployment.arguments.values["yes"] = arguments.values["yes"]
         if arguments.flag("hook") {
             let updates = try Upload(path: "-").bytes(upTo: 1 << 20)
             return try await PushHook(stack: stack, deployment: deployment).run(

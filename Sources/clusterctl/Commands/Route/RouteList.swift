@@ -24,10 +24,16 @@ enum RouteList: Command {
 
     static func listing(_ answer: Fetched<RouteListing>, now: Timestamp) -> Listing {
         Listing(
-            ["ROUTE": "Route", "SERVICE": "Service", "TASKS": "Tasks", "CERTIFICATE": "Certificate"],
+            [
+                "ROUTE": "Route", "SERVICE": "Service", "TASKS": "Tasks", "CERTIFICATE": "Certificate",
+                "PROTECTION": "Protections",
+            ],
             rows: zip(answer.value.routes, answer.raw["Routes"]?.array ?? []).map { route, raw in
                 .init(
-                    cells: [route.id, route.service, tasks(of: route), certificate(of: route, now)], object: raw,
+                    cells: [
+                        route.id, route.service, tasks(of: route), certificate(of: route, now),
+                        route.protections?.joined(separator: ", ") ?? "",
+                    ], object: raw,
                     id: route.id)
             })
     }

@@ -1,6 +1,8 @@
 import APIClient
 import HTTP
 import Model
+import Platform
+import Stacks
 
 /// Changes single settings of a service.
 enum ServiceUpdate: Command {
@@ -35,6 +37,27 @@ enum ServiceUpdate: Command {
         try await MissingImageWarnings.deferring(arguments, session) { try await update(arguments, in: $0) }
     }
 
+    /// Says that the next deployment of the service's stack sets the change back. It keeps a restart, a scale and a route's protection.
+    private static func warnOfStack(of service: Service, changedTo spec: ServiceSpec, _ session: Session) async {
+        var changed = spec
+        changed.mode = service.spec.mode
+        let isProtection = { (path: String) in
+            path.hasPrefix(bytes: "Labels.martlet.route")
+                && [".login", ".auth", ".allow", ".forward-auth"].contains(where: path.hasSuffix)
+        }
+        let differences = ((try? SpecDifference.list(service.spec, changed)) ?? []).filter { difference in
+            !(isProtection(difference.path) && !difference.text.hasSuffix("none"))
+                && !(difference.path == "ContainerSpec.Image"
+                    && spec.pinnedImage.familiarName == service.spec.pinnedImage.familiarName)
+        }
+        guard !differences.isEmpty, let stack = service.spec.stack,
+            (try? await session.engine.releases(of: stack))?.isEmpty == false
+        else { return }
+        session.console.warn(of: [
+            "the next 'stack deploy' or push of \(stack) sets this change back. To keep it, make it with 'clusterctl stack edit \(stack)'"
+        ])
+    }
+
     private static func update(_ arguments: Arguments, in session: Session) async throws {
         let name = arguments.positionals[0]
         let before = try await Retry.outOfSequence {
@@ -45,6 +68,7 @@ enum ServiceUpdate: Command {
             let names = namesNetworks ? try await session.engine.networkNames() : [:]
             try spec.edit(with: arguments, networks: names)
             try await spec.editFiles(with: arguments, session)
+            await warnOfStack(of: service, changedTo: spec, session)
             if arguments.flag("plan") {
                 try await PlannedChange.show(spec, of: service, in: session)
                 return Service?.none

@@ -12,6 +12,7 @@ enum StackDeploy: Command {
             ProjectFiles.option, StackFileArguments.bundleOption,
             .flag("prune", "Remove services that the files no longer have"),
             .flag("build", "Build all images that the files say how to build. Otherwise only those that are missing"),
+            Hazards.option,
             .flag("with-registry-auth", "Accepted for users of docker: your logins at registries are always used"),
             .value(
                 "resolve-image", "WHEN",
@@ -33,8 +34,8 @@ enum StackDeploy: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let refreshesImages = try arguments.choice("resolve-image", of: ["changed", "always"]) == "always"
-        try await StackFileArguments.withStack(arguments, session) { stack, files in
-            var release = ReleaseSpec(stack, prunes: arguments.flag("prune"))
+        try await StackFileArguments.withDefinition(arguments, session) { definition, files in
+            var release = definition.release(prunes: arguments.flag("prune"))
             release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
             var deployment = StackDeployment(release, files: files, arguments)
             deployment.buildsAll = arguments.flag("build")

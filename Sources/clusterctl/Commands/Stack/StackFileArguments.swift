@@ -22,11 +22,11 @@ enum StackFileArguments {
     )
 
     /// Calls `body` with the stack of the Compose files or of `--bundle`, and with the choice of the files that travel.
-    static func withStack(
-        _ arguments: Arguments, _ session: Session, _ body: (Stack, ProjectFiles.Choice) async throws -> Void
+    static func withDefinition(
+        _ arguments: Arguments, _ session: Session, _ body: (StackDefinition, ProjectFiles.Choice) async throws -> Void
     ) async throws {
         guard let path = arguments.value("bundle") else {
-            return try await body(stack(arguments, session), ProjectFiles.Choice(arguments, session))
+            return try await body(definition(arguments, session), ProjectFiles.Choice(arguments, session))
         }
         guard let name = arguments.positionals.first, !options.map(\.name).contains(where: arguments.flag) else {
             throw arguments.usage("--bundle needs STACK, and takes the place of the options for files")
@@ -35,7 +35,7 @@ enum StackFileArguments {
         let bundle = try ProjectBundle(json: Upload(path: path).bytes(upTo: ProjectBundle.Limits.bytes))
         let settings = try await session.engine.settings(of: name)
         try await TemporaryFolder.with {
-            try await body(bundle.stack(in: $0, settings, variables: settings.stack.variables), .all)
+            try await body(bundle.definition(in: $0, settings, variables: settings.stack.variables), .all)
         }
     }
 
@@ -85,14 +85,15 @@ enum StackFileArguments {
         return arguments
     }
 
-    /// The stack that the files describe, under the name that the command line gives it.
-    static func stack(_ arguments: Arguments, _ session: Session) async throws -> Stack {
+    /// The stack that the files and its override describe, under the name that the command line gives it.
+    static func definition(_ arguments: Arguments, _ session: Session) async throws -> StackDefinition {
         let name = try await name(arguments, session)
         try checkName(name)
-        var variables: [String: StackSettings.Variable] = [:]
-        do { variables = try await session.engine.settings(of: name).stack.variables } catch let
-            error as EngineError where error.isUnknownCall
+        var settings: PushSettings?
+        do { settings = try await session.engine.settings(of: name) } catch let error as EngineError
+            where error.isUnknownCall
         {}
+        let variables = settings?.stack.variables ?? [:]
         var used: Set<String> = []
         // Others may have set them, and they take precedence over `.env`.
         defer {
@@ -117,7 +118,9 @@ enum StackFileArguments {
                 "the Compose files have no services, or only those of profiles that are off",
                 hint: "Run 'clusterctl stack rm \(name)' to remove the whole stack.")
         }
-        do { return try Stack(name, of: project, from: sources) } catch { throw Failure("\(error)") }
+        do { return try StackDefinition(name, of: project, from: sources, settings: settings) } catch {
+            throw Failure("\(error)")
+        }
     }
 
     private static func name(_ arguments: Arguments, _ session: Session) async throws -> String {

@@ -12,7 +12,7 @@ enum StackOutdated: Command {
         notes: [
             "Images that the stack builds, and those that its files name by digest, are left out.",
             "The command starts the look that the cluster makes once a day. So 'martlet.image.update' may begin an update, in its window.",
-            "Run 'clusterctl stack deploy --resolve-image always' or 'clusterctl stack rebuild --pull' to update them.",
+            "'clusterctl stack upgrade' takes the newer builds. 'clusterctl stack edit' sets a newer version.",
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {

@@ -37,7 +37,7 @@ enum StackRemove: Command {
             let losesPasswords = template != nil && !arguments.flag("volumes")
             if losesPasswords {
                 session.console.warn(of: [
-                    "the volumes of \(stack) stay, but its passwords and keys go. 'clusterctl app export \(stack)' saves them"
+                    "the volumes of \(stack) stay, but its passwords and keys go. 'clusterctl app export \(stack)' saves them, and so does a backup"
                 ])
             }
             guard !arguments.flag("plan") else { return try await showPlan(for: stack, arguments, session) }
@@ -105,13 +105,13 @@ enum StackRemove: Command {
     static func remove(_ stack: String, _ timeout: Duration, _ session: Session, volumes: [VolumeSummary] = [])
         async throws
     {
-        var (isKnown, isPreview) = (false, false)
+        var record: StackSettings?
         // First, so that a release that is under way creates nothing more.
         do {
             let settings = try await session.engine.settings(of: stack).stack
             try await session.engine.call(.delete, ["cluster", "stacks", stack], query: [("keepPreview", "1")])
-            (isKnown, isPreview) = (true, settings.preview != nil)
-            if settings.version.index > 0, !isPreview {
+            record = settings
+            if !settings.isBlank, settings.preview == nil {
                 session.console.line("variables and settings of \(stack) removed")
             }
         } catch let error as EngineError where error.isUnknownCall {}
@@ -121,7 +121,7 @@ enum StackRemove: Command {
         let files = [FileKind.secret, .config].flatMap { kind in
             state.files(kind).all.filter { $0.spec.labels?[Stack.nameLabel] == stack }.map { (kind, $0) }
         }
-        guard isKnown || !services.isEmpty || !networks.isEmpty || !files.isEmpty || !volumes.isEmpty else {
+        guard record != nil || !services.isEmpty || !networks.isEmpty || !files.isEmpty || !volumes.isEmpty else {
             throw StackServiceNames.missing(stack)
         }
         for service in services {
@@ -134,9 +134,9 @@ enum StackRemove: Command {
         }
         try await VolumeRemoval.remove(volumes, within: timeout, retry: "stack rm --volumes \(stack)", in: session)
         try await NetworkRemoval(stack: stack, timeout: timeout, session: session).run(networks)
-        guard isPreview else { return }
+        guard record?.parent != nil else { return }
         let left = try await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"]).filter { volume in
-            volume.labels?[Stack.nameLabel] == stack && !NodeVolume.isFolder(volume.name)
+            record?.preview != nil && volume.labels?[Stack.nameLabel] == stack && !NodeVolume.isFolder(volume.name)
                 && !volumes.contains { $0.name == volume.name && $0.nodeID == volume.nodeID }
         }
         try await VolumeRemoval.remove(left, within: timeout, retry: "stack rm --volumes \(stack)", in: session)

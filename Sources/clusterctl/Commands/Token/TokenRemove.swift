@@ -9,8 +9,17 @@ enum TokenRemove: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         try await session.forEach(arguments.positionals) { name in
+            let automations = await session.automations(ofToken: name)
             try await session.engine.call(.delete, ["tokens", name])
             session.console.line(name)
+            session.console.warn(of: automations)
         }
+    }
+}
+
+extension Session {
+    /// What the removal of a token does to the stacks that are deployed automatically in its name. Earlier managers do not say.
+    func automations(ofToken name: String) async -> [String] {
+        (try? await engine.fetch([String].self, ["cluster", "automations"], query: [("token", name)])) ?? []
     }
 }

@@ -12,8 +12,10 @@ enum UserRemove: Command {
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         try await session.forEach(arguments.positionals) { name in
+            let automations = await session.automations(ofToken: "user:" + name.lowercased())
             let user = try await session.engine.fetch(UserDetail.self, ["cluster", "users", name], method: .delete)
             session.console.line(name)
+            session.console.warn(of: automations)
             guard user.name.contains(byte: "@") else { return }
             session.console.warn(of: [
                 "\(name) can log in again while the provider and a rule admit the person. 'clusterctl user update --disable' prevents that"

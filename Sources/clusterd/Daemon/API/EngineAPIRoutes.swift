@@ -9,6 +9,7 @@ import HTTP
 import Manager
 import Model
 import NetworkPolicy
+import Planning
 import Platform
 import Proxy
 import Registry
@@ -67,13 +68,13 @@ enum EngineAPIRoutes {
             }
         }
         FeatureCheck(node: node).intercept(in: &routes)
-        return routes.all
+        return routes.all.map(ImageGuard(node: node).guarding)
     }
 
     /// The policy of the token with which the gate admitted a request; nil without a token. A token that is gone allows nothing.
     private static func policy(of request: HTTPRequest, on node: LocalNode) -> AccessPolicy? {
         request.headers[AccessToken.callerField].map {
-            node.discovery.tokens?.tokens[$0]?.policy ?? AccessPolicy(rules: [])
+            node.discovery.tokens?.view(ofToken: $0)?.policy ?? AccessPolicy(rules: [])
         }
     }
 

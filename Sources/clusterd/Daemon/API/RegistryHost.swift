@@ -17,7 +17,12 @@ struct RegistryHost: Sendable {
             audit: audit, calls: discovery.calls, isRootOfCluster: node.configuration.apiTLS == nil,
             tokens: { discovery.tokens },
             route: { request in
-                AccessGate.Route(rights: RepositoryRoutes.rights(for: request)) { await routes.respond(to: $0) }
+                AccessGate.Route(rights: RepositoryRoutes.rights(for: request)) { admitted in
+                    if let repository = RepositoryRoutes.repository(of: admitted) {
+                        try await ImageGuard(node: node).check(admitted, ofRepository: repository)
+                    }
+                    return await routes.respond(to: admitted)
+                }
             })
         server = HTTPServer(loop: loop, render: Self.answer) { try await gate.respond(to: RegistryLogin.withToken($0)) }
         var securing: HTTPServer.Securing?

@@ -2,6 +2,7 @@ import Access
 import HTTP
 import Model
 import Platform
+import Store
 
 /// The entrance of the API: finds out who calls, refuses what the caller may not do, and records changes in the audit log.
 struct AccessGate: Sendable {
@@ -59,7 +60,8 @@ struct AccessGate: Sendable {
         var request = request
         try await caller.checkTransaction(&request)
         if route.rights.need?.kind == .image, route.rights.reach == .possible {
-            request.headers[ReachLimit.networksField] = caller.readableNetworks(among: tokens()?.networks() ?? [])
+            request.headers[ReachLimit.networksField] = caller.readableNetworks(
+                among: tokens()?.state()?.all(Network.self) ?? [])
         }
         return try await calls.answer(request, needing: route.rights, by: caller, known: tokens, route.handler)
     }

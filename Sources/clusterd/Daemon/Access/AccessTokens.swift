@@ -2,7 +2,9 @@ import Discovery
 import DockerAPI
 import HTTP
 import Model
+import Planning
 import Platform
+import Store
 
 /// The tokens that the cluster has, and the certificates that it has taken back, as this manager knows them.
 struct AccessTokens: Sendable {
@@ -11,10 +13,13 @@ struct AccessTokens: Sendable {
     /// Serial numbers of clients' certificates.
     var revoked: Set<String> = []
     let now: Timestamp
-    /// Reads the networks of the cluster. Only builds need them.
-    var networks: @Sendable () -> [Network] = { [] }
+    /// Reads the state of the cluster. Only the limits of tokens with labels need it.
+    var state: @Sendable () -> Snapshot? = { nil }
     /// The number of tokens that hold the rights of users. These do not turn on the access control of the discovery port.
     var userCount = 0
+
+    /// The state as the holder of a token sees it; nil if the token is gone.
+    func view(ofToken id: String) -> AccessView? { state().flatMap { try? AccessView($0, tokenID: id) } }
 
     /// The word that a request shows; on the discovery API in Consul's places, too.
     static func word(of request: HTTPRequest) -> String? {

@@ -62,6 +62,12 @@ struct Caller: Sendable, Equatable {
     /// Whether this is a caller without a token where tokens are needed.
     var isAnonymous: Bool { identity == .token(AccessToken.anonymous) }
 
+    /// Whether only the labels of an object decide about a call, and not its kind alone.
+    func isBoundToLabels(by rights: RouteRights) -> Bool {
+        guard case .policy(let policy) = right, rights.scope == .byLabels, let need = rights.need else { return false }
+        return !policy.allows(need.access, need.kind)
+    }
+
     /// Whether the caller's token, as it is now, still allows a call that is open.
     func mayGoOn(with request: HTTPRequest, needing rights: RouteRights, _ known: AccessTokens) -> Bool {
         guard let token = tokenID.flatMap({ known.tokens[$0] }), token.expiresAt.map({ known.now < $0 }) ?? true else {
@@ -153,6 +159,7 @@ struct Caller: Sendable, Equatable {
         var admitted = request
         admitted.headers[AccessToken.callerField] = tokenID
         admitted.headers[CallerName.field] = "\(self)"
+        ImageLimit.unlimited.write(to: &admitted.headers)
         admitted.headers[ReachLimit.field] = reachLimit(for: rights)
         admitted.headers[ReachLimit.isolationField] =
             if case .policy(let policy) = right { policy.require?.description } else { nil }

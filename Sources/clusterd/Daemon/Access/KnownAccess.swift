@@ -20,9 +20,11 @@ final class KnownAccess: Sendable {
 
         init(_ known: Known) { state = Mutex(known) }
 
-        func now(_ time: Timestamp) -> AccessTokens {
+        func now(_ time: Timestamp, of store: Store) -> AccessTokens {
             let known = state.withLock { $0 }
-            return AccessTokens(tokens: known.tokens, revoked: known.revoked, now: time, userCount: known.users.count)
+            return AccessTokens(
+                tokens: known.tokens, revoked: known.revoked, now: time, state: { store.snapshot },
+                userCount: known.users.count)
         }
     }
 
@@ -51,7 +53,7 @@ final class KnownAccess: Sendable {
                     let all = Self.read(store.snapshot)
                     known.state.withLock { $0 = all }
                 }
-                onChange(known.now(time.wall))
+                onChange(known.now(time.wall, of: store))
             }
         }
     }
@@ -59,11 +61,7 @@ final class KnownAccess: Sendable {
     deinit { following.cancel() }
 
     /// As it is now.
-    func now() -> AccessTokens {
-        var known = followed.now(time.wall)
-        known.networks = { [store] in store.snapshot.all(Network.self) }
-        return known
-    }
+    func now() -> AccessTokens { followed.now(time.wall, of: store) }
 
     /// False if none of them matters.
     private static func take(_ changes: [Change], into known: inout Known) -> Bool {
@@ -78,6 +76,13 @@ final class KnownAccess: Sendable {
                     known.revoked.insert(change.id)
                 } else {
                     known.revoked.remove(change.id)
+                }
+            case Service.table:
+                // Callers with labels may lose it.
+                guard let old = change.before(Service.self), let new = change.after(Service.self),
+                    old.spec.labels != new.spec.labels
+                else {
+                    continue
                 }
             default: continue
             }

@@ -1,6 +1,9 @@
 import Access
 import HTTP
+import Model
+import Planning
 import Platform
+import Store
 import Synchronization
 
 /// Calls that go on: logs that are followed, keys that are watched, queries that wait, commands that run in containers. Each is cut
@@ -12,12 +15,24 @@ final class OpenCalls: Sendable {
         let request: HTTPRequest
         let rights: RouteRights
         let end: AsyncStream<HTTPError>.Continuation
+        /// The IDs of the services that a caller with labels had access to at the beginning. The call may be about any of them.
+        let services: [String]
 
         /// Why it must not go on; nil if it may.
         func refusal(_ known: AccessTokens?) -> HTTPError? {
             guard caller.tokenID != nil else { return nil }
             guard let known else { return OpenCalls.noManager }
-            return caller.mayGoOn(with: request, needing: rights, known) ? nil : OpenCalls.ended
+            guard caller.mayGoOn(with: request, needing: rights, known) else { return OpenCalls.ended }
+            guard let need = rights.need, let token = caller.tokenID.flatMap({ known.tokens[$0] }),
+                Caller(token).isBoundToLabels(by: rights),
+                let view = known.view(ofToken: token.id)
+            else { return nil }
+            let hasLost =
+                !caller.isBoundToLabels(by: rights)
+                || services.contains { id in
+                    view.snapshot.get(Service.self, id).map { view.reaches($0, need) } == false
+                }
+            return hasLost ? OpenCalls.lost : nil
         }
     }
 
@@ -29,6 +44,7 @@ final class OpenCalls: Sendable {
     fileprivate static let ended = HTTPError(
         .forbidden, "Permission denied: the token was removed or is expired, or the session has ended")
 
+    private static let lost = HTTPError(.forbidden, "Permission denied: the caller has lost its access to a service")
     /// The error while no manager can confirm the token. Another manager takes it.
     private static let noManager = HTTPError(
         .serviceUnavailable, "this node is no longer a manager, or is stopping. Use another manager")
@@ -86,7 +102,13 @@ final class OpenCalls: Sendable {
 
         func run<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
             let (ends, end) = AsyncStream<HTTPError>.makeStream(bufferingPolicy: .bufferingNewest(1))
-            let call = Call(caller: caller, request: request, rights: rights, end: end)
+            var services: [String] = []
+            if caller.isBoundToLabels(by: rights), let need = rights.need,
+                let view = caller.tokenID.flatMap({ known()?.view(ofToken: $0) })
+            {
+                services = view.snapshot.all(Service.self) { view.reaches($0, need) }.map(\.id)
+            }
+            let call = Call(caller: caller, request: request, rights: rights, end: end, services: services)
             let number = calls.enter(call)
             defer { calls.leave(number) }
             // It may have been taken back before anybody knew of this call.
@@ -132,5 +154,12 @@ extension Caller {
     /// Why its calls end when its time is over.
     fileprivate var hasEnded: HTTPError {
         tokenID == nil ? HTTPError(.unauthorized, "the client certificate is expired") : OpenCalls.ended
+    }
+}
+
+extension AccessView {
+    /// Whether the caller has what a call needs for the objects that have the labels of a service: its tasks, containers and volumes.
+    fileprivate func reaches(_ service: Service, _ need: RouteRights.Need) -> Bool {
+        policy?.allows(need.access, need.kind, labels: service.spec.labels ?? [:]) ?? true
     }
 }

@@ -5,6 +5,8 @@ import HTTP
 import Model
 import Platform
 import Registry
+import Stacks
+import Store
 import Volumes
 
 /// Carries out the leader's backups with restic: volumes on their nodes, the state and the images on this one.
@@ -15,6 +17,8 @@ struct ResticStorage: BackupStorage {
     let nodeID: String
     let volumes: NodeVolumeWork
     let images: ClusterImages
+    /// Has the sources of stacks. Nil in tests.
+    let git: GitHost?
     let time: any TimeSource
     let client: ClusterAPI.NodeClient
     let state: @Sendable () async throws -> ThreadedPieces
@@ -69,6 +73,39 @@ struct ResticStorage: BackupStorage {
         let options = [readsAll ? "--force" : "--ignore-inode"]
         try await volumes.restic(repository).save(folder, tags: [tag, BackupTag.images], options: options)
         return failures
+    }
+
+    func saveSources(to repository: BackupRepository, tag: String) async throws -> [String] {
+        guard let git else { return [] }
+        let missing = await git.completeSources()
+        // Links, because the manager may remove a file while restic reads the folder.
+        let folder = volumes.backupDirectory + "/sources"
+        try Files.remove(folder)
+        defer { try? Files.remove(folder) }
+        guard try git.sources.link(into: folder) else { return missing }
+        try await volumes.restic(repository).save(folder, tags: [tag, BackupTag.sources], options: ["--ignore-inode"])
+        return missing
+    }
+
+    func state(in snapshotID: String, of repository: BackupRepository) async throws -> Snapshot {
+        try await StoredCluster.state(from: try await volumes.restic(repository).read(BackupTag.state, in: snapshotID))
+            .snapshot
+    }
+
+    func fetch(
+        sources: [String], images digests: Set<String>, from snapshots: [StoredSnapshot],
+        of repository: BackupRepository
+    )
+        async throws
+    {
+        let stored = StoredCluster(repository, volumes: volumes)
+        if let git, !sources.isEmpty {
+            try await stored.fetchSources(among: snapshots, only: sources, into: git.sources)
+        }
+        guard !digests.isEmpty, let snapshot = snapshots.last(where: { $0.has(BackupTag.images) }) else { return }
+        if let failure = try await stored.fetchImages(snapshot.id, only: digests, into: images).0.first {
+            throw HTTPError(.badGateway, failure)
+        }
     }
 
     func saveState(to repository: BackupRepository, tags: [String]) async throws {

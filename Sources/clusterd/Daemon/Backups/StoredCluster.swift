@@ -3,21 +3,27 @@ import Manager
 import Model
 import Platform
 import Registry
+import Stacks
 import Store
 import Volumes
 
-/// The backups of a cluster in their target, as a node outside of any cluster reads them.
+/// Reads the repository `cluster` of the backups: for a recovery on a node outside of any cluster, or to bring a stack back.
 struct StoredCluster: Sendable {
-    private let request: RecoveryRequest
+
     private let repository: BackupRepository
     private let volumes: NodeVolumeWork
 
     init(_ request: RecoveryRequest, volumes: NodeVolumeWork?) throws(HTTPError) {
         guard let volumes else { throw HTTPError(.notImplemented, "this node cannot run restic") }
         do { _ = try request.target.checkedPlace() } catch { throw HTTPError(.badRequest, error.description) }
-        (self.request, self.volumes) = (request, volumes)
+        self.volumes = volumes
         repository = BackupRepository(
             .cluster, of: request.target, key: .init(password: request.passphrase), clusterID: "")
+    }
+
+    init(_ repository: BackupRepository, volumes: NodeVolumeWork) {
+        self.repository = repository
+        self.volumes = volumes
     }
 
     /// Oldest first.
@@ -26,8 +32,10 @@ struct StoredCluster: Sendable {
         return try await volumes.restic(repository).snapshots().compactMap(StoredBackup.init)
     }
 
-    /// Reads the state of the wanted backup, and stores its images on this node.
-    func fetch(into images: ClusterImages) async throws -> (Backup, ClusterRecovery?) {
+    /// Reads the state of the wanted backup, and stores its images and the sources of its stacks on this node.
+    func fetch(for request: RecoveryRequest, into images: ClusterImages, _ sources: SourceFiles) async throws -> (
+        Backup, ClusterRecovery?
+    ) {
         let restic = volumes.restic(repository)
         try await restic.open()
         let stored = try await restic.snapshots()
@@ -44,20 +52,50 @@ struct StoredCluster: Sendable {
         }
         let state: Backup
         do {
-            state = try await ThreadFeed.run(
-                named: "restore", over: HTTPBody(try await readState(in: chosen.id))
-            ) {
-                try BackupReader.read(ManagerRole.schema, from: $0)
-            }
+            state = try await Self.state(from: try await readState(in: chosen.id))
         } catch let error where !(error is CancellationError) {
             throw HTTPError(
                 .badRequest, "\(error). Nothing was changed. Choose another backup with --backup:\(choices)")
         }
+        var lost: [String] = []
+        do { try await fetchSources(among: stored.filter { $0.backupID == id }, only: nil, into: sources) } catch let
+            error where error.isDamagedBackup
+        {
+            lost = [
+                "the sources of stacks are not restored: \(error). Deploy or push each stack once more before you edit it"
+            ]
+        }
         guard let snapshot = stored.last(where: { $0.has(BackupTag.images) && $0.backupID == id }) else {
-            return (state, ClusterRecovery(of: id, request))
+            return (state, ClusterRecovery(of: id, request, warnings: lost))
         }
         let (warnings, damage) = try await fetchImages(snapshot.id, into: images)
-        return (state, ClusterRecovery(of: id, request, warnings: warnings, damage: damage))
+        return (state, ClusterRecovery(of: id, request, warnings: warnings + lost, damage: damage))
+    }
+
+    /// Reads the file of a state.
+    static func state(from bytes: [UInt8]) async throws -> Backup {
+        try await ThreadFeed.run(named: "restore", over: HTTPBody(bytes)) {
+            try BackupReader.read(ManagerRole.schema, from: $0)
+        }
+    }
+
+    /// - Parameters:
+    ///   - snapshots: those of one backup.
+    ///   - names: nil for all sources.
+    func fetchSources(among snapshots: [StoredSnapshot], only names: [String]?, into sources: SourceFiles) async throws
+    {
+        guard let snapshot = snapshots.last(where: { $0.has(BackupTag.sources) }) else { return }
+        try await withFolder { folder in
+            try await volumes.restic(repository).restore(snapshot.id, into: folder)
+            try sources.take(names, from: folder)
+        }
+    }
+
+    private func withFolder<Value>(_ body: (String) async throws -> Value) async throws -> Value {
+        let folder = "\(volumes.backupDirectory)/fetched-\(Identifier.randomHex(bytes: 6))"
+        try Files.createDirectories(folder, mode: 0o700)
+        defer { try? Files.remove(folder) }
+        return try await body(folder)
     }
 
     /// One unreadable file of the index would hide all backups, and no leader is there to rebuild it.
@@ -73,19 +111,19 @@ struct StoredCluster: Sendable {
     /// Stores the images that can be read.
     ///
     /// - Returns: a message for each other one, and restic's message if the target is damaged.
-    private func fetchImages(_ snapshotID: String, into images: ClusterImages) async throws -> (
-        [String], damage: String?
-    ) {
-        let folder = volumes.backupDirectory + "/images"
-        try Files.remove(folder)
-        try Files.createDirectories(folder, mode: 0o700)
-        defer { try? Files.remove(folder) }
-        var damage: String?
-        do {
-            try await volumes.restic(repository).restore(snapshotID, into: folder, salvages: true)
-        } catch let error where error.isDamagedBackup { damage = "\(error)" }
-        do { return (try await images.importImages(from: folder), damage) } catch  where damage != nil {
-            return (["no image is restored, because their list is damaged"], damage)
+    func fetchImages(_ snapshotID: String, only digests: Set<String>? = nil, into images: ClusterImages) async throws
+        -> ([String], damage: String?)
+    {
+        try await withFolder { folder in
+            var damage: String?
+            do {
+                try await volumes.restic(repository).restore(snapshotID, into: folder, salvages: true)
+            } catch let error where error.isDamagedBackup { damage = "\(error)" }
+            do { return (try await images.importImages(from: folder, only: digests), damage) } catch
+                where damage != nil
+            {
+                return (["no image is restored, because their list is damaged"], damage)
+            }
         }
     }
 }

@@ -1,7 +1,9 @@
+import ControlAPI
 import DockerAPI
 import HTTP
 import Manager
 import Model
+import Platform
 import Registry
 import Stacks
 import Store
@@ -59,12 +61,16 @@ extension LocalNode {
         get async {
             guard let role = await membership?.manager else { return nil }
             let snapshot = role.store.snapshot
+            let settings = snapshot.all(StackSettings.self).filter {
+                snapshot.pause(ofFollowing: $0, at: time.wall) == nil
+            }
             return GitHost.ClusterState(
-                settings: snapshot.all(StackSettings.self),
-                pushed: Set(snapshot.all(StackRelease.self) { $0.source != nil }.map(\.stack)),
-                isLeading: await role.isLeading)
+                settings: settings, releases: snapshot.all(StackRelease.self), isLeading: await role.isLeading)
         }
     }
+
+    /// Whether this node is a manager, and all managers have this `CommandLevel`.
+    func reaches(level: Int) async -> Bool { await membership?.manager?.members.level().level ?? 0 >= level }
 
     /// Whether services may have digests in their images: all managers have to know them. True outside a cluster.
     var takesImageDigests: Bool {

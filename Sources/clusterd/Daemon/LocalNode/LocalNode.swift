@@ -261,8 +261,9 @@ actor LocalNode {
     /// Makes a cluster of this node with the state and the images in a target of backups. The volumes follow.
     func recover(_ request: RecoveryRequest) async throws -> RestoreAnswer {
         let stored = try StoredCluster(request, volumes: volumes)
-        return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) { [images] in
-            try await stored.fetch(into: images)
+        return try await restore(advertise: request.advertiseAddress, dataPath: request.dataPathAddress) {
+            [images, git] in
+            try await stored.fetch(for: request, into: images, git.sources)
         }
     }
 
@@ -385,7 +386,7 @@ actor LocalNode {
             configuration: configuration, agent: agent, loops: loops, identityFile: identityFile, api: api,
             dashboard: dashboard, containers: containers, images: images,
             planWithImage: configuration.sharesImages ? plan : nil, volumes: volumes, discovery: discovery,
-            onFailure: { [failures] in failures.continuation.yield($0) }, stackChanges: git.stackChanges,
+            onFailure: { [failures] in failures.continuation.yield($0) }, git: git,
             timeline: timeline)
     }
 }

@@ -66,7 +66,8 @@ extension ManagerRole {
     func backupStorage(through nodes: NodeConnections) -> ResticStorage? {
         environment.volumes.map { volumes in
             ResticStorage(
-                nodeID: identity.nodeID, volumes: volumes, images: environment.images, time: time, client: nodes.client
+                nodeID: identity.nodeID, volumes: volumes, images: environment.images, git: environment.git, time: time,
+                client: nodes.client
             ) {
                 [weak self] in
                 guard let self else { throw CancellationError() }

@@ -13,6 +13,7 @@ import Platform
 import Proxy
 import Raft
 import Registry
+import Stacks
 import Store
 import Users
 import Volumes
@@ -164,10 +165,12 @@ actor ManagerRole {
                     }
                 }
             },
-            // Tells the upkeep of git repositories when stacks change.
-            Task { [store, time, changes = environment.stackChanges] in
-                await ControlLoop(to: "follow stacks", on: time).run(watching: [StackSettings.self], in: store) {
-                    changes.wake()
+            // Tells the upkeep of repositories and sources when stacks change, or the rights to follow a repository.
+            Task { [store, time, changes = environment.git?.stackChanges] in
+                await ControlLoop(to: "follow stacks", on: time).run(
+                    watching: [StackSettings.self, StackRelease.self, AccessToken.self], in: store
+                ) {
+                    changes?.wake()
                     return nil
                 }
             },
@@ -287,7 +290,7 @@ actor ManagerRole {
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
         manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
-        environment.stackChanges.wake()
+        environment.git?.stackChanges.wake()
         await forgetFormerManagers(former)
     }
 

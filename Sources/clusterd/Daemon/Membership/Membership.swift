@@ -6,6 +6,7 @@ import Model
 import Overlay
 import Platform
 import Registry
+import Stacks
 import Store
 import Synchronization
 
@@ -20,7 +21,7 @@ actor Membership {
             manager?.raftLinks.onRemoval { [weak self] member, address in
                 Task { await self?.checkRemoval(by: member, at: address) }
             }
-            environment.stackChanges.wake()
+            environment.git?.stackChanges.wake()
         }
     }
     let environment: MembershipEnvironment

@@ -3,6 +3,7 @@ import HTTP
 import Monitoring
 import Platform
 import Registry
+import Stacks
 import Volumes
 
 /// The daemon around a membership.
@@ -27,8 +28,8 @@ struct MembershipEnvironment: Sendable {
     let discovery: DiscoveryNode
     /// Told why the node cannot go on: its Raft member ended by itself.
     let onFailure: @Sendable (String) -> Void
-    /// Woken when the settings of stacks change, and when this node becomes a manager or the leader.
-    var stackChanges = Signal()
+    /// The repositories and sources of stacks. Its upkeep is woken when stacks change, and when the role of this node does.
+    var git: GitHost?
     /// Given the timeline of the manager that this node is.
     var timeline = TimelineExchange()
     /// Where this node is, and where managers were found.

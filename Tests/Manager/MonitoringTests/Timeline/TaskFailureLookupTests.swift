@@ -16,7 +16,7 @@ import Testing
         var history = TimelineHistory()
         history.add(records, at: start)
         let view = try AccessView(world.cluster.snapshot, tokenID: tokenID)
-        return TaskFailureLookup(TimelineQuery(view: view, tokenID: tokenID), in: history)
+        return TaskFailureLookup(TimelineQuery(view: view), in: history)
     }
 
     @Test func aTaskIsFoundInTheStateOrInTheTimelineAndOnlyByItsTeam() async throws {

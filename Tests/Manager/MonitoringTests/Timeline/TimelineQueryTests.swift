@@ -30,7 +30,7 @@ import Testing
         }
         var history = TimelineHistory()
         history.add(records + more, at: start)
-        var query = TimelineQuery(view: try AccessView(cluster.snapshot, tokenID: team), tokenID: team)
+        var query = TimelineQuery(view: try AccessView(cluster.snapshot, tokenID: team))
         change(&query)
         let listing = try query.listing(of: history)
         return (listing.entries.map { $0.time.seconds - start.seconds }, listing.warnings)
@@ -52,10 +52,9 @@ import Testing
         await #expect(throws: Refusal.self) { try await listing(team: "green") { $0.stack = "shop" } }
     }
 
-    @Test func theAuthorSeesAReleaseWithoutCommonLabels() async throws {
-        var release = TimelineWorld.record(.release, 9, about: "mixed", labels: [:])
-        release.audience.tokenID = "green"
-        #expect(try await listing(team: "green", of: [release]) { _ in }.seconds == [9])
+    @Test func teamsDoNotSeeAReleaseWithoutCommonLabels() async throws {
+        let release = TimelineWorld.record(.release, 9, about: "mixed", labels: [:])
+        #expect(try await listing(of: [release]) { _ in }.seconds.contains(9))
         #expect(try await listing(team: "blue", of: [release]) { _ in }.seconds == [5, 6])
     }
 

@@ -3,6 +3,7 @@ import Platform
 import Testing
 
 @testable import Releases
+@testable import Stacks
 
 @Suite struct ImageVersionTests {
     private static let tags = """

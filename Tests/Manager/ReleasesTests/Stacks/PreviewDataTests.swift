@@ -1,3 +1,4 @@
+import Backups
 import HTTP
 import Model
 import Platform
@@ -173,7 +174,7 @@ import Testing
             try cluster.world.commit {
                 try $0.put(AccessToken(id: "ci", createdAt: .zero, name: "ci", hash: "ci", policy: policy))
             }
-            try AccessView(cluster.snapshot, tokenID: "ci").checkRight(toDataOf: "shop", HTTPRequest(.post, "/"))
+            try AccessView(cluster.snapshot, tokenID: "ci").checkRight(toDataOf: "shop")
         }
         #expect(refusal { try check([.service]) }.contains("token ci lacks write of a volume"))
         #expect(refusal { try check([.service, .volume]) } == "accepted")

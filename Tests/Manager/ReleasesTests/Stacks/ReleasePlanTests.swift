@@ -136,7 +136,9 @@ import Testing
         try await Mutator(corpus.map { Array($0.utf8) }, spice: spice.map { Array($0.utf8) }, seed: 33)
             .feed(atLeast: 2_000) { bytes, _ in
                 let text = String(decoding: bytes, as: UTF8.self)
-                let stack = try? ComposeText(compose: text, files: ["a.env": text, "b.yaml": text]).stack(named: "shop")
+                let stack = try? ComposeText(compose: text, files: ["a.env": text, "b.yaml": text]).definition(
+                    of: "shop"
+                ).stack
                 #expect(text.utf8.reversed().starts(with: PlanMessage(placed: text).message.utf8.reversed()))
                 return stack != nil
             }

@@ -28,7 +28,8 @@ struct InstalledTemplate {
         try Files.createDirectories(folder)
         defer { try? Files.remove(folder) }
         let settings = PushSettings(stack: StackSettings(of: "app", at: .zero), cluster: GitSettings(at: .zero))
-        return try ProjectBundle(texts: project.files).stack(in: folder, settings, variables: project.variables)
+        return try ProjectBundle(texts: project.files).definition(in: folder, settings, variables: project.variables)
+            .stack
     }
 }
 

@@ -37,8 +37,11 @@ enum StackFindings {
             for index in effects { finding.cover(&findings[index]) }
             findings.append(finding)
         }
-        for settings in snapshot.all(StackSettings.self, where: { $0.upstream?.problem != nil }) {
-            let reason = "the stack \(settings.id) does not follow its repository: \(settings.upstream?.problem ?? "")"
+        for settings in snapshot.all(StackSettings.self, where: { $0.upstream != nil }) {
+            guard let problem = snapshot.pause(ofFollowing: settings, at: time.now) ?? settings.upstream?.problem else {
+                continue
+            }
+            let reason = "the stack \(settings.id) does not follow its repository: \(problem)"
             let alert = Alert(.repositoryProblem, about: object(settings.id), reason: reason)
             if let finding = limits.applied(to: Finding(alert, of: settings, snapshot)) { findings.append(finding) }
         }

@@ -9,8 +9,7 @@ struct TimelineQuery {
     private static let warningLimit = 5
 
     let view: AccessView
-    /// Nil for a caller without a token.
-    let tokenID: String?
+
     var since: Timestamp?
     var until: Timestamp?
     var stack: String?
@@ -22,7 +21,7 @@ struct TimelineQuery {
 
     /// The records that the caller may see, the oldest first.
     func shown(in history: TimelineHistory) -> [TimelineRecord] {
-        history.records.filter { $0.audience.includes(view.policy, tokenID: tokenID) }.sorted(
+        history.records.filter { $0.audience.includes(view.policy) }.sorted(
             by: TimelineRecord.isEarlier)
     }
 

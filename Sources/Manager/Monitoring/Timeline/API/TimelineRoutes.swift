@@ -33,7 +33,7 @@ struct TimelineRoutes: Sendable {
 
     /// A query for all entries that the caller of a request may see.
     func query(for request: HTTPRequest) throws -> TimelineQuery {
-        TimelineQuery(view: try api.view(for: request), tokenID: request.headers[AccessToken.callerField])
+        TimelineQuery(view: try api.view(for: request))
     }
 
     private func listing(_ request: HTTPRequest) async throws -> TimelineListing {

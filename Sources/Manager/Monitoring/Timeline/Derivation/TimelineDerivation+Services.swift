@@ -61,7 +61,9 @@ extension TimelineDerivation {
         if old == nil {
             releases[release.stack] = (release.id, release.labels)
             let commit = release.source.map { ", commit \($0.commit.prefix(7))" } ?? ""
-            text = "\(title) was started\(release.author.map { " by \($0)" } ?? "") (\(release.reason)\(commit))"
+            text =
+                "\(title) was started\(release.author.map { " by \($0)" } ?? "") (\(release.reason)\(commit))"
+                + (release.hazards.map { ": " + $0.joined(separator: "; ") } ?? "")
         } else if release.state == .failed, old?.state != .failed {
             text = "\(title) has failed\(Self.because(release.failure))"
         } else {
@@ -71,8 +73,7 @@ extension TimelineDerivation {
         var record = TimelineRecord(
             .release, key: "\(release.id)/\(release.createdAt)/\(old == nil)", at: release.updatedAt,
             about: release.stack, for: .init(.service, labels: release.labels), text)
-        record.audience.tokenID = release.tokenID
-        record.entry.severity = old == nil ? nil : .warning
+        record.entry.severity = old == nil && release.hazards == nil ? nil : .warning
         record.entry.stack = release.stack
         record.entry.author = release.author
         record.entry.release = release.number

@@ -15,11 +15,12 @@ enum StackRollback: Command {
             .flag("plan", "Show what would change, without changing anything"),
             .flag("with-data", "Also return the data to the moment before the release that is undone"),
             .flag("partial", "With --with-data: leave data that was not saved as it is, instead of refusing"),
-            .flag("yes", short: "y", "With --with-data: do not ask"),
+            .flag("yes", short: "y", "Do not ask"),
         ] + ConvergenceWait.options,
         notes: [
             "A rollback is a new release with the settings, images, secrets and configs of the earlier one. Services that later "
                 + "releases have added are removed.",
+            "Routes keep their logins and other protections.",
             "Without --with-data, it restores no data and runs no finished job again.",
             "--with-data stops the stack, and keeps its present data aside. A release that changes an image takes snapshots of "
                 + "volumes with the driver martlet. Other volumes and folders are saved if the files have x-martlet.save_data.",
@@ -29,7 +30,10 @@ enum StackRollback: Command {
             .init("clusterctl stack rollback shop --with-data", "Undo the last release and its migration"),
         ])
 
-    static func run(_ given: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in shared: Session) async throws {
+        var session = shared
+        // The leader repeats the hazards.
+        session.console = session.console.withoutRepeatedWarnings
         let arguments = try StackFileArguments.naming(given)
         let stack = arguments.positionals[0]
         var path = ["cluster", "stacks", stack, "rollback"]
@@ -58,38 +62,29 @@ enum StackRollback: Command {
         }
         let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
         session.console.warn(of: check.changes.warnings)
+        let hazards = await session.engine.hazards(
+            of: release, over: check.state.services(of: stack), returnsData: arguments.flag("with-data"))
         guard !arguments.flag("plan") else {
             let commit = release.source.map { ", commit \($0.commit.prefix(8))" } ?? ""
             let lines =
-                [release.reason + commit]
-                + StackChangesView.lines(namingImages(check.changes, of: release), prunes: true) + remarks
+                hazards.map { Hazards.mark + $0 } + [release.reason + commit]
+                + StackChangesView.lines(StackChangesView.namingImages(check.changes, of: release), prunes: true)
+                + remarks
             for line in lines { session.console.line(Terminal.harmless(line)) }
             return
         }
+        session.console.warn(of: hazards)
         if !arguments.flag("quiet") {
             for line in [release.reason] + remarks { session.console.line(Terminal.harmless(line)) }
         }
         if arguments.flag("with-data") {
             try await arguments.confirm("Stop \(stack) and restore its data?", in: session)
+        } else {
+            try await Hazards.confirm(hazards, arguments, session)
         }
         if let timeout = try arguments.nanoseconds("timeout") { query.append(("timeout", "\(timeout)")) }
         let progress = try await session.engine.fetch(ReleaseProgress.self, path, query: query, method: .post)
         try await ReleaseFollower(arguments, session).follow(progress)
-    }
-
-    /// The changes with the digests of the images that they return to.
-    private static func namingImages(_ changes: StackChanges, of release: ReleaseSpec) -> StackChanges {
-        var changes = changes
-        for (index, change) in changes.services.enumerated() {
-            guard let place = change.differences.firstIndex(where: { $0.path == "ContainerSpec.Image" }),
-                let former = change.existing?.spec.pinnedImage, let wanted = release.images[change.service.name]
-            else { continue }
-            let images = [former, PinnedImage(wanted.name)].map {
-                PinnedImage(name: $0.name, digest: $0.digest?.shortened).description
-            }
-            changes.services[index].differences[place].text = images.joined(separator: " -> ")
-        }
-        return changes
     }
 
     private static func notes(on plan: DataRollbackSummary) -> [String] {

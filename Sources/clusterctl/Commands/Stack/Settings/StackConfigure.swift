@@ -1,11 +1,12 @@
 import APIClient
 import DockerAPI
 import FoundationEssentials
+import HTTP
 import Model
 import Platform
 import Stacks
 
-/// Shows or changes how git deploys a stack.
+/// Shows or changes the owner of a stack, and how git deploys it.
 enum StackConfigure: Command {
     /// The options that change a repository which the stack follows already, or from this command on.
     private static let upstreamOptions: [Syntax.Option] = [
@@ -42,7 +43,7 @@ enum StackConfigure: Command {
     ]
 
     static let syntax = Syntax(
-        path: ["stack", "configure"], summary: "Show or change how git deploys a stack",
+        path: ["stack", "configure"], summary: "Show or change the owner of a stack, and how git deploys it",
         positionals: [
             .init(
                 "STACK",
@@ -55,6 +56,12 @@ enum StackConfigure: Command {
                 "Branch that deploys the stack (default that of the last push, at first main or master)"),
             .repeated("label", short: "l", "KEY=VALUE", "Label for all objects of the stack, such as that of a team"),
             .repeated("label-rm", "KEY", "Label to remove"),
+            .value(
+                "owner", "OWNER",
+                "Give the stack to: administrators, its deployers, or the team with the label KEY=VALUE"),
+            .repeated(
+                "image", "NAME", "Give the stack the images of this repository, so that its deployers may build them"),
+            .repeated("image-rm", "NAME", "Share the images of this repository with all deployers again"),
             .value("folder", "PATH", "Folder of the repository that has the project, or . for its top"),
             .repeated(
                 "login", "[USER@]SERVER",
@@ -116,6 +123,7 @@ enum StackConfigure: Command {
             followed.knownHosts = knownHosts ?? followed.knownHosts
             settings.upstream = followed
         }
+        try await setOwner(of: stack, arguments, session)
         var shown = try await session.engine.settings(of: stack)
         let secrets = arguments.values("preview-share").filter { shown.stack.variables[$0] == nil }
         await warnOfUnknown(
@@ -126,6 +134,21 @@ enum StackConfigure: Command {
         guard case .table = session.format else { return try session.show([try JSONValue(encoding: shown.stack)]) }
         // The deploy key must stay on one line.
         session.console.write(FieldList.text(rows(shown).map { [$0 + ":", Terminal.harmless($1)] }))
+    }
+
+    private static func setOwner(of stack: String, _ arguments: Arguments, _ session: Session) async throws {
+        if let word = arguments.value("owner") {
+            let (key, value) = word == "deployers" ? (StackLabel.name, stack) : word.split(at: "=")
+            guard value != nil || word == "administrators" else {
+                throw arguments.usage("--owner must be administrators, deployers or KEY=VALUE")
+            }
+            let owner = StackSettings.Owner(team: value.map { Team(labels: [key: $0]) })
+            try await session.engine.call(.post, ["cluster", "stacks", stack, "owner"], json: owner)
+        }
+        guard arguments.flag("image") || arguments.flag("image-rm") else { return }
+        let request = ImageOwner.Request(
+            stack: stack, names: arguments.values("image"), removed: arguments.values("image-rm"))
+        try await session.engine.call(.post, ["cluster", "images", "owners"], json: request)
     }
 
     /// They may be created later, so they are no error.
@@ -207,6 +230,8 @@ enum StackConfigure: Command {
         let previews = settings.previewOptions ?? .init()
         let needsHost = "needs 'clusterctl proxy update --dashboard-host HOST'"
         let rows: [(String, String?)] = [
+            ("Owner", settings.owner?.description), ("Copy of", settings.owner?.original),
+            ("Images", all.images?.isEmpty == false ? all.images?.joined(separator: ", ") : nil),
             (
                 "Branch",
                 settings.branch

@@ -25,12 +25,15 @@ enum StackEnv: Command {
                 "With --secret: the node gives it to processes as a variable, and no service shows its value"),
             .value("env-file", "FILE", "With set: set all variables of a file such as .env, or - for standard input"),
             .flag("previews", "The variables of the stack's previews, which get no others"),
-            .flag("yes", short: "y", "With unset: do not ask about a secret of an installed application"),
+            .repeated("service", "NAME", "With set: give the variables to this service, through the stack's override"),
+            .flag("plan", "Show what the release would change, without changing anything"),
+            .flag("yes", short: "y", "Do not ask"),
             .flag("no-release", "Only store the change. The next release has it"),
         ],
         notes: [
             "Compose files read the variables as ${NAME}. In a stack without such files, all processes get them.",
             "For a stack from git or from a template, a change is a new release. Other stacks get it with their next deployment.",
+            "The release changes only what the variables change. A variable that no service gets is reported.",
             "get prints a value, also that of a secret.",
         ],
         examples: [
@@ -53,6 +56,12 @@ enum StackEnv: Command {
         guard arguments.flag("secret") || !arguments.flag("as-variable") else {
             throw arguments.usage("--as-variable needs --secret")
         }
+        guard
+            !arguments.flag("service")
+                || action == "set" && !arguments.flag("previews") && !arguments.flag("no-release")
+        else {
+            throw arguments.usage("--service is for set, and not for --previews or --no-release")
+        }
         let stack = try StackFileArguments.naming(rest).positionals[0]
         try StackFileArguments.checkName(stack)
         let path: WritableKeyPath<StackSettings, [String: StackSettings.Variable]> =
@@ -71,62 +80,11 @@ enum StackEnv: Command {
             return
         }
         let values = action == "set" ? try valuesOfFile(arguments) + values(words, arguments) : []
-        let isApplication = try await session.engine.releases(of: stack).followTemplate
-        if isApplication, action == "unset" { try await confirmLoss(of: words, in: stack, arguments, session) }
-        let hasChanged = try await session.engine.editSettings(of: stack) { settings in
-            if let parent = settings.preview?.parent, action == "set" {
-                throw Failure(
-                    "\(stack) is a preview, which has no variables of its own",
-                    hint: "Run 'clusterctl stack env set \(parent) --previews', and push again.")
-            }
-            for (name, value) in values {
-                // A secret stays one, and keeps its form, so that a forgotten option does not show it.
-                let former =
-                    settings[keyPath: path][name] ?? (isApplication ? TemplateProject.variable(name, value) : nil)
-                var variable = StackSettings.Variable(
-                    value, isSecret: arguments.flag("secret") || former?.isSecret == true)
-                variable.asVariable = arguments.flag("as-variable") ? true : former?.asVariable
-                // Files such as .env have many empty values, and a secret cannot be empty.
-                settings[keyPath: path][name] =
-                    value.isEmpty && arguments.flag("env-file") ? .init("", isSecret: false) : variable
-            }
-            for name in action == "unset" ? words : [] where settings[keyPath: path].removeValue(forKey: name) == nil {
-                throw Failure("the stack \(stack) has no variable \(name)")
-            }
-        }
-        guard hasChanged else { return session.console.line("The variables of \(stack) are as they were") }
-        try await release(stack, isWanted: !arguments.flag("previews") && !arguments.flag("no-release"), session)
-    }
-
-    /// Nobody may know a generated password, and the template generates another one.
-    private static func confirmLoss(of names: [String], in stack: String, _ arguments: Arguments, _ session: Session)
-        async throws
-    {
-        let variables = try await session.engine.settings(of: stack).stack.variables
-        guard let name = names.first(where: { variables[$0]?.isSecret == true }) else { return }
-        try await arguments.confirm("The data of \(stack) may need the value of \(name). Remove it?", in: session)
-    }
-
-    /// Deploys the new variables, if the cluster has the stack's commit or template.
-    private static func release(_ stack: String, isWanted: Bool, _ session: Session) async throws {
-        let releases = try await session.engine.releases(of: stack)
-        guard isWanted, releases.followTemplate || (releases.last { $0.state == .done })?.source != nil else {
-            return session.console.line("Stored. The next deployment has the change")
-        }
-        do {
-            guard releases.followTemplate else {
-                return try await StackRebuild.run(stack, query: [("reason", "env")], session)
-            }
-            let application = try await Application(installedAs: stack, session)
-            try await application.withStack {
-                try await application.deploy($0, reason: "env", Arguments(path: []), session)
-            }
-        } catch {
-            session.console.warn(
-                "The change is stored, and the next release has it. If it is the cause, set the former value or unset it"
-            )
-            throw error
-        }
+        let change = VariableChange(
+            stack: stack, values: values, removed: action == "unset" ? words : [],
+            receivers: try await StackEdit.keys(of: arguments.values("service"), in: stack, session), path: path,
+            releases: try await session.engine.releases(of: stack), arguments: arguments, session: session)
+        try await change.run()
     }
 
     static func valuesOfFile(_ arguments: Arguments) throws -> [(String, String)] {
@@ -165,8 +123,4 @@ enum StackEnv: Command {
                     object: .object(object), id: name)
             })
     }
-}
-
-extension [StackRelease] {
-    fileprivate var followTemplate: Bool { (current ?? last)?.template != nil }
 }

@@ -2,6 +2,7 @@ import HTTP
 import Model
 import Platform
 import Raft
+import Store
 
 @testable import Backups
 @testable import Engine
@@ -76,6 +77,16 @@ struct LeaderCalls: BackupStorage, DrillNodes, @unchecked Sendable {
         try await pause()
         try target.saveState(to: repository, tags: tags)
     }
+
+    func saveSources(to repository: BackupRepository, tag: String) -> [String] { [] }
+
+    func state(in snapshotID: String, of repository: BackupRepository) throws -> Snapshot {
+        try target.state(in: snapshotID, of: repository)
+    }
+
+    func fetch(
+        sources: [String], images: Set<String>, from snapshots: [StoredSnapshot], of repository: BackupRepository
+    ) {}
 
     func remove(_ snapshotIDs: [String], from repository: BackupRepository) async throws {
         try await pause()

@@ -1,28 +1,10 @@
+import Compose
 import ControlAPI
 import HTTP
 import Model
 import Planning
 import Platform
 import Store
-
-extension AccessView {
-    /// The author has access too: a token with several rules may deploy services that have no label in common.
-    func allows(_ access: AccessPolicy.Access, _ release: StackRelease, to request: HTTPRequest) -> Bool {
-        allows(access, release) || release.tokenID == request.headers[AccessToken.callerField]
-    }
-
-    /// Checks that the caller may change a stack: its settings, and all services of its newest release.
-    func checkOwner(of stack: String, _ request: HTTPRequest) throws(Refusal) {
-        let (settings, newest) = (snapshot.get(StackSettings.self, stack), snapshot.releases(of: stack).last)
-        guard settings.map({ allows(.write, $0) }) == false || newest.map({ allows(.write, $0, to: request) }) == false
-        else { return }
-        throw Refusal(
-            .forbidden,
-            "Permission denied: \(caller) lacks write of the services of the stack \(stack) with their labels. "
-                + "An administrator can give the stack a team's label with 'clusterctl stack configure \(stack) --label'"
-        )
-    }
-}
 
 /// Any team can configure a name that no stack has yet. It must not get what an administrator later stores or deploys under that name.
 extension AccessView {
@@ -43,6 +25,18 @@ extension AccessView {
             "the \(claimant.contains(byte: " ") ? "" : "token ")\(claimant) has taken the name \(settings.id), and can read and change the stack's variables. If the stack is "
                 + "that team's, confirm it with 'clusterctl stack configure \(settings.id) \(options)'. Otherwise use another name"
         )
+    }
+
+    /// Refuses an administrator's first release of a stack in which a team has put a service before.
+    func checkClaim(ofServicesIn stack: Stack) throws(Refusal) {
+        guard let record = snapshot.get(StackSettings.self, stack.name), let team = record.owner?.team,
+            !isTeam(for: record),
+            !snapshot.services(of: stack.name).isEmpty, !stack.services.contains(where: { team.owns($0.spec.labels) })
+        else { return }
+        throw Refusal(
+            .invalid,
+            "the stack \(stack.name) belongs to \(team), and the files lack that label. Use another name, or take the stack over with "
+                + "'clusterctl stack configure \(stack.name) --owner administrators'")
     }
 
     private func isTeam(for settings: StackSettings) -> Bool {

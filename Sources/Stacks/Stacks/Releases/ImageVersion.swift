@@ -1,14 +1,13 @@
-import Dispatcher
-import Model
+package import Model
 import Platform
 
 /// A tag that names a version: `1.4.2`, `v2.1`, `16-alpine`. Tags have the same pattern if only their numbers differ.
-struct ImageVersion {
+package struct ImageVersion {
     /// How far a newer version is from the present one.
-    enum Step: Int, Comparable {
+    package enum Step: Int, Comparable {
         case patch, minor, major
 
-        static func < (left: Step, right: Step) -> Bool { left.rawValue < right.rawValue }
+        package static func < (left: Step, right: Step) -> Bool { left.rawValue < right.rawValue }
     }
 
     private static let prefixes = ["", "v", "V", "pg", "version-", "version-v", "release-"]
@@ -18,7 +17,7 @@ struct ImageVersion {
     private let numbers: [Int]
     private let suffix: [UInt8]
 
-    init?(tag: String) {
+    package init?(tag: String) {
         self.tag = tag
         prefix = Array(tag.utf8.prefix { !$0.isDigit })
         let rest = tag.utf8.dropFirst(prefix.count)
@@ -32,12 +31,12 @@ struct ImageVersion {
     }
 
     /// Whether an image's tag keeps it at one major version.
-    static func fixesMajorVersion(_ image: PinnedImage) -> Bool {
+    package static func fixesMajorVersion(_ image: PinnedImage) -> Bool {
         ImageVersion(tag: image.tag).map { $0.numbers.count >= $0.majorLength(image) } ?? false
     }
 
     /// The highest tag for each step, among those with the pattern of an image's own.
-    static func newest(for image: PinnedImage, among tags: [String]) -> [Step: String] {
+    package static func newest(for image: PinnedImage, among tags: [String]) -> [Step: String] {
         guard let own = ImageVersion(tag: image.tag) else { return [:] }
         var found: [Step: ImageVersion] = [:]
         for other in tags.compactMap(ImageVersion.init) {
@@ -47,6 +46,11 @@ struct ImageVersion {
             found[step] = other
         }
         return found.mapValues(\.tag)
+    }
+
+    /// Whether it is a lower version. `16` is not lower than `16.2`, because it stands for the highest of these.
+    func precedes(_ other: ImageVersion) -> Bool {
+        zip(numbers, other.numbers).first { $0 != $1 }.map { $0 < $1 } ?? false
     }
 
     /// The numbers that name the major version. Before 1.0, and for some databases, the second one breaks things too.

@@ -1,4 +1,3 @@
-package import Model
 import Platform
 
 /// The major version of a well-known database image. Another one may be unable to read the files, or converts them for good.
@@ -41,7 +40,7 @@ package struct DatabaseVersion {
     }
 
     /// Whether it is the image of a well-known database server.
-    static func isDatabase(_ image: PinnedImage) -> Bool {
+    public static func isDatabase(_ image: PinnedImage) -> Bool {
         let name = String(image.repository.split(byte: "/").last ?? "")
         return products[name] != nil || postgresExtensions.contains(name) || ["redis", "valkey"].contains(name)
     }

@@ -1,0 +1,109 @@
+import APIClient
+import Access
+import Backups
+import Compose
+import ControlAPI
+import DockerAPI
+import HTTP
+import Model
+import Planning
+import Platform
+import Stacks
+import Store
+
+/// Brings a removed stack back from the state in a backup: its record with the variables, its secrets, its source and its services.
+///
+/// That state is in the repository `cluster`, for which workers have no key. Its data is restored before, as for any other stack.
+struct StackRestoreRoutes {
+    /// The backups whose state is read for one request. Those of earlier versions do not say which stacks they have.
+    private static let attempts = 5
+
+    private let writer: ReleaseWriter
+    private let archive: BackupArchive
+    private let backup: ClusterBackup
+    /// The state in the backup.
+    private let saved: Snapshot
+    private var stack: String { writer.stack }
+
+    static func register(in leader: inout LeaderRoutes) {
+        let write = RouteRights.write(.service, .byLabels, reach: .possible)
+        leader.post("/cluster/stacks/{name}/restore/plan", write.unaudited) { api, request in
+            let routes = try await Self(ReleaseWriter(api, request))
+            let changes = try await routes.writer.check(try routes.release())
+            return try .json(StackRestore(backupID: routes.backup.id, services: changes.services.map(\.service.name)))
+        }
+        leader.post("/cluster/stacks/{name}/restore", write) { try await Self(ReleaseWriter($0, $1)).restore() }
+    }
+
+    /// Finds the newest backup that has the stack, up to the query's `backup`.
+    private init(_ writer: ReleaseWriter) async throws {
+        let (api, stack) = (writer.api, writer.stack)
+        let view = try api.view(for: writer.request)
+        try view.checkOwner(of: stack)
+        guard view.snapshot.services(of: stack).isEmpty else { throw Refusal(.invalid, "the stack \(stack) exists") }
+        let archive = try api.feature(BackupFeature.self).archive(in: view.snapshot)
+        let last = try writer.request.query["backup"].map { try view.snapshot.completeBackup($0) }
+        let candidates = view.snapshot.backups.filter {
+            $0.phase == .done && $0.stacks?.contains(stack) != false && $0.createdAt <= last?.createdAt ?? $0.createdAt
+        }
+        for backup in candidates.reversed().prefix(Self.attempts) {
+            let saved = try await archive.state(of: backup)
+            let services = saved.services(of: stack)
+            // The stack of another owner is as if it were not there.
+            guard !services.isEmpty, services.allSatisfy({ view.allows(.write, $0) }),
+                saved.get(StackSettings.self, stack).map({ $0.isBlank || view.allows(.write, $0) }) != false
+            else { continue }
+            (self.writer, self.archive, self.backup, self.saved) = (writer, archive, backup, saved)
+            return
+        }
+        throw Refusal(.notFound, "no backup has a stack \(stack.prefix(80))")
+    }
+
+    /// The stack as it ran, with the content of its secrets and configs.
+    private func release() throws -> ReleaseSpec {
+        let (secrets, configs, networks) = (saved.all(Secret.self), saved.all(Config.self), saved.all(Network.self))
+        let services = saved.services(of: stack)
+        let state = StackState(services: services, networks: networks)
+        let newest = saved.releases(of: stack).last { $0.state == .done }
+        var spec = try ReleaseSpec(
+            asRunning: stack, after: try newest.map(saved.spec), isDone: true, takesAll: true, in: state)
+        spec.stack.define(networks: networks, files: [.secret: secrets.map(\.spec), .config: configs.map(\.spec)])
+        spec.spared.removeAll { name in services.contains { $0.name == name } }
+        spec.stack.services.removeAll { spec.spared.contains($0.name) }
+        let keys = Set(spec.stack.services.map(\.key))
+        for (index, service) in spec.stack.services.enumerated() {
+            spec.stack.services[index].dependencies = service.dependencies.filter { keys.contains($0.key) }
+            guard let former = services.first(where: { $0.name == service.name }) else { continue }
+            if former.spec.group == nil { spec.stack.services[index].spec.mode = former.spec.mode }
+            if let login = saved.registryLogin(of: former.id) {
+                spec.logins[former.spec.pinnedImage.familiarName] = login.headerValue
+            }
+        }
+        spec.reason = "restore from backup \(backup.id)"
+        spec.stack.rollsBack = false
+        try writer.checkRights(to: spec)
+        try checkVariables()
+        return spec
+    }
+
+    /// Somebody may have stored variables under the name since.
+    private func checkVariables() throws(Refusal) {
+        guard let present = writer.api.snapshot.get(StackSettings.self, stack), !present.variables.isEmpty,
+            present.variables != saved.get(StackSettings.self, stack)?.variables
+        else { return }
+        throw Refusal(
+            .invalid, "\(stack) has other variables than in the backup. Remove them with 'clusterctl stack rm \(stack)'"
+        )
+    }
+
+    private func restore() async throws -> HTTPResponse {
+        let spec = try release()
+        let images = spec.images.values.map(\.name) + spec.stack.services.flatMap(\.spec.taskTemplate.mountedImages)
+        let digests = Set(images.compactMap { PinnedImage($0).digest })
+        let held = await writer.api.operations.lookUpImages(named: "", digests: digests).byDigest
+        try await archive.fetch(
+            sources: [spec.keptSource?.id, spec.source?.commit].compactMap(\.self),
+            images: digests.filter { digest in !held.contains { $0.has(digest: digest) } }, of: backup)
+        return try await writer.add(spec, origin: nil, record: saved.get(StackSettings.self, stack))
+    }
+}

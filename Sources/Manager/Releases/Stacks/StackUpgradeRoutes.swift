@@ -1,0 +1,62 @@
+import APIClient
+import Access
+import Backups
+import Compose
+import ControlAPI
+import HTTP
+import Model
+import Planning
+import Platform
+import Stacks
+import Store
+
+/// Works out the release that gives a stack the newer builds of its images. The client sends it as any other.
+///
+/// With the query `asRunning`, the release changes nothing. A stack without releases needs that one to return to.
+enum StackUpgradeRoutes {
+    static func register(in leader: inout LeaderRoutes) {
+        leader.post(
+            "/cluster/stacks/{name}/upgrade/plan", RouteRights.write(.service, .byLabels, reach: .never).unaudited
+        ) {
+            try .json(await plan(ReleaseWriter($0, $1)))
+        }
+    }
+
+    private static func plan(_ writer: ReleaseWriter) async throws -> StackUpgrade {
+        let (api, stack) = (writer.api, writer.stack)
+        let view = try api.view(for: writer.request)
+        guard view.snapshot.services(of: stack).contains(where: view.shows) else {
+            throw Refusal(.notFound, "stack not found: \(stack.prefix(80))")
+        }
+        try view.checkOwner(of: stack)
+        // A plan begins no automatic update.
+        var look = api.feature(ReleaseFeature.self).registries.map { ImageLook(api, $0) }
+        if writer.request.query.flag("asRunning") { look = nil }
+        let findings = try await look?.findings(in: stack) ?? []
+        let (snapshot, state) = (
+            api.snapshot, try await ReleaseWriter.answering { try await StackState.load(writer.engine) }
+        )
+        let newest = snapshot.releases(of: stack).last
+        var spec = try ReleaseSpec(
+            asRunning: stack, after: try newest.map(snapshot.spec), isDone: newest?.state == .done, takesAll: false,
+            in: state)
+        let builds = Dictionary(findings.compactMap { service, row in row.digest.map { (service.name ?? "", $0) } }) {
+            $1
+        }
+        spec.take(builds: builds)
+        spec.reason = builds.isEmpty ? "as running" : "upgrade"
+        spec.basis = ReleaseSpec.Basis(snapshot.get(StackSettings.self, stack), newest: newest)
+        spec.stack.rollsBack = true
+        let places = StackPlaces(of: stack, BackupSelection(snapshot))
+        let hasBackups = snapshot.backupConfiguration?.settings.isEnabled == true
+        spec.stack.savesData = hasBackups && places.uncovered == nil ? true : nil
+        var upgrade = StackUpgrade(spec.shown, builds: builds)
+        upgrade.unsaved =
+            places.needsBackup && !hasBackups
+            ? "backups are off. 'clusterctl backup configure' turns them on" : places.uncovered
+        upgrade.problems = findings.compactMap { service, row in
+            row.problem.map { "\(service.spec.pinnedImage.name): \($0)" }
+        }
+        return upgrade
+    }
+}

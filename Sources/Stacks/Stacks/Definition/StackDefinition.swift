@@ -1,0 +1,134 @@
+import APIClient
+package import Compose
+package import Model
+import Platform
+
+/// What a stack is made from, as the managers keep it: enough to make it again with another override, on any machine.
+package struct StackSource: Codable, Sendable, Equatable {
+    /// The most bytes of its JSON.
+    package static let limit = 16 << 20
+
+    /// The Compose files in one text, without the override. See `Project.text(with:)`.
+    var project: String
+    /// The sources of the mounts in it that the files name by relative paths.
+    var projectPaths: [String]
+    /// The values in it that no service may show.
+    var hiddenValues: [String]
+    /// The commit.
+    var revision: String?
+    /// Whether the objects get the labels of the stack's record, as they do from a push or a template.
+    var takesLabels = false
+    /// The host that the stack gets if it has no route.
+    var host: String?
+    package var template: AppTemplate?
+
+    enum CodingKeys: String, CodingKey {
+        case project = "Project"
+        case projectPaths = "ProjectPaths"
+        case hiddenValues = "HiddenValues"
+        case revision = "Revision"
+        case takesLabels = "TakesLabels"
+        case host = "Host"
+        case template = "Template"
+    }
+}
+
+/// A stack as its source, its override and its variables define it. Every way to deploy makes its release from one of these.
+package struct StackDefinition: Sendable {
+    package var stack: Stack
+    private(set) var source: StackSource
+    /// Nil if the managers keep none.
+    private let override: StackOverride?
+    private var variableNames: Set<String>
+
+    /// - Parameters:
+    ///   - given: the source, which was read with the stack's variables.
+    ///   - settings: with the override and the variables; nil if the managers have none.
+    ///   - revision: the commit of the source.
+    package init(
+        _ name: String, of given: Project, from sources: ProjectSources, settings: PushSettings?,
+        revision: String? = nil
+    ) throws(ComposeError) {
+        var (project, override) = (given, settings?.override)
+        if var own = override {
+            try project.apply(&own, revision: revision, variables: settings?.stack.variables.mapValues(\.value) ?? [:])
+            override = own
+        }
+        self.override = override
+        stack = try Stack(name, of: project, from: sources)
+        variableNames = project.variableNames
+        let text = given.text(with: stack.files)
+        source = StackSource(
+            project: text, projectPaths: stack.relativeSources.keys.sorted(),
+            hiddenValues: sources.hiddenValues.sorted(),
+            revision: revision)
+    }
+
+    /// Makes a stack again from the source that the managers keep. It builds nothing and sends no files.
+    ///
+    /// - Parameter former: the release that has the source. Its mounts stand for the files of the project.
+    package init(again source: StackSource, of former: ReleaseSpec, settings: PushSettings) throws(ComposeError) {
+        let path = "/source"
+        var sources = ProjectSources(folder: "/") { _ in
+            nil
+        } read: { name, _ in
+            if name == "/.env" { return nil }
+            guard name == path else { throw Failure("the managers do not keep it. Deploy the stack from its files") }
+            return Array(source.project.utf8)
+        }
+        sources.hiddenValues = source.hiddenValues + settings.stack.variables.values.filter(\.isHidden).map(\.value)
+        var request = Project.Request(files: [path], name: former.stack.name)
+        request.profiles = ["*"]
+        try self.init(
+            former.stack.name, of: try Project(request, from: sources), from: sources, settings: settings,
+            revision: source.revision)
+        self.source = source
+        variableNames = variableNames.union(former.variableNames ?? [])
+        let earlier = former.definedSpecs
+        for (index, service) in stack.services.enumerated() {
+            stack.services[index].build = nil
+            let mounts = service.spec.taskTemplate.containerSpec?.mounts ?? []
+            let isOfProject = { (mount: Mount) in
+                mount.type == .bind && source.projectPaths.contains(mount.source ?? "")
+            }
+            guard mounts.contains(where: isOfProject) else { continue }
+            let placed = earlier[service.name]?.taskTemplate.containerSpec?.mounts ?? []
+            let own = mounts.map { mount in
+                isOfProject(mount) ? placed.first { $0.target == mount.target } ?? mount : mount
+            }
+            // A folder has a further mount for each part of it that has a volume of its own.
+            let parts = placed.filter { part in
+                part.volumeOptions?.seed != nil && !own.contains { $0.target == part.target }
+            }
+            stack.services[index].spec.taskTemplate.containerSpec?.mounts = own + parts
+        }
+        if source.takesLabels { complete(host: source.host, labels: settings.stack.labels) }
+    }
+
+    /// Adds what the cluster gives to a stack from a push or a template.
+    mutating func complete(host: String?, labels: [String: String]) {
+        source.takesLabels = true
+        source.host = host
+        if let host { stack.addRoute(on: host) }
+        stack.add(labels: labels)
+    }
+
+    /// Notes variables that the source has used before it became a Compose project.
+    package mutating func noteUse(of names: some Sequence<String>) { variableNames.formUnion(names) }
+
+    /// The release that deploys it.
+    package func release(prunes: Bool) -> ReleaseSpec {
+        var release = ReleaseSpec(stack, prunes: prunes)
+        guard let override else { return release }
+        release.override = override
+        release.sourceContent = source
+        let received = stack.services.flatMap { service in
+            let container = service.spec.taskTemplate.containerSpec
+            return (container?.env ?? []).map { String($0.cut(byte: "=").before) }
+                + (container?.secrets ?? []).compactMap(\.file?.variable)
+                + Array((service.build?.arguments ?? [:]).keys) + (service.build?.secrets ?? [:]).keys
+        }
+        release.variableNames = variableNames.union(received).sorted()
+        return release
+    }
+}

@@ -1,0 +1,46 @@
+import APIClient
+import Compose
+package import Model
+import Platform
+import RouteLabels
+
+extension ReleaseSpec {
+    /// The effects that stand first in every plan, and need a user's agreement: a route loses its protection, a port opens beside one,
+    /// or a service with data gets an older version.
+    ///
+    /// - Parameters:
+    ///   - present: the services that the stack has now.
+    ///   - returnsData: for a rollback, whether the data returns too; nil for other releases.
+    package func hazards(over present: [Service], readsTraefikLabels: Bool, returnsData: Bool? = nil) -> [String] {
+        let protections = RouteProtections(of: present.map(\.spec), readsTraefikLabels: readsTraefikLabels)
+        let byName = present.byName
+        return stack.services.filter { !spared.contains($0.name) }.flatMap { service in
+            var spec = service.spec
+            spec.endpointSpec?.ports = (service.spec.endpointSpec?.ports ?? []) + service.portRanges.map(\.port)
+            let older =
+                returnsData == true
+                ? nil
+                : byName[service.name].flatMap {
+                    olderImage(of: service, than: $0.spec, isRollback: returnsData != nil)
+                }
+            return (protections.hazards(in: spec) + [older].compactMap(\.self)).map(Terminal.harmless)
+        }
+    }
+
+    private func olderImage(of service: StackService, than running: ServiceSpec, isRollback: Bool) -> String? {
+        let (before, after) = (
+            running.pinnedImage, images[service.name].map { PinnedImage($0.name) } ?? service.spec.pinnedImage
+        )
+        let hasData = service.spec.taskTemplate.containerSpec?.mounts?.contains {
+            $0.type != .tmpfs && $0.type != .image && $0.readOnly != true
+        }
+        guard hasData == true, before.repository == after.repository else { return nil }
+        let (old, new) = (ImageVersion(tag: before.tag), ImageVersion(tag: after.tag))
+        let start = "\(service.name) has data, and gets an older version of \(after.repository)"
+        if let old, let new, before.tag != after.tag {
+            return new.precedes(old) ? "\(start): \(after.tag) after \(before.tag)" : nil
+        }
+        let differs = before.tag != after.tag || after.digest != nil && before.digest != after.digest
+        return isRollback && differs ? "\(start): that of an earlier release" : nil
+    }
+}

@@ -1,0 +1,81 @@
+import APIClient
+import Compose
+import HTTP
+import Model
+import Platform
+import Stacks
+
+/// Gives a stack the newer builds of its images.
+enum StackUpgradeCommand: Command {
+    static let syntax = Syntax(
+        path: ["stack", "upgrade"], summary: "Take the newer builds of a stack's images, without its files",
+        positionals: [StackFileArguments.optionalName],
+        options: [
+            .flag("plan", "Show the newer builds, without changing anything"),
+            .flag("yes", short: "y", "Go on if the data cannot be saved first"),
+        ] + ConvergenceWait.options,
+        notes: [
+            "Each service keeps its tag, such as latest or 17, and all other settings.",
+            "The data is saved first. If the release fails, the stack returns to its former images.",
+            "'clusterctl stack rollback --with-data' also returns the data.",
+        ],
+        examples: [.init("clusterctl stack upgrade wiki", "Update the images of a stack")])
+
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try StackFileArguments.naming(given)
+        let stack = arguments.positionals[0]
+        guard let upgrade = try await planIfKnown(of: stack, session) else {
+            _ = try await StackServiceNames.load(stack, session)
+            throw Failure("the managers cannot upgrade \(stack)", hint: "Upgrade all managers first.")
+        }
+        guard !upgrade.builds.isEmpty else {
+            guard upgrade.problems.isEmpty else {
+                throw Failure("no newer build was found, but not all images could be asked about")
+            }
+            return session.console.line("The registries have no newer build for \(stack)")
+        }
+        var release = upgrade.release
+        let check = try await StackCheck.passed(by: release, session.engine) { try release.changes(from: $0) }
+        let changes = StackChangesView.namingImages(check.changes, of: release)
+        for line in StackChangesView.lines(changes, prunes: false) { session.console.line(Terminal.harmless(line)) }
+        if let reason = upgrade.unsaved {
+            session.console.line(Hazards.mark + Terminal.harmless("the data cannot be saved first: \(reason)"))
+        }
+        guard !arguments.flag("plan") else { return }
+        if upgrade.unsaved != nil {
+            try await arguments.confirm("A newer build may change the data for good. Go on?", in: session)
+        }
+        if try await session.engine.releases(of: stack).isEmpty {
+            // A failure needs a release to return to.
+            try await send(
+                try await plan(of: stack, query: [("asRunning", "1")], session).release, Arguments(path: []), session)
+            release = try await plan(of: stack, query: [], session).release
+        }
+        release.timeoutNanoseconds = try arguments.nanoseconds("timeout")
+        try await send(release, arguments, session)
+    }
+
+    /// Has the leader ask the registries, and warns of those that have not answered. Nil if it is of an earlier version.
+    static func planIfKnown(of stack: String, _ session: Session) async throws -> StackUpgrade? {
+        do {
+            let upgrade = try await session.showing("asking the registries") {
+                try await plan(of: stack, query: [], session)
+            }
+            session.console.warn(of: Set(upgrade.problems).sorted())
+            return upgrade
+        } catch let error as EngineError where error.isUnknownCall && error.status != 403 { return nil }
+    }
+
+    private static func plan(of stack: String, query: [(String, String?)], _ session: Session) async throws
+        -> StackUpgrade
+    {
+        try await session.engine.fetch(
+            StackUpgrade.self, ["cluster", "stacks", stack, "upgrade", "plan"], query: query, method: .post)
+    }
+
+    private static func send(_ release: ReleaseSpec, _ arguments: Arguments, _ session: Session) async throws {
+        let progress = try await session.engine.fetch(
+            ReleaseProgress.self, EngineClient.releases(of: release.stack.name), method: .post, json: release)
+        try await ReleaseFollower(arguments, session).follow(progress)
+    }
+}

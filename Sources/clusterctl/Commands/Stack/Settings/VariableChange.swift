@@ -1,0 +1,147 @@
+import APIClient
+import Compose
+import Model
+import Platform
+import Stacks
+
+/// Stores changed variables of a stack, and deploys them if the cluster has the stack's commit or template.
+struct VariableChange {
+    let stack: String
+    let values: [(name: String, value: String)]
+    let removed: [String]
+    /// The services that are to get the values, as the files name them.
+    let receivers: [String]
+    /// The variables of the stack, or those of its previews.
+    let path: WritableKeyPath<StackSettings, [String: StackSettings.Variable]>
+    let releases: [StackRelease]
+    let arguments: Arguments
+    let session: Session
+
+    private var isReleased: Bool { !arguments.flag("previews") && !arguments.flag("no-release") }
+    private var revision: StackRevision { StackRevision(stack: stack, arguments: arguments, session: session) }
+
+    func run() async throws {
+        let former = try await session.engine.settings(of: stack)
+        var edited = former
+        try edit(&edited)
+        let changesOverride = edited.override != former.override || !receivers.isEmpty
+        guard changesOverride || edited.stack != former.stack else {
+            return session.console.line("The variables of \(stack) are as they were")
+        }
+        // Nobody may know a generated password, and the template generates another one.
+        if releases.followTemplate, !arguments.flag("plan"),
+            let name = removed.first(where: { former.stack.variables[$0]?.isSecret == true })
+        {
+            try await arguments.confirm("The data of \(stack) may need the value of \(name). Remove it?", in: session)
+        }
+        try await warnOfOtherReaders(former.override)
+        guard !arguments.flag("plan") else {
+            if isReleased, releases.followTemplate || changesOverride {
+                return try await revision.run(reason: "env", edit: edit)
+            }
+            return session.console.line(
+                isPushed && isReleased ? "The commit is built and deployed again" : "The next deployment has the change"
+            )
+        }
+        if isReleased, releases.followTemplate {
+            try await revision.run(reason: "env", edit: edit)
+        } else {
+            // A wrong service must leave no variable behind.
+            if !receivers.isEmpty {
+                _ = try await StackServiceNames.choose(receivers.map { "\(stack)_\($0)" }, of: stack, session)
+            }
+            try await session.engine.editSettings(of: stack, editVariables)
+            try await release(changesOverride: changesOverride)
+        }
+        try await warnOfUnused()
+    }
+
+    private var isPushed: Bool { releases.last { $0.state == .done }?.source != nil }
+
+    private func release(changesOverride: Bool) async throws {
+        do {
+            if changesOverride { try await revision.run(reason: "env", edit: editOverride) }
+            if isReleased, isPushed, receivers.isEmpty {
+                try await StackRebuild.run(stack, query: [("reason", "env")], session)
+            } else if !changesOverride {
+                session.console.line("Stored. The next deployment has the change")
+            }
+        } catch {
+            session.console.warn(
+                receivers.isEmpty
+                    ? "The change is stored, and the next release has it. If it is the cause, set the former value or unset it"
+                    : "The value is stored, but the service does not get it. Repeat the command")
+            throw error
+        }
+    }
+
+    private func edit(_ settings: inout PushSettings) throws {
+        try editVariables(&settings.stack)
+        try editOverride(&settings)
+    }
+
+    private func editVariables(_ settings: inout StackSettings) throws {
+        if let parent = settings.preview?.parent, removed.isEmpty {
+            throw Failure(
+                "\(stack) is a preview, which has no variables of its own",
+                hint: "Run 'clusterctl stack env set \(parent) --previews', and push again.")
+        }
+        for (name, value) in values {
+            // A secret stays one, and keeps its form, so that a forgotten option does not show it.
+            let former =
+                settings[keyPath: path][name] ?? (releases.followTemplate ? TemplateProject.variable(name, value) : nil)
+            var variable = StackSettings.Variable(value, isSecret: arguments.flag("secret") || former?.isSecret == true)
+            variable.asVariable = arguments.flag("as-variable") ? true : former?.asVariable
+            // Files such as .env have many empty values, and a secret cannot be empty.
+            settings[keyPath: path][name] =
+                value.isEmpty && arguments.flag("env-file") ? .init("", isSecret: false) : variable
+        }
+        for name in removed where settings[keyPath: path].removeValue(forKey: name) == nil {
+            throw Failure("the stack \(stack) has no variable \(name)")
+        }
+    }
+
+    /// Gives the variables to the services of `--service`, and takes removed ones from those that have got them that way.
+    private func editOverride(_ settings: inout PushSettings) throws {
+        for service in receivers {
+            for (name, _) in values {
+                try settings.editOverride { try $0.set(["environment", name], of: service, to: "${\(name)}") }
+            }
+        }
+        for name in removed where isReleased {
+            for service in settings.override?.services(setting: ["environment", name]) ?? [] {
+                try settings.editOverride { try $0.set(["environment", name], of: service, to: nil) }
+            }
+        }
+    }
+
+    /// The names of the variables that the newest release has used; nil if it does not say.
+    private func usedNames() async throws -> [String]? {
+        guard let newest = try await session.engine.releases(of: stack).last else { return nil }
+        return try await session.engine.spec(of: newest).variableNames
+    }
+
+    /// A variable has one value in the whole stack, although `--service` names one receiver.
+    private func warnOfOtherReaders(_ override: StackOverride?) async throws {
+        guard !receivers.isEmpty, let used = try await usedNames() else { return }
+        let shared = values.map(\.name).filter { name in
+            used.contains(name) && Set(override?.services(setting: ["environment", name]) ?? []) != Set(receivers)
+        }
+        session.console.warn(
+            of: shared.map {
+                "\(stack) has \($0) already. Every service that reads this variable gets the new value, now or with its next deployment. "
+                    + "For a value of one service alone, use 'clusterctl stack edit'"
+            })
+    }
+
+    private func warnOfUnused() async throws {
+        guard !values.isEmpty, !arguments.flag("previews"), isReleased || !releases.followTemplate && !isPushed,
+            let used = try await usedNames()
+        else { return }
+        let unused = values.map(\.name).filter { !used.contains($0) }
+        guard !unused.isEmpty else { return }
+        session.console.warn(of: [
+            "no service of \(stack) gets \(unused.joined(separator: ", ")). To give it to one, repeat the command with --service NAME"
+        ])
+    }
+}
