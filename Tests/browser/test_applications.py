@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import shutil
 import tarfile
 import tempfile
 
@@ -16,6 +17,16 @@ TEMPLATES = pathlib.Path(__file__).resolve().parent.parent / "testbed" / "app-te
 
 def page_of(stack):
     return ctl("exec", f"{stack}_web", "cat", "/data/www/index.html")
+
+
+def publish(build):
+    """Pushes another build of notes:latest to the registry."""
+    image = f"{os.environ['REGISTRY']}/notes"
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "Dockerfile").write_text(f"FROM web:1\nENV BUILD={build}\n")
+        ctl("build", "-t", image, folder)
+    ctl("image", "push", image)
+    ctl("image", "rm", image)
 
 
 class ApplicationTests(PageTest):
@@ -75,6 +86,56 @@ class ApplicationTests(PageTest):
         self.row("GREETING").get_by_role("button", name="Remove").click()
         self.confirm("Remove", "GREETING is removed", "stack env unset wiki GREETING")
         self.assertEqual(page_of("wiki"), "https://pages.test hello nothing")
+
+    def test_application_is_changed_upgraded_removed_and_brought_back(self):
+        self.remove_afterwards("journal")
+        templates = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        compose = shutil.copytree(TEMPLATES / "notes", templates / "notes") / "docker-compose.yml"
+        compose.write_text(compose.read_text().replace("web:1", f"{os.environ['REGISTRY']}/notes"))
+        publish("first")
+        ctl("app", "install", "notes", "--templates", str(templates), "--name", "journal", "--domain", "journal.test")
+        password = ctl("stack", "env", "get", "journal", "admin_password")
+
+        self.open("stacks/journal/settings", "journal")
+        self.button("Add, or paste a .env file").click()
+        self.dialog.get_by_label("NAME=VALUE").fill("SMTP=mail.test")
+        self.dialog.get_by_label("Give them to").select_option("web")
+        self.confirm("Set", r"\+ SMTP", "stack env set journal --env-file .env --service web")
+        self.button("Edit the override").click()
+        override = self.dialog.get_by_label("Compose override file")
+        override.fill("services: {web: {volumes: ['more:/more']}}\nvolumes: {more: {}}\n" + override.input_value())
+        self.confirm("Deploy", "/more", "stack edit journal --file compose.override.yaml")
+        ctl("exec", "journal_web", "sh", "-c", "echo kept >/more/note")
+
+        publish("second")
+        self.open("stacks/journal", "journal")
+        self.button("Look now").click()
+        self.button("Take the newer builds").click()
+        self.confirm("Upgrade", "journal_web", "stack upgrade journal")
+
+        ctl("backup", "run", "--stack", "journal")
+        self.open("stacks/journal/settings")
+        self.button("Remove the stack").click()
+        self.dialog.get_by_label("Its data").select_option("--volumes")
+        self.confirm("Remove", "journal_more", "stack rm --volumes journal")
+        self.open("new", "New application")
+        self.button("Bring back a removed application").click()
+        self.dialog.get_by_label("Its name").fill("journal")
+        self.confirm("Restore", "bring back the stack journal", "backup restore --stack journal")
+        self.assertEqual(ctl("exec", "journal_web", "sh", "-c", "echo $BUILD $SMTP $PASSWORD $(cat /more/note)"),
+                         f"second mail.test {password} kept")
+
+    def test_removing_a_protection_needs_a_tick(self):
+        self.install("guarded")
+        ctl("stack", "edit", "guarded", "--service", "web", "--label", "martlet.route.allow=192.0.2.0/24")
+        self.open("stacks/guarded/settings", "guarded")
+        self.button("Edit the override").click()
+        self.dialog.get_by_label("Compose override file").fill("")
+        expect(self.dialog.locator(".notice.bad")).to_contain_text("guarded.test loses its allow")
+        expect(self.dialog.get_by_role("button", name="Deploy")).to_be_disabled()
+        self.dialog.get_by_label("Yes, do it anyway").check()
+        self.confirm("Deploy", "loses its allow", "stack edit guarded --file compose.override.yaml")
+        self.assertNotIn("allow", ctl("route", "ls"))
 
     def test_stop_start_restart_and_remove(self):
         self.install("diary")
@@ -141,7 +202,7 @@ class ApplicationTests(PageTest):
         self.button("Change").click()
         self.dialog.get_by_label("Domain").fill("two.test")
         self.confirm("Change", "deploy.labels.martlet.route",
-                     "service update web_web --label-add martlet.route=two.test:80")
+                     "stack edit web --service web --label martlet.route=two.test:80")
         self.assertIn("two.test", ctl("route", "ls"))
 
     def test_repository_is_followed(self):

@@ -130,6 +130,7 @@ declare namespace Api {
   interface Variable { Value: string; Secret: boolean }
   interface StackSettings {
     Stack: { Variables: Record<string, Variable>; Upstream?: { URL: string; Problem?: string } };
+    Override?: { Text: string }; EditableServices?: string[];
   }
   interface Template { ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[] }
   interface NewerImages {
@@ -143,7 +144,9 @@ declare namespace Api {
     Action: 'create' | 'update' | 'remove' | 'keep'; Kind: string; Name: string;
     Differences?: Difference[]; Steps?: Step[];
   }
-  interface StackPlan { Errors?: Remark[]; Warnings?: Remark[]; Changes?: StackChange[]; Release?: unknown }
+  interface StackPlan {
+    Errors?: Remark[]; Hazards?: string[]; Warnings?: Remark[]; Changes?: StackChange[]; Release?: unknown;
+  }
 
   interface JobRun {
     Number: number; Cause: string; State: string; StartedAt: string; EndedAt?: string;
@@ -163,7 +166,7 @@ declare namespace Api {
   }
 
   interface Route {
-    Route: string; URL: string; ServiceID: string; Service: string; Tasks: string[];
+    Route: string; URL: string; ServiceID: string; Service: string; Tasks: string[]; Protections?: string[];
     Redirect?: string; Maintenance: boolean; Asleep?: boolean; Waking?: boolean; Problem?: string;
     Certificate?: { Issuer: string; ExpiresAt?: string; Problem?: string };
   }

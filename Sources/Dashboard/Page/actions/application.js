@@ -60,6 +60,27 @@ export const upgradeApplication = (stack) => ({
 });
 
 /** @param {string} stack @returns {Action} */
+export const upgradeImages = (stack) => ({
+  title: `Take the newer builds of ${stack}`,
+  verb: 'Upgrade',
+  command: () => clusterctl('stack', 'upgrade', stack),
+  plan: () => planCommand(stack, { Command: 'stack upgrade', Options: ['--yes'] }),
+});
+
+/** @param {string} [name] @returns {Action} */
+export const bringBack = (name = '') => ({
+  title: 'Bring back a removed application',
+  verb: 'Restore',
+  fields: [{ name: 'stack', label: 'Its name', value: name, input: { required: true } }],
+  command: ({ stack }) => clusterctl('backup', 'restore', '--stack', stack),
+  async plan({ stack }) {
+    if (!stack) return { view: undefined };
+    if (servicesOf(stack).length) throw new Error(`${stack} exists. Its page restores its data`);
+    return planCommand(stack, { Command: 'backup restore', Options: ['--yes'] });
+  },
+});
+
+/** @param {string} stack @returns {Action} */
 export const rollBackWithData = (stack) => ({
   title: `Roll back ${stack} with its data`,
   verb: 'Roll back',

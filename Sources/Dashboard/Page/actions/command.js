@@ -12,6 +12,8 @@ import { withComposeKeys } from '../ui/words.js';
 
 /** The end of the output of a command that has succeeded. */
 const SUCCESS = '\x04ok';
+/** A line of a plan that needs the user's agreement (Hazards.swift). */
+const HAZARD = /^!! (.*)\n/gm;
 
 /** @param {string} route @param {Command} command */
 const request = (route, command) =>
@@ -33,10 +35,12 @@ const complaint = (output) => (output.split(/^clusterctl: /m).pop() ?? '').trim(
 export async function planCommand(stack, command, afterwards) {
   const output = await (await request(path`/cluster/stacks/${stack}/command/plan`, command)).text();
   if (!output.endsWith(SUCCESS)) throw new Error(complaint(output));
-  const text = withComposeKeys(output.slice(0, -SUCCESS.length));
+  const hazards = [...output.matchAll(HAZARD)].map(([, line]) => line);
+  const text = withComposeKeys(output.slice(0, -SUCCESS.length).replace(HAZARD, ''));
   // What needs the user's agreement comes first, because it would be missed at the end of a long plan.
   const requests = [...text.matchAll(/^ {2}! (.*)$/gm)].map(([, line]) => `the service ${line}`);
   return {
+    hazards,
     view: [warnings(requests), h('div.output', preformatted(text))],
     apply: () => runCommand(stack, command, afterwards),
   };

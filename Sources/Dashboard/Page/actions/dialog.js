@@ -27,6 +27,7 @@ import { button, command, loading, notice, select, status, warnings } from '../u
 /**
  * @typedef {object} Plan
  * @property {Child} view
+ * @property {string[]} [hazards] They stand first, and the user has to agree to them.
  * @property {string[]} [warnings]
  * @property {() => Promise<() => Progress>} [apply] Does what was planned. Absent if there is nothing to do.
  */
@@ -65,6 +66,8 @@ class ActionRun {
     /** While a plan is made or applied, the one that is shown cannot be applied. */
     this.isBusy = true;
     this.timer = 0;
+    /** The hazards that the user has agreed to. A plan with others needs a new agreement. */
+    this.agreed = '';
     this.replan(0);
   }
 
@@ -82,8 +85,13 @@ class ActionRun {
     redraw();
   }
 
+  get isReady() {
+    const hazards = this.plan?.hazards?.join('\n');
+    return !this.isBusy && (!hazards || hazards === this.agreed);
+  }
+
   async apply() {
-    if (this.isBusy || !this.plan?.apply) return;
+    if (!this.isReady || !this.plan?.apply) return;
     this.isBusy = true;
     redraw();
     try {
@@ -108,7 +116,8 @@ class ActionRun {
       h('div.body', { tabindex: 0 }, progress ? progressView(progress) : [
         action.fields?.map((field) => this.field(field)),
         h('div', { role: 'alert' }, this.problem && notice('bad', capitalized(this.problem))),
-        plan ? h('div', { 'aria-busy': `${this.isBusy}` }, h('h3', 'Plan'), plan.view, warnings(plan.warnings))
+        plan ? h('div', { 'aria-busy': `${this.isBusy}` },
+          h('h3', 'Plan'), this.agreement(plan.hazards ?? []), plan.view, warnings(plan.warnings))
           : this.isBusy && loading(),
       ]),
       action.command && command(action.command(this.values)),
@@ -118,8 +127,19 @@ class ActionRun {
         // The same element in both phases, and never `disabled`, so that it keeps the focus.
         h('button.primary', {
           class: !progress && action.isDestructive && 'destructive',
-          'aria-disabled': `${!progress && (this.isBusy || !plan?.apply)}`,
+          'aria-disabled': `${!progress && (!this.isReady || !plan?.apply)}`,
         }, progress ? 'Close' : action.verb)));
+  }
+
+  /** @param {string[]} hazards */
+  agreement(hazards) {
+    const text = hazards.join('\n');
+    const onchange = () => {
+      this.agreed = this.agreed === text ? '' : text;
+      redraw();
+    };
+    return text && h('div', hazards.map((hazard) => notice('bad', capitalized(hazard))),
+      h('label.check', h('input', { type: 'checkbox', checked: this.agreed === text, onchange }), 'Yes, do it anyway'));
   }
 
   /** @param {Field} field */

@@ -3,10 +3,14 @@
 import { exactly, get, path, post } from '../cluster/client.js';
 import { imageOf } from '../cluster/objects.js';
 import { clusterctl } from '../ui/format.js';
+import { throughOverride } from './override.js';
 import { differenceList, differences, stepList } from './plan.js';
 import { serviceProgress } from './progress.js';
 
 /** @typedef {import('./dialog.js').Action} Action */
+
+/** The warnings of RouteProtections.swift. */
+const HAZARD = /^the route \S+ loses its | without the \S+ of its route /;
 
 /** @param {Api.Service} service @returns {Action} */
 export const restart = (service) => ({
@@ -36,7 +40,7 @@ export const scale = (service) => ({
 });
 
 /** @param {Api.Service} service @returns {Action} */
-export const changeImage = (service) => ({
+export const changeImage = (service) => throughOverride({
   title: `Change the image of ${service.Spec.Name}`,
   verb: 'Update',
   fields: [{ name: 'image', label: 'Image', value: imageOf(service.Spec), input: { required: true } }],
@@ -44,7 +48,7 @@ export const changeImage = (service) => ({
   plan: ({ image }) => planChange(service, (spec) => {
     spec.TaskTemplate.ContainerSpec.Image = image.trim();
   }),
-});
+}, service, ({ image }) => [['--image', image.trim()]]);
 
 /** @param {Api.Service} service @returns {Action} */
 export const promote = (service) => ({
@@ -105,9 +109,10 @@ export async function planChange({ ID }, edit, { verb, parameters = '' } = {}) {
   };
   const changesAnything = verb || changes.length || plan.Steps.some(({ Action }) => Action !== 'stay');
   return {
+    hazards: plan.Warnings.filter((text) => HAZARD.test(text)),
     view: [differenceList(changes), stepList(plan.Steps)],
     warnings: [
-      ...plan.Warnings,
+      ...plan.Warnings.filter((text) => !HAZARD.test(text)),
       ...(isImageUnknown ? [`the image ${plan.Image} was found neither on a node nor in its registry`] : []),
     ],
     apply: changesAnything ? apply : undefined,

@@ -1,23 +1,14 @@
 // Actions on the variables and the domains of a stack.
 
-import { releasesOf } from '../cluster/objects.js';
-import { h } from '../ui/element.js';
+import { servicesOf } from '../cluster/objects.js';
+
 import { clusterctl } from '../ui/format.js';
-import { runCommand } from './command.js';
+import { planCommand } from './command.js';
+import { keyOf, throughOverride } from './override.js';
 import { planList } from './plan.js';
 import { planChange } from './service.js';
 
 /** @typedef {import('./dialog.js').Action} Action */
-
-/**
- * Whether the cluster deploys a change of variables by itself, because it has the stack's template or commit.
- * @param {string} stack
- */
-function effectOfVariables(stack) {
-  const [{ Template, Source } = { Template: undefined, Source: undefined }] = releasesOf(stack);
-  return h('p.muted', Template || Source ? 'A new release replaces the tasks that use them.'
-    : 'The next deployment has the change.');
-}
 
 /**
  * @param {string} stack
@@ -34,19 +25,26 @@ export const setVariables = (stack, present, text = '') => ({
         input: { rows: 8, spellcheck: 'false' },
     },
     { name: 'kind', label: 'New variables are', options: [['', 'Plain'], ['secret', 'Secret']] },
+    {
+      name: 'service', label: 'Give them to',
+      options: [['', 'The services whose files read them'],
+        ...servicesOf(stack).map((one) => /** @type {[string, string]} */ ([keyOf(one), one.Spec.Name]))],
+    },
   ],
-  command: ({ kind }) =>
-    clusterctl('stack', 'env', 'set', stack, '--env-file', '.env', kind && '--secret', kind && '--as-variable'),
-  async plan({ text: Input, kind }) {
+  command: ({ kind, service }) => clusterctl('stack', 'env', 'set', stack, '--env-file', '.env', kind && '--secret',
+    kind && '--as-variable', service && '--service', service),
+  async plan({ text: Input, kind, service }) {
     const names = [...Input.matchAll(/^\s*(?:export\s+)?(\w+)\s*=/gm)].map(([, name]) => name);
-    const Options = kind ? ['--secret', '--as-variable'] : [];
+    if (!names.length) return { view: undefined };
+    const Options = [kind && '--secret', kind && '--as-variable', service && `--service=${service}`];
+    const plan = await planCommand(stack, { Command: 'stack env set', Options, Input });
     return {
+      ...plan,
       view: [planList(names.map((subject) => ({
         action: present[subject] ? 'update' : 'create', subject, text: present[subject] ? 'is replaced' : 'is added',
-      }))), effectOfVariables(stack)],
+      }))), plan.view],
       warnings: names.filter((name) => present[name]?.Secret)
         .map((name) => `data that was made with the former ${name} may need that value`),
-      apply: names.length ? () => runCommand(stack, { Command: 'stack env set', Options, Input }) : undefined,
     };
   },
 });
@@ -57,11 +55,14 @@ export const unsetVariable = (stack, name, { Secret }) => ({
   verb: 'Remove',
   isDestructive: true,
   command: () => clusterctl('stack', 'env', 'unset', stack, name),
-  plan: async () => ({
-    view: [planList([{ action: 'remove', subject: name, text: 'is removed' }]), effectOfVariables(stack)],
-    warnings: Secret ? [`its value is lost, and the data may need it. A template generates another ${name}`] : [],
-    apply: () => runCommand(stack, { Command: 'stack env unset', Arguments: [name] }),
-  }),
+  async plan() {
+    const plan = await planCommand(stack, { Command: 'stack env unset', Arguments: [name] });
+    return {
+      ...plan,
+      view: [planList([{ action: 'remove', subject: name, text: 'is removed' }]), plan.view],
+      warnings: Secret ? [`its value is lost, and the data may need it. A template generates another ${name}`] : [],
+    };
+  },
 });
 
 /**
@@ -79,29 +80,34 @@ export function changeDomain(stack, service, host, variables) {
   const changedLabels = (/** @type {string} */ domain) => Object.entries(service.Spec.Labels ?? {})
     .filter(([key, value]) => /^(martlet\.route|traefik\.)/.test(key) && value.match(pattern))
     .map(([key, value]) => [key, value.replace(pattern, domain)]);
-  return {
+  const checked = (/** @type {string} */ domain) => {
+    if (!/^[\w*-]+(\.[\w-]+)+$/.test(domain)) throw new Error('enter a host name such as app.example.com');
+    return domain;
+  };
+  const form = {
     title: `Change the domain ${host}`,
     verb: 'Change',
     fields: [{ name: 'domain', label: 'Domain', value: name ? variables[name].Value : host,
       input: { required: true } }],
-    command: ({ domain }) => (name ? clusterctl('stack', 'env', 'set', stack, `${name}=${domain}`)
-      : clusterctl('service', 'update', service.Spec.Name,
-        ...changedLabels(domain).flatMap((pair) => ['--label-add', pair.join('=')]))),
-    async plan({ domain }) {
-      if (!/^[\w*-]+(\.[\w-]+)+$/.test(domain)) throw new Error('enter a host name such as app.example.com');
-      if (!name) {
-        const plan = await planChange(service, (spec) => {
-          Object.assign(spec.Labels ?? {}, Object.fromEntries(changedLabels(domain)));
-        });
-        return {
-          ...plan,
-          warnings: [...plan.warnings ?? [], 'change the Compose file too, or its next deployment undoes this'],
-        };
-      }
-      return {
-        view: [planList([{ action: 'update', subject: name, text: `becomes ${domain}` }]), effectOfVariables(stack)],
-        apply: () => runCommand(stack, { Command: 'stack env set', Input: `${name}=${domain}` }),
-      };
-    },
   };
+  if (name) {
+    return {
+      ...form,
+      command: ({ domain }) => clusterctl('stack', 'env', 'set', stack, `${name}=${domain}`),
+      async plan({ domain }) {
+        const plan = await planCommand(stack, { Command: 'stack env set', Input: `${name}=${checked(domain)}` });
+        const change = planList([{ action: 'update', subject: name, text: `becomes ${domain}` }]);
+        return { ...plan, view: [change, plan.view] };
+      },
+    };
+  }
+  const action = throughOverride({
+    ...form,
+    command: ({ domain }) => clusterctl('service', 'update', service.Spec.Name,
+      ...changedLabels(domain).flatMap((pair) => ['--label-add', pair.join('=')])),
+    plan: ({ domain }) => planChange(service, (spec) => {
+      Object.assign(spec.Labels ?? {}, Object.fromEntries(changedLabels(domain)));
+    }),
+  }, service, ({ domain }) => changedLabels(domain).map((pair) => ['--label', pair.join('=')]));
+  return { ...action, plan: async ({ domain }) => action.plan({ domain: checked(domain) }) };
 }

@@ -28,9 +28,11 @@ export const rollBackStack = (stack, number) => ({
   command: ({ to }) => clusterctl('stack', 'rollback', stack, '--to', to),
   async plan({ to }) {
     /** @type {Api.StackPlan} */
-    const { Errors, Warnings, Changes = [] } = await post(path`/cluster/stacks/${stack}/rollback/plan?to=${to}`);
+    const { Errors, Hazards, Warnings, Changes = [] } =
+      await post(path`/cluster/stacks/${stack}/rollback/plan?to=${to}`);
     if (Errors?.length) throw new Error(Errors.map((error) => error.Message).join('\n'));
     return {
+      hazards: Hazards,
       view: [changeList(Changes), h('p.muted', 'Volumes stay as they are, and finished jobs do not run again.')],
       warnings: Warnings?.map((warning) => warning.Message),
       apply: () => startRelease(path`/cluster/stacks/${stack}/rollback?to=${to}`),
@@ -53,6 +55,7 @@ export const deployStack = (stack, plan, prunes, variables) => ({
     clusterctl('stack', 'deploy', stack, '-c', 'compose.yaml', prunes && '--prune'),
   ].join(' '),
   plan: async () => ({
+    hazards: plan.Hazards,
     view: changeList(plan.Changes ?? []),
     warnings: plan.Warnings?.map((warning) => warning.Message),
     apply: () => startRelease(path`/cluster/stacks/${stack}/releases`, plan.Release),

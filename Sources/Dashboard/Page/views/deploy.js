@@ -117,11 +117,14 @@ function textEditor(text, plan, accept) {
 }
 
 /** @param {Api.StackPlan} plan */
-function planView({ Errors = [], Warnings = [], Changes = [] }) {
+function planView({ Errors = [], Hazards = [], Warnings = [], Changes = [] }) {
   /** @param {Tone} tone @param {Api.Remark[]} remarks */
   const list = (tone, remarks) => remarks.map(({ Line, Message }) => notice(tone,
     Line && h('button.line', { type: 'button', onclick: () => selectLine(Line) }, `Line ${Line}`), ' ', Message));
-  return [list('bad', Errors), list('warning', Warnings), !Errors.length && changeList(Changes)];
+  return [
+    list('bad', Errors), Hazards.map((hazard) => notice('bad', hazard)), list('warning', Warnings),
+    !Errors.length && changeList(Changes),
+  ];
 }
 
 /** @param {number} line Counted from 1. */

@@ -1,6 +1,7 @@
 // The ways to a new application, and the templates.
 
-import { openAction } from '../actions/dialog.js';
+import { bringBack } from '../actions/application.js';
+import { actionButton, openAction } from '../actions/dialog.js';
 import { deployImage, deployProject, followRepository, installTemplate } from '../actions/new-application.js';
 import { path } from '../cluster/client.js';
 import { query } from '../cluster/query.js';
@@ -21,7 +22,8 @@ const MOST_PROJECT_BYTES = 11e6;
 const SKIPPED = /(^|\/)(\.git|node_modules)\//;
 
 export const newApplicationView = () =>
-  [header('New application', { parents: [link(href('stacks'), 'Stacks')] }), applicationChoices()];
+  [header('New application', { parents: [link(href('stacks'), 'Stacks')] }), applicationChoices(),
+    h('div.toolbar', actionButton('Bring back a removed application', bringBack))];
 
 export function applicationChoices() {
   const upload = retain('project upload', () => ({ problem: '' }));

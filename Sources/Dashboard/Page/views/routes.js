@@ -63,6 +63,7 @@ export function routeView(id) {
       facts([
         ['State', status(routeState(route))], ['Address', routeLink(route)],
         ['Service', serviceLink(route)], ['Tasks', lines(route.Tasks)], ['Certificate', certificate(route)],
+        ['Protection', route.Protections?.join(', ')],
       ]),
       !route.Problem && routeCharts(route, requests, service && stackOf(service)),
     ];

@@ -81,7 +81,7 @@ function dataActions(stack, mayRollBack) {
   /** @type {Api.VolumeBackup[]} */
   const saved = query(path`/cluster/volume-backups?stack=${stack}`, { on: ['volume'] }).value ?? [];
   return places.length > 0 && h('div.toolbar',
-    may('write', 'volume') && actionButton('Back up', () => backUpStack(stack, places)),
+    actionButton('Back up', () => backUpStack(stack, places)),
     saved.length > 0 && actionButton('Restore', () => restoreStack(stack, saved)),
     mayRollBack && actionButton('Roll back with data', () => rollBackWithData(stack)));
 }

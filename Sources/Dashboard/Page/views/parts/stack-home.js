@@ -1,5 +1,7 @@
 // The first part of a stack's page: is the application well, is its data safe, is it up to date?
 
+import { upgradeImages } from '../../actions/application.js';
+import { actionButton } from '../../actions/dialog.js';
 import { path, post } from '../../cluster/client.js';
 import { routes, usage } from '../../cluster/lists.js';
 import { imageOf, releasesOf, releaseState, servicesOf } from '../../cluster/objects.js';
@@ -90,8 +92,9 @@ export function newerImages(stack, mayChange) {
   const none = look.hasEnded ? 'No image of this stack comes from a registry.'
     : 'No registry was asked about these images yet.';
   return h('section', { key: 'Newer images' },
-    h('div.heading', h('h2', 'Newer images'), mayChange
-      && (look.isBusy ? muted('Asking…') : button('Look now', lookNow))),
+    h('div.heading', h('h2', 'Newer images'), mayChange && h('div.tools',
+      all.some(({ Digest }) => Digest) && actionButton('Take the newer builds', () => upgradeImages(stack)),
+      look.isBusy ? muted('Asking…') : button('Look now', lookNow))),
     look.problem && notice('bad', look.problem),
     rows.length ? h('ul.rows.images.card', rows) : h('p.muted', none));
 }

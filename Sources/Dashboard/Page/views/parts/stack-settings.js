@@ -1,14 +1,15 @@
-// The domains and the variables of a stack.
+// The domains, the variables and the override of a stack.
 
 import { changeDomain, setVariables, unsetVariable } from '../../actions/stack-settings.js';
 import { actionButton } from '../../actions/dialog.js';
+import { editOverride } from '../../actions/override.js';
 import { path } from '../../cluster/client.js';
 import { routes } from '../../cluster/lists.js';
 import { servicesOf } from '../../cluster/objects.js';
 import { query } from '../../cluster/query.js';
 import { redraw, retain } from '../../ui/draw.js';
 import { h } from '../../ui/element.js';
-import { button, loaded, section } from '../../ui/parts.js';
+import { button, loaded, preformatted, section } from '../../ui/parts.js';
 import { table } from '../../ui/table.js';
 import { routeLink } from './service-table.js';
 
@@ -17,12 +18,16 @@ export const stackSettings = (stack) =>
   query(path`/cluster/stacks/${stack}/settings`, { on: ['release'], everyMs: Infinity });
 
 /** @param {string} stack */
-export const settingsPart = (stack) => loaded(stackSettings(stack), ({ Stack: { Variables } }) => [
+export const settingsPart = (stack) => loaded(stackSettings(stack), ({ Stack: { Variables }, Override }) => [
   section('Domains', domainTable(stack, Variables)),
   h('section', { key: 'Variables' },
     h('div.heading', h('h2', 'Variables'),
       actionButton('Add, or paste a .env file', () => setVariables(stack, Variables))),
     variableTable(stack, Variables)),
+  Override && h('section', { key: 'Override' },
+    h('div.heading', h('h2', 'Override'), actionButton('Edit the override', () => editOverride(stack, Override.Text))),
+    Override.Text ? preformatted(Override.Text)
+      : h('p.muted', 'An override adds settings, volumes or services. Deployments and upgrades keep it.')),
 ]);
 
 /** @param {string} stack @param {Record<string, Api.Variable>} variables */
