@@ -43,8 +43,8 @@ import Testing
             Self.text.replacing("content: one", with: "content: two").replacing("  db: {image: \"db:1\"}\n", with: ""),
             folder)
         let changed = await daemon.run("stack", "deploy", "-c", file, "--detach", "--prune", "shop")
-        #expect(changed.output.hasPrefix("service shop_db removed\n"), "\(changed)")
-        #expect(changed.output.hasSuffix("created\nservice shop_web updated\n"), "\(changed)")
+        #expect(changed.output.hasPrefix("config shop_conf-"), "\(changed)")
+        #expect(changed.output.hasSuffix("created\nservice shop_web updated\nservice shop_db removed\n"), "\(changed)")
         #expect(daemon.state.withLock { $0.configs.count } == 2)
         // Scenario 12: networks go when the last task has ended.
         daemon.state.withLock { $0.busyAnswers = 2 }
