@@ -12,7 +12,7 @@ import Store
 
 /// Works out the release that gives a stack the newer builds of its images. The client sends it as any other.
 ///
-/// With the query `asRunning`, the release changes nothing. A stack without releases needs that one to return to.
+/// The query `asRunning` asks for a release that changes nothing. A stack without releases needs it as the target of a rollback.
 enum StackUpgradeRoutes {
     static func register(in leader: inout LeaderRoutes) {
         leader.post(
