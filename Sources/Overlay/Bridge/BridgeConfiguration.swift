@@ -119,6 +119,8 @@ public struct BridgeConfiguration: Sendable {
     /// Removes bridges, the rules that let their packets through other firewalls, and the files that name them.
     func removeBridges(_ bridges: [String]) throws {
         try host.run {
+            // A port would otherwise stay until the kernel frees its namespace, which an open socket can delay for minutes.
+            try HostBridge.removePorts(of: Set(bridges), except: [])
             try GatewayBridge.removeInterfaces(bridges)
             try OtherFirewalls.withdraw(bridges)
         }

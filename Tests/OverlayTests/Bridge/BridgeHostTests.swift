@@ -323,11 +323,11 @@ struct BridgeHostTests {
         try await bed.bridges.add(BridgeBed.usual)
         try await bed.connect("web", 2, [.init(.tcp, 80, 8080...8080)])
         #expect(try TestNetwork.output(of: ["sh", "-c", footprint], in: host) != before)
+        // The descriptor keeps the namespace alive, as a connection does that is still closing.
+        let held = try BridgeBed.configuration(network).sandboxNamespace("web").descriptor()
         try BridgeBed.configuration(network).removeAll()
-        // The kernel takes the interfaces of a namespace away in its own time.
-        try await eventually {
-            (try? TestNetwork.output(of: ["sh", "-c", footprint], in: host)) == before
-        }
+        #expect(try TestNetwork.output(of: ["sh", "-c", footprint], in: host) == before)
+        withExtendedLifetime(held) {}
         #expect(try BridgeConfiguration.engines(in: network.directory).isEmpty)
         await network.tearDown()
     }
