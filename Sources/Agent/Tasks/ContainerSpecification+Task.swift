@@ -22,6 +22,7 @@ extension ContainerSpecification {
         if let grace = spec.stopGracePeriod { stopGrace = .nanoseconds(max(0, grace)) }
         healthCheck = spec.healthcheck
         checksHealthEarly = task.isForWaking
+        startLimit = task.startLimit
         hostname = spec.hostname
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false

@@ -25,6 +25,18 @@ import Testing
         #expect(health.lastFailure == nil)
     }
 
+    @Test(arguments: [false, true]) func startLimitProtectsOnlyAContainerThatWasNeverHealthy(wasHealthy: Bool) {
+        var health = ContainerHealth()
+        func take(_ code: Int32, at second: Int64) {
+            health.take(check(code, at: second), of: HealthCheck(), startedAt: start, startLimit: 300_000_000_000)
+        }
+        if wasHealthy { take(0, at: 1) }
+        for second: Int64 in [30, 60, 90, 299] { take(1, at: second) }
+        #expect(health.status == (wasHealthy ? .unhealthy : .starting))
+        take(1, at: 300)
+        #expect(health.status == .unhealthy)
+    }
+
     /// docs/scenarios.md, Health and restart: `start-period 30s`, `retries 3`.
     @Test func failuresCountAfterTheStartPeriodOrTheFirstSuccess() {
         let settings = HealthCheck(startPeriod: 30_000_000_000, retries: 3)

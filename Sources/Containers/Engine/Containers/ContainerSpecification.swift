@@ -69,6 +69,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var healthCheck: HealthCheck?
     /// True adds checks until the first one has passed. Their failures do not count.
     public var checksHealthEarly: Bool?
+    /// The nanoseconds after its start in which it does not become unhealthy, unless it has been healthy.
+    public var startLimit: Int64?
 
     /// Runs the command without the image's entrypoint.
     public var ignoresImageEntrypoint: Bool?

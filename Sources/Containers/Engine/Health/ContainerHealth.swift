@@ -66,8 +66,10 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
         return whole.utf8.count <= Limits.summaryBytes ? whole : Self.text(Array(last.utf8), limit: Limits.summaryBytes)
     }
 
-    /// Takes in what a check gave.
-    mutating func take(_ check: Check, of settings: HealthCheck, startedAt: Timestamp) {
+    /// Records the result of a check.
+    ///
+    /// - Parameter startLimit: see `ContainerSpecification.startLimit`.
+    mutating func take(_ check: Check, of settings: HealthCheck, startedAt: Timestamp, startLimit: Int64? = nil) {
         checks = checks.suffix(Limits.checks - 1) + [check]
         if check.code == 0 {
             status = .healthy
@@ -77,6 +79,7 @@ public struct ContainerHealth: Codable, Sendable, Equatable {
         let startPeriod = Self.duration(settings.startPeriod) ?? .zero
         if status == .starting, check.start - startedAt < startPeriod { return }
         failures += 1
+        if status == .starting, let limit = Self.duration(startLimit), check.start - startedAt < limit { return }
         if failures >= Self.retries(settings) { status = .unhealthy }
     }
 

@@ -47,7 +47,8 @@ struct HealthChecks {
             let (code, output) = await probe(command, timeout, subject)
             if isEarly, code != 0 { continue }
             health.take(
-                .init(start: start, end: time.wall, code: code, output: output), of: settings, startedAt: startedAt)
+                .init(start: start, end: time.wall, code: code, output: output), of: settings, startedAt: startedAt,
+                startLimit: record.specification.startLimit)
             await subject.report(health)
         }
     }

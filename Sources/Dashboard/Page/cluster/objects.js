@@ -94,7 +94,8 @@ export function serviceState(service) {
   if (update?.State === 'updating') return state('busy', 'updating');
   if (update?.State === 'rollback_started') return state('busy', 'rolling back');
   if (update?.State.endsWith('paused')) return state('bad', 'update paused');
-  const isRestarted = (service.Spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';
+  // Without a policy, the last task of a slot is complete only in a one-time service.
+  const isRestarted = service.Spec.TaskTemplate.RestartPolicy?.Condition === 'any';
   if (!isRestarted && !running && completed >= Math.max(desired, 1)) return state('idle', 'completed');
   if (!desired) return state('idle', isAsleep(service) ? 'asleep' : 'stopped');
   // A global service has no other place for the task of a node that is down.

@@ -71,7 +71,7 @@ struct TaskRoutes: Sendable {
             !TaskFactory.isDirty(task, in: service, snapshot)
         else { return false }
         guard task.status.state == .complete, task.specVersion != service.specVersion, !service.spec.isJob,
-            task.spec.restartPolicy?.condition ?? .any != .any
+            task.spec.restartPolicy?.condition ?? .any != .any || task.isFinal == true
         else { return true }
         return !snapshot.taskSet(ofService: service.id).contains {
             $0.slot == task.slot && (task.slot != nil || $0.nodeID == task.nodeID) && $0.createdAt > task.createdAt

@@ -12,6 +12,7 @@ extension RestartPolicy {
             if !hasEnded(task) { return true }
         }
         let spec = service.spec.taskTemplate
+        if task.isFinal == true, spec.restartPolicy == nil { return false }
         return spec.wantsRestart(after: task.status.state)
             && (!hasEnded(task) || spec.hasAttemptsLeft(after: task.restartedAt ?? [], at: task.status.timestamp))
     }

@@ -8,12 +8,18 @@ import Store
 /// between attempts counts for those that never start, too.
 enum RestartSupervisor {
     static func plan(_ service: Service, _ draft: inout Draft) {
-        for task in draft.tasks(of: service.id, where: { $0.desiredState <= .running && $0.status.state.isTerminal }) {
+        for var task in draft.tasks(
+            of: service.id, where: { $0.desiredState <= .running && $0.status.state.isTerminal })
+        {
             if task.desiredState == .ready, let notBefore = task.notBefore,
                 StartGate.isAhead(notBefore, of: task, in: service, draft.now)
             {
                 draft.wake(service.id, at: notBefore)
             } else {
+                if ComposeLifetime.isFinal(task, in: service, draft.snapshot) {
+                    task.isFinal = true
+                    draft.put(task)
+                }
                 draft.desire(.shutdown, of: task)
             }
         }

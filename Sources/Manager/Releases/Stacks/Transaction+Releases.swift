@@ -112,6 +112,7 @@ extension Transaction {
         if get(StackSettings.self, release.stack)?.owner != nil {
             content.policy = try? AccessView(snapshot, tokenID: author.tokenID).policy
             release.sourceID = spec.keptSource?.id
+            release.timeout = spec.timeoutNanoseconds
             let hazards = spec.hazards(in: snapshot, returnsData: origin.map { _ in release.dataRollback != nil })
             release.hazards = hazards.isEmpty ? nil : hazards.prefix(Self.hazardLimit).map { String($0.prefix(300)) }
         }

@@ -10,7 +10,7 @@ public struct Stack: Codable, Sendable {
     /// The image of a service as its file names it.
     public static let imageLabel = StackLabel.image
     /// The number of replicas that the file named when a service was deployed, so that scaling by hand is told from it.
-    public static let replicasLabel = "martlet.stack.replicas"
+    public static let replicasLabel = StackLabel.replicas
     /// The `platform` that the file names. Platforms without this label come from `docker stack deploy`.
     public static let platformLabel = "martlet.stack.platform"
     /// On secrets and configs: the name in the file. They are removed when no service needs their content any more.

@@ -79,9 +79,11 @@ package struct Convergence: Equatable {
             guard let newest = byAge.last(where: { $0.desiredState <= .running }) ?? byAge.last else { return nil }
             let failed = byAge.filter { Self.failures.contains($0.status.state) }
             let lately = failed.filter { !former.contains($0.id) }
-            let exits = byAge.count { $0.status.state == .complete && condition == .any && !former.contains($0.id) }
+            let exits = byAge.count {
+                $0.status.state == .complete && condition == .any && $0.isFinal != true && !former.contains($0.id)
+            }
             let isWanted = newest.desiredState <= .running || isJob && !newest.status.state.isTerminal
-            let isComplete = newest.status.state == .complete && condition != .any
+            let isComplete = newest.status.state == .complete && (condition != .any || newest.isFinal == true)
             // A slot that scaling took away: its task is meant to end.
             guard isWanted || isComplete || Self.failures.contains(newest.status.state) else { return nil }
             let cause = newest.trouble.isEmpty ? failed.last ?? newest : newest

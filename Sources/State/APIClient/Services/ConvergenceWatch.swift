@@ -29,7 +29,7 @@ package struct ConvergenceWatch: Sendable {
     }
 
     /// How long a wait takes at most, unless its user says otherwise.
-    package static let defaultTimeout: Duration = .seconds(300)
+    package static let defaultTimeout: Duration = StackRelease.defaultTimeout
     /// Between two readings: quick at first, since a small service runs within a tenth of a second.
     private static let intervals = Backoff(from: .milliseconds(20), to: .milliseconds(250))
     /// The same where a reading takes long. A single one may have waited for an election.

@@ -6,8 +6,7 @@ extension Service {
     /// Whether fewer tasks run than should. Tasks that have completed and are not restarted count as done.
     package var lacksTasks: Bool {
         guard let status = serviceStatus, status.runningTasks < status.desiredTasks else { return false }
-        let isRestarted = spec.taskTemplate.restartPolicy?.condition ?? .any == .any
-        return spec.isJob || isRestarted || status.completedTasks < status.desiredTasks - status.runningTasks
+        return spec.isJob || !spec.mayStayComplete || status.completedTasks < status.desiredTasks - status.runningTasks
     }
 
     /// Whether its tasks would run if its stack were not asleep.
@@ -65,6 +64,11 @@ extension Service {
 extension ServiceSpec {
     /// Whether its tasks are meant to end: it is a job or an init service.
     package var runsToCompletion: Bool { isJob || group?.role == .before }
+
+    /// Whether a task that has completed may stay without a successor. In a stack, that needs no policy: see `ClusterTask.isFinal`.
+    package var mayStayComplete: Bool {
+        taskTemplate.restartPolicy.map { $0.condition ?? .any != .any } ?? (stack != nil)
+    }
 }
 
 extension [Service] {

@@ -78,6 +78,11 @@ public struct StackRelease: ClusterObject {
     public var sourceID: String?
     /// The effects that need a user's agreement, such as a route that loses its login; nil for none.
     public var hazards: [String]?
+    /// The limit of each of its waits in nanoseconds; nil for `defaultTimeout`.
+    public var timeout: Int64?
+
+    /// The limit of each wait, unless the user has chosen one.
+    public static let defaultTimeout: Duration = .seconds(300)
 
     public var name: String? { nil }
     public var isUnderWay: Bool { state == .applying || state == .settling }
@@ -122,5 +127,6 @@ public struct StackRelease: ClusterObject {
         case dataRollback = "DataRollback"
         case sourceID = "SourceID"
         case hazards = "Hazards"
+        case timeout = "Timeout"
     }
 }

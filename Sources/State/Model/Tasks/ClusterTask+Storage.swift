@@ -37,6 +37,8 @@ extension ClusterTask {
         public var routing: TaskRouting?
         public var isForWaking: Bool?
         public var formerPorts: [UInt16]?
+        public var startLimit: Int64?
+        public var isFinal: Bool?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID"
@@ -72,6 +74,8 @@ extension ClusterTask {
             case routing = "Routing"
             case isForWaking = "ForWaking"
             case formerPorts = "FormerPorts"
+            case startLimit = "StartLimit"
+            case isFinal = "Final"
         }
     }
 

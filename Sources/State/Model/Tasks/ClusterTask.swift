@@ -169,6 +169,16 @@ public struct ClusterTask: ClusterObject {
         get { storage.fields.formerPorts }
         set { ownStorage().fields.formerPorts = newValue }
     }
+    /// The nanoseconds for which failed health checks do not end it, unless it has been healthy. An extra field.
+    @inlinable public var startLimit: Int64? {
+        get { storage.fields.startLimit }
+        set { ownStorage().fields.startLimit = newValue }
+    }
+    /// True if it has completed the work of a one-time service, and gets no successor. An extra field.
+    @inlinable public var isFinal: Bool? {
+        get { storage.fields.isFinal }
+        set { ownStorage().fields.isFinal = newValue }
+    }
 
     public var name: String? { nil }
 

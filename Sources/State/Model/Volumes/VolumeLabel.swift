@@ -17,6 +17,10 @@ public enum StackLabel {
     public static let name = "com.docker.stack.namespace"
     /// On a service: its image as the Compose file names it.
     public static let image = "com.docker.stack.image"
+    /// On a replicated service: the number of replicas in its file. `docker stack deploy` does not set it.
+    public static let replicas = "martlet.stack.replicas"
+    /// On a service: its `container_name`.
+    public static let containerName = "martlet.stack.container-name"
 }
 
 extension Node {

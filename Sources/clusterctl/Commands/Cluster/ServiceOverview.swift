@@ -51,9 +51,7 @@ extension Service {
     /// A job, an init service, or a service whose tasks have all completed and are not restarted.
     fileprivate var isMeantToEnd: Bool {
         if spec.runsToCompletion { return true }
-        guard spec.taskTemplate.restartPolicy?.condition ?? .any != .any, let status = serviceStatus else {
-            return false
-        }
+        guard spec.mayStayComplete, let status = serviceStatus else { return false }
         return status.runningTasks == 0 && status.completedTasks >= max(1, status.desiredTasks)
     }
 

@@ -1,0 +1,40 @@
+import DockerAPI
+import Model
+import Platform
+import RouteLabels
+import Store
+
+/// The rules by which the tasks of a release start and end as under Docker Compose. All other tasks follow those of Swarm.
+enum ComposeLifetime {
+    /// The `ClusterTask.startLimit` of a service's new tasks. Compose kills no container for its health, so few files have a `start_period`.
+    static func startLimit(of service: Service, _ snapshot: Snapshot) -> Int64? {
+        release(of: service, snapshot).map { $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds }
+    }
+
+    /// Whether a task that has just ended has done the work of a one-time service, such as a migration.
+    static func isFinal(_ task: ClusterTask, in service: Service, _ snapshot: Snapshot) -> Bool {
+        let spec = service.spec
+        guard task.status.state == .complete, spec.taskTemplate.restartPolicy == nil, !spec.isJob, spec.group == nil,
+            spec.endpointSpec?.ports?.isEmpty != false, !RouteSet.mayBeIn(spec),
+            spec.taskTemplate.containerSpec?.healthcheck?.isActive != true,
+            // Servers also end with status 0 when their host shuts down.
+            snapshot.read(Node.self, task.nodeID ?? "", { $0.isShuttingDown == true }) != true,
+            let release = release(of: service, snapshot)
+        else { return false }
+        if release.isUnderWay, task.createdAt >= release.createdAt { return true }
+        // `stack restart` repeats the same work without a release.
+        return snapshot.taskSet(ofService: service.id).contains {
+            $0.isFinal == true && $0.spec.containerSpec == task.spec.containerSpec
+        }
+    }
+
+    /// The newest release of the service's stack; nil if `docker stack deploy` has written the service since.
+    private static func release(of service: Service, _ snapshot: Snapshot) -> StackRelease? {
+        let spec = service.spec
+        // A stack gets its owner once all managers know the members of tasks that these rules set.
+        guard let stack = spec.stack, snapshot.get(StackSettings.self, stack)?.owner != nil,
+            spec.labels?[StackLabel.replicas] != nil || spec.mode?.replicated == nil || spec.group != nil
+        else { return nil }
+        return snapshot.indexed(StackRelease.self, by: ReleaseIndex.stack, stack).max { $0.number < $1.number }
+    }
+}
