@@ -11,6 +11,8 @@ enum NameScope {
     case unreadyTask(String)
     /// The same, but only while no task of the service is ready.
     case firstTask(String)
+    /// For the only ready task of a stack's service, the names of the service lead to the task, so that it can listen on them.
+    case onlyTask(String)
     /// For the tasks of a stack, a name that others use too leads to the stack's own service.
     case stack(String)
 
@@ -19,6 +21,7 @@ enum NameScope {
         switch self {
         case .unreadyTask(let task): "unready/\(task)/\(networkID)"
         case .firstTask(let task): "first/\(task)/\(networkID)"
+        case .onlyTask(let task): "only/\(task)/\(networkID)"
         case .stack(let name): "stack/\(name)/\(networkID)"
         }
     }
@@ -31,6 +34,7 @@ enum NameScope {
         // Other replicas must not pass the health check for a new task. Without such a check, a new task may be looking for its peers.
         let checksOwnName = !hosts(in: container?.healthcheck?.test ?? []).isDisjoint(with: ownNames)
         var scopes: [NameScope] = [checksOwnName ? .unreadyTask(task.id) : .firstTask(task.id)]
+        if task.labels?[StackLabel.replicas] != nil { scopes.append(.onlyTask(task.id)) }
         if let stack = container?.labels?[VirtualService.stackLabel] { scopes.append(.stack(stack)) }
         let networkIDs = attachments.map(\.network.id)
         return scopes.flatMap { scope in networkIDs.map(scope.id) } + networkIDs
@@ -50,18 +54,19 @@ enum NameScope {
         return hosts
     }
 
-    /// The scopes of a node's tasks that are not ready on a network.
-    static func ofUnreadyTasks(on network: OverlayNetwork, nodeID: String) -> [NetworkNames] {
-        let unready = network.endpoints.filter { !$0.isReady && $0.nodeID == nodeID }
-        guard !unready.isEmpty else { return [] }
-        let served = Set(network.endpoints.lazy.filter(\.isReady).map(\.serviceID))
-        return unready.flatMap { task -> [NetworkNames] in
-            guard let service = network.services.first(where: { $0.id == task.serviceID }) else { return [] }
+    /// The scopes of a node's single tasks on a network.
+    static func ofTasks(on network: OverlayNetwork, nodeID: String) -> [NetworkNames] {
+        let ready = Dictionary(network.endpoints.lazy.filter(\.isReady).map { ($0.serviceID, 1) }, uniquingKeysWith: +)
+        let tasks = network.endpoints.filter { $0.nodeID == nodeID && (!$0.isReady || ready[$0.serviceID] == 1) }
+        return tasks.flatMap { task -> [NetworkNames] in
+            guard let service = network.services.first(where: { $0.id == task.serviceID }),
+                !task.isReady || service.stack != nil
+            else { return [] }
             let entries = Set(service.names).sorted().map {
                 NameEntry(name: $0, addresses: network.addresses(of: task))
             }
-            var scopes = [NameScope.unreadyTask(task.taskID)]
-            if !served.contains(service.id) { scopes.append(.firstTask(task.taskID)) }
+            var scopes: [NameScope] = [task.isReady ? .onlyTask(task.taskID) : .unreadyTask(task.taskID)]
+            if ready[service.id] == nil { scopes.append(.firstTask(task.taskID)) }
             return scopes.map { NetworkNames(id: $0.id(on: network.id), name: network.name, entries: entries) }
         }
     }

@@ -15,7 +15,7 @@ extension NameState {
     public init(_ state: NetworkState, nodeID: String) {
         let networks = state.networks.filter { !$0.isIngress && $0.isForProxy != true }
         let scopes =
-            NameScope.ofStacks(on: networks) + networks.flatMap { NameScope.ofUnreadyTasks(on: $0, nodeID: nodeID) }
+            NameScope.ofStacks(on: networks) + networks.flatMap { NameScope.ofTasks(on: $0, nodeID: nodeID) }
         self.init(revision: state.revision, networks: networks.map { NetworkNames($0) } + scopes)
     }
 }

@@ -75,6 +75,8 @@ extension NodeNetwork {
         var rules = self.rules(of: networks, in: state)
         // A task that is being stopped has left the state, and others may still lead connections to it.
         rules.ingress = Self.ingress(of: taskID, on: networks, in: state) ?? attached.rules?.ingress
+        rules.hostnameFallback =
+            hostnameFallback(of: taskID, attached, rules, in: state) ?? attached.rules?.hostnameFallback
         var table: FilterTable { rules.turned(by: StableHash.value(of: taskID.utf8)).filterTable }
         var changed = false
         if attached.rules != rules {
@@ -98,6 +100,22 @@ extension NodeNetwork {
             changed = changed || mended
         }
         return changed
+    }
+
+    /// The host name of a task stands for its address on its first network.
+    private func hostnameFallback(
+        of taskID: String, _ attached: AttachedSandbox, _ rules: SandboxRules, in state: NetworkState
+    ) -> SandboxRules.HostnameFallback? {
+        let addresses = attached.legs.map(\.address.address)
+        guard let target = addresses.first,
+            rules.ingress != nil || state.publishedPorts.contains(where: { $0.hostTaskID == taskID })
+        else { return nil }
+        if matchesSockets == nil {
+            matchesSockets = try? sandbox(taskID).supports(SandboxRules.HostnameFallback.probe)
+        }
+        guard matchesSockets == true else { return nil }
+        let onIngress = addresses.dropFirst().first { rules.ingress?.subnet.contains($0) == true }
+        return .init(entries: [gatewayAddresses[taskID], onIngress].compactMap(\.self), target: target)
     }
 
     /// The services that a sandbox on these networks may reach by their virtual addresses. Tasks of this node's site are preferred.

@@ -21,6 +21,8 @@ public actor NodeNetwork {
     var sandboxes: [String: AttachedSandbox] = [:]
     /// Addresses on the gateway bridge by task id, also of sandboxes that only an earlier process attached.
     var gatewayAddresses: [String: IPv4Address] = [:]
+    /// Whether the kernel's rules can look for a packet's socket; nil until a sandbox needs that.
+    var matchesSockets: Bool?
     var gateway: GatewayBridge?
     var gatewayAllocator: AddressAllocator?
     var hostRules: HostRules?

@@ -262,6 +262,15 @@ struct Sandbox: Sendable {
         }
     }
 
+    /// Whether the kernel loads a table. It is removed again.
+    func supports(_ table: FilterTable) throws -> Bool {
+        try namespace.run {
+            guard (try? PacketFilter().ensure(table)) != nil else { return false }
+            try PacketFilter().remove(table.name)
+            return true
+        }
+    }
+
     /// Makes a table be exactly this. Returns whether it had to change.
     func ensure(_ table: FilterTable) throws -> Bool {
         try namespace.run { try PacketFilter().ensure(table) }

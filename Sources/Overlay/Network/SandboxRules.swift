@@ -22,6 +22,30 @@ struct SandboxRules: Sendable, Equatable {
     var ingress: Ingress?
     /// Nil for a sandbox that is not on the proxy's own network.
     var proxies: Proxies?
+    /// Nil for a sandbox without published ports.
+    var hostnameFallback: HostnameFallback?
+
+    /// Leads TCP connections to a server that listens only on the address of its host name.
+    ///
+    /// A connection that finds a listener is not translated, because a VPN client's firewall and routes depend on its address.
+    struct HostnameFallback: Sendable, Equatable {
+        /// The addresses at which connections to published ports arrive.
+        var entries: [IPv4Address]
+        var target: IPv4Address
+
+        /// A table that loads only if the kernel has `nft_socket`.
+        static let probe = FilterTable(name: "martlet-probe", chains: [.init("probe", [.init(.hasLocalSocket)])])
+
+        fileprivate var rules: [FilterTable.Rule] {
+            entries.flatMap { address -> [FilterTable.Rule] in
+                let arrives: [FilterExpression] = .destination(address) + .transport(TransportProtocol.tcp.number)
+                return [
+                    .init(arrives + .hasLocalSocket + [.verdict(.accept)]),
+                    .init(arrives + .translateDestination(toOneOf: [target])),
+                ]
+            }
+        }
+    }
 
     /// The proxy's own network, and the only addresses on it that may connect.
     struct Proxies: Sendable, Equatable {
@@ -81,7 +105,7 @@ struct SandboxRules: Sendable, Equatable {
             .init("service-\(service.key)", [.init(.translateDestination(toOneOf: service.value))])
         }
         table.translateDestinations(at: .output, [lookup("services")])
-        table.translateDestinations(at: .prerouting, [lookup("services")])
+        table.translateDestinations(at: .prerouting, [lookup("services")] + (hostnameFallback?.rules ?? []))
         table.chains += [
             Self.refusal,
             .init("filter", .filter, .output, priority: FilterTable.Priority.filter, [lookup("unserved")]),

@@ -18,6 +18,7 @@ extension FilterEncoder {
         switch expression {
         case .payload: "payload"
         case .meta: "meta"
+        case .socketIsTransparent: "socket"
         case .conntrack, .tuple: "ct"
         case .destinationAddressType, .reversePath: "fib"
         case .bitwiseAnd: "bitwise"
@@ -62,6 +63,9 @@ extension FilterEncoder {
         case .meta(let key, let register):
             number(NFTA_META_DREG, register)
             number(NFTA_META_KEY, key.rawValue)
+        case .socketIsTransparent(let register):
+            number(NFTA_SOCKET_KEY, NFT_SOCKET_TRANSPARENT.rawValue)
+            number(NFTA_SOCKET_DREG, register)
         case .conntrack(let key, let register):
             number(NFTA_CT_DREG, register)
             number(NFTA_CT_KEY, key.rawValue)

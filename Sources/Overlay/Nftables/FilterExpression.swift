@@ -48,6 +48,8 @@ enum FilterExpression: Sendable, Hashable {
     case destinationAddressType(into: UInt32)
     /// The index of the input interface if a route to the source address leads through it, or else 0.
     case reversePath(into: UInt32)
+    /// Whether the packet's local socket is transparent. The rule ends here if there is no such socket.
+    case socketIsTransparent(into: UInt32)
     case bitwiseAnd(register: UInt32, mask: [UInt8])
     case compare(register: UInt32, equal: Bool, [UInt8])
     /// Compares a number in network byte order with an inclusive bound.
@@ -143,6 +145,7 @@ extension [FilterExpression] {
         [.reversePath(into: 1), .compare(register: 1, equal: false, hostOrder(0))]
     }
 
+    static var hasLocalSocket: Self { [.socketIsTransparent(into: 1), .bound(register: 1, isLower: false, [1])] }
     static var isNewConnection: Self { bits(.state, 1 << 3, set: true) }
     static var isNoNewConnection: Self { bits(.state, 1 << 3, set: false) }
     static var isDestinationTranslated: Self { bits(.status, 1 << 5, set: true) }
