@@ -38,7 +38,7 @@ public struct Place: Codable, Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// Something that users should know about their files, although it stops nothing.
+/// Something that users should know about their files, although they are valid.
 public struct Notice: Sendable, Hashable, CustomStringConvertible {
     /// `service web`; empty for the files as a whole.
     public let subject: String
@@ -46,10 +46,14 @@ public struct Notice: Sendable, Hashable, CustomStringConvertible {
     public let key: String
     public let message: String
     public let place: Place?
+    /// Whether traffic or data would go elsewhere than the file says. A new stack is refused for that.
+    public let divertsData: Bool
 
-    public init(_ message: String, subject: String = "", key: String = "", at place: Place?) {
+    public init(_ message: String, subject: String = "", key: String = "", divertsData: Bool = false, at place: Place?)
+    {
         self.subject = subject
         self.key = key
+        self.divertsData = divertsData
         self.message = message
         self.place = place
     }

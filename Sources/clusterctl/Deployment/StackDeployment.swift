@@ -29,6 +29,10 @@ struct StackDeployment {
     /// Whether the user has seen the plan and agreed to it.
     var isAgreed = false
 
+    static let unsupportedOption = Syntax.Option.flag(
+        "ignore-unsupported",
+        "Accept a new stack without its fixed addresses, macvlan networks and containers of others")
+
     private var stack: Stack { draft.stack }
 
     init(_ draft: ReleaseSpec, files: ProjectFiles.Choice, _ arguments: Arguments) {
@@ -90,6 +94,7 @@ struct StackDeployment {
 
     private func withLoginsAndFiles(_ session: Session) async throws -> (release: ReleaseSpec, layers: ProjectFiles) {
         var release = draft
+        if arguments.flag("ignore-unsupported") { release.stack.ignoresUnsupported = true }
         release.logins = await session.logins(for: release.stack)
         for image in release.stack.services.map(\.spec.pinnedImage) {
             if let login = logins[RegistryName.of(image: image.name)] { release.logins[image.familiarName] = login }

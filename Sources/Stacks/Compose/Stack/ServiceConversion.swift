@@ -72,7 +72,10 @@ struct ServiceConversion {
     }
 
     mutating func note(_ message: String, _ key: String, at place: Place? = nil) {
-        notices.append(Notice(message, subject: "service \(self.key)", key: key, at: place ?? settings.place))
+        let diverts = Self.divertingKeys.contains(where: key.hasSuffix)
+        notices.append(
+            Notice(message, subject: "service \(self.key)", key: key, divertsData: diverts, at: place ?? settings.place)
+        )
     }
 
     /// Tells of settings below one of the service's that nobody took.
@@ -96,6 +99,11 @@ struct ServiceConversion {
         }
     }
 
+    /// The settings that decide where traffic or data goes.
+    private static let divertingKeys = [
+        "network_mode", "volumes_from", ".ipv4_address", ".ipv6_address", ".link_local_ips",
+    ]
+
     /// Values that change nothing.
     private static let usual = ["attach": "true", "use_api_socket": "false"]
 
@@ -116,7 +124,8 @@ struct ServiceConversion {
         "network_mode":
             "not supported by clusters. The service is on its 'networks', or else on the stack's default network",
         "ports": "a service has all ports that it opens on the network of its node, and none without a network",
-        "volumes_from": "not supported by clusters. Name the volumes in both services",
+        "volumes_from":
+            "it shares only the named volumes and paths of a service of this stack. Name the volumes in both services",
         "domainname": "not supported by clusters. Write the whole name as 'hostname'",
         "develop": "for development on one machine only",
         "attach": "for 'docker compose up' only",
@@ -163,6 +172,12 @@ struct ServiceConversion {
                 NetworkAttachmentConfig(
                     target: target, aliases: taker.texts("aliases") + names, driverOpts: try taker.pairs("driver_opts"))
             )
+            for name in ["ipv4_address", "ipv6_address"] {
+                guard let address = taker.take(name) else { continue }
+                note(
+                    "a task has no fixed address. Other services reach it as '\(key)'", "networks.\(network).\(name)",
+                    at: address.place)
+            }
             report(taker)
         }
         return result.sorted { $0.target < $1.target }

@@ -91,6 +91,7 @@ extension Stack {
         if hasData { closeWaysOut() }
         Self.groupByVolumes(&services)
         savesData = nil
+        ignoresUnsupported = true
     }
 
     private func scoped(_ object: String) -> String {

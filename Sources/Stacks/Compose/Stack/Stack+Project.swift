@@ -9,14 +9,16 @@ extension Stack {
     public init(_ name: String, of project: Project, from sources: ProjectSources) throws(ComposeError) {
         self.name = name
         let names = StackNames(stack: name)
-        let settings = project.settings
-        notices = project.notices
+        let references = try ContainerReferences(in: project.settings, stack: name)
+        let settings = references.project
+        notices = project.notices + references.notices
         if settings["models"] != nil {
             notices.append(Notice("not supported", key: "models", at: settings["models"]?.place))
         }
         rollsBack = try Self.rollsBack(settings["x-martlet"]?["failure_action"])
         var own = SettingTaker(settings["x-martlet"], "x-martlet", at: settings.place)
         savesData = try own.flag("save_data")
+        ignoresUnsupported = try own.flag("ignore_unsupported") ?? false
         var sources = sources
         sources.variable = { [outer = sources.variable] in outer($0) ?? project.variables[$0] }
         var files = StackFiles(names: names, sources: sources, settings: settings)
@@ -178,7 +180,8 @@ extension Stack {
             notices.append(
                 Notice(
                     "the driver \(driver) connects containers of one node only. An overlay network takes its place",
-                    subject: "network \(key)", key: "driver", at: setting?["driver"]?.place ?? place))
+                    subject: "network \(key)", key: "driver", divertsData: true, at: setting?["driver"]?.place ?? place)
+            )
         }
         var ipam = taker.below("ipam")
         result.ipam = try addressing(&ipam, "network \(key)")

@@ -36,6 +36,8 @@ public struct Stack: Codable, Sendable {
     public var rollsBack = false
     /// True if a release that changes an image first backs up the data that has no snapshots.
     public var savesData: Bool?
+    /// Whether a new stack is accepted with notices that have `divertsData`.
+    public var ignoresUnsupported = false
     /// By kind and name: `network shop_back`.
     var places: [String: Place] = [:]
 

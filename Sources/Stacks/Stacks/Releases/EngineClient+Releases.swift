@@ -39,6 +39,7 @@ extension EngineClient {
         var result = Continuation(release: given)
         try await result.release.stack.keepUpdatedImages(self)
         let state = try await StackState.load(self)
+        if state.services(of: given.stack.name).isEmpty { try given.stack.checkSupport() }
         let newest = try await releasesIfKept(of: given.stack.name)?.last
         var former: ReleaseSpec?
         if let newest { former = try await spec(of: newest) }
@@ -71,4 +72,17 @@ extension EngineError {
 extension [StackRelease] {
     /// The newest release that runs or is about to.
     package var current: StackRelease? { last { $0.state == .done || $0.isUnderWay } }
+}
+
+extension Stack {
+    /// Refuses a stack that would send traffic or data elsewhere than its files say.
+    fileprivate func checkSupport() throws(Failure) {
+        let diverting = notices.filter(\.divertsData)
+        guard !diverting.isEmpty, !ignoresUnsupported else { return }
+        throw Failure(
+            Notice.summary(of: diverting).joined(separator: "\n"),
+            hint:
+                "Traffic or data would go elsewhere than the files say, so nothing was deployed. To deploy without these settings, "
+                + "use --ignore-unsupported, or add 'x-martlet: {ignore_unsupported: true}' to the file.")
+    }
 }

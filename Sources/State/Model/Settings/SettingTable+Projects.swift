@@ -3,7 +3,7 @@ extension SettingTable {
     /// The keys of a Compose file, without the names that users choose. A key stands for those below it that have no row.
     package static let composeKeys = SettingTable([
         """
-        version name models x-martlet.failure_action services.attach services.container_name
+        version name models x-martlet.failure_action x-martlet.ignore_unsupported services.attach services.container_name
         services.credential_spec services.depends_on services.develop services.expose services.isolation
         services.models services.platform services.profiles services.provider services.pull_policy
         services.pull_refresh_after services.restart services.mac_address services.deploy.endpoint_mode

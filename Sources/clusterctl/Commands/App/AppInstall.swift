@@ -14,7 +14,7 @@ enum AppInstall: Command {
             .value("name", "STACK", "Name of the stack (default that of the template)"),
             .value("domain", "HOST", "Its host name (default STACK below the domain of 'clusterctl git configure')"),
         ] + Application.options + [
-            TemplateSourceOption.option,
+            TemplateSourceOption.option, StackDeployment.unsupportedOption,
             .flag("plan", "Show the variables and what would be created, without changing anything"),
             .flag("yes", short: "y", "Allow the ports and the access to nodes that the template asks for"),
         ] + ConvergenceWait.options,

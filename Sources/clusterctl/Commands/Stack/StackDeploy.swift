@@ -9,7 +9,7 @@ enum StackDeploy: Command {
         path: ["stack", "deploy"], summary: "Create a stack of services from Compose files, or update it",
         positionals: [StackFileArguments.stackName],
         options: StackFileArguments.options + [
-            ProjectFiles.option, StackFileArguments.bundleOption,
+            ProjectFiles.option, StackFileArguments.bundleOption, StackDeployment.unsupportedOption,
             .flag("prune", "Remove services that the files no longer have"),
             .flag("build", "Build all images that the files say how to build. Otherwise only those that are missing"),
             Hazards.option,

@@ -10,7 +10,7 @@ enum StackPlan: Command {
         path: ["stack", "plan"], summary: "Show what 'stack deploy' would change, without changing anything",
         positionals: [StackFileArguments.stackName],
         options: StackFileArguments.options + [
-            ProjectFiles.option, StackFileArguments.bundleOption,
+            ProjectFiles.option, StackFileArguments.bundleOption, StackDeployment.unsupportedOption,
             .flag("prune", "Also remove services that the files no longer have"),
         ],
         notes: ["Settings that a cluster does not support are listed with the service and the line of the file."])
