@@ -20,7 +20,7 @@ enum StackChangesView {
                 continue
             }
             if change.differences.isEmpty {
-                lines += ["~ service \(existing.name ?? "")  has failed and runs again"] + steps
+                lines += ["~ service \(existing.name ?? "")  \(change.rerunText)"] + steps
                 continue
             }
             // The managers know better: other ports, for example, replace tasks only in host mode.

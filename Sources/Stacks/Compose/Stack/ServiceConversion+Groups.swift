@@ -115,6 +115,7 @@ extension ServiceConversion {
                 name: try self.names.checked(key, at: taker.place), labels: labels, taskTemplate: task,
                 mode: .replicated(1), endpointSpec: EndpointSpec(mode: .vip)))
         result.dependencies = service.dependencies
+        result.optionalDependencies = service.optionalDependencies
         result.build = image == nil ? service.build : nil
         return result
     }

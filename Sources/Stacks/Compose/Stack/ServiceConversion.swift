@@ -59,11 +59,10 @@ struct ServiceConversion {
         let ports = spec.isOnHostNetwork || spec.hasNoNetwork ? nil : try ports(replicas: replicas)
         spec.endpointSpec?.ports = ports
         for (port, address) in portAddresses { PortAddresses.add(port, on: address, to: &spec.labels) }
-        let dependencies = try dependencies()
+        var service = StackService(key: key, place: settings.place, spec: spec)
+        try addDependencies(to: &service)
         let steps = settings.take("pre_start")
         reportRest()
-        var service = StackService(key: key, place: settings.place, spec: spec)
-        service.dependencies = dependencies
         service.build = build
         service.portRanges = portRanges
         service.places = places
@@ -189,20 +188,17 @@ struct ServiceConversion {
         return LogDriver(name: logging.text("driver") ?? "json-file", options: try logging.pairs("options"))
     }
 
-    private mutating func dependencies() throws(ComposeError) -> [String: StackService.Condition] {
-        var result: [String: StackService.Condition] = [:]
+    private mutating func addDependencies(to service: inout StackService) throws(ComposeError) {
         for (other, setting) in settings.take("depends_on")?.fields?.entries ?? [] {
             var taker = SettingTaker(setting, "\(settings.path).depends_on.\(other)", at: settings.place)
             let words = StackService.Condition.allCases.map(\.rawValue)
-            result[other] = try taker.choice("condition", of: words).flatMap(StackService.Condition.init) ?? .started
-            _ = taker.take("required")
-            if try taker.flag("restart") == true {
-                note(
-                    "a restart of \(other) does not restart this service", "depends_on.\(other).restart",
-                    at: setting.place)
+            service.dependencies[other] =
+                try taker.choice("condition", of: words).flatMap(StackService.Condition.init) ?? .started
+            if try taker.flag("required") == false {
+                service.optionalDependencies = (service.optionalDependencies ?? []) + [other]
             }
+            if try taker.flag("restart") == true { service.restartsWith = (service.restartsWith ?? []) + [other] }
         }
-        return result
     }
 
     /// The image to build. Docker's stacks do not have this, because nodes do not build.

@@ -125,6 +125,10 @@ public struct StackService: Codable, Sendable {
     public var spec: ServiceSpec
     /// By the names of services in the file.
     public var dependencies: [String: Condition] = [:]
+    /// The dependencies with `required: false`. Nil for managers before `CommandLevel.stackOwners`, as is the next.
+    public var optionalDependencies: [String]?
+    /// The dependencies with `restart: true`.
+    public var restartsWith: [String]?
     public var build: StackBuild?
     /// Published ports that are still to be chosen. They are not in `spec`.
     public var portRanges: [StackPortRange] = []
@@ -144,6 +148,8 @@ public struct StackService: Codable, Sendable {
         case place = "Place"
         case spec = "Spec"
         case dependencies = "DependsOn"
+        case optionalDependencies = "OptionalDependencies"
+        case restartsWith = "RestartsWith"
         case portRanges = "PortRanges"
         case places = "Places"
     }

@@ -18,6 +18,20 @@ package struct StackChanges {
         /// Updates to make first. Each takes ports that this service needs from one that is changed later.
         package var portHandovers: [ServiceChange] = []
 
+        /// The reason for a change without differences.
+        package var rerunText: String {
+            service.restartsWith == nil || existing?.serviceStatus?.runningTasks == 0
+                ? "has failed and runs again" : "restarts with a service that it depends on"
+        }
+
+        /// Whether the service gets new tasks for certain. A tag that is looked up again may turn out to be unchanged.
+        fileprivate func replacesTasks(built: Set<String>) -> Bool {
+            guard let former = existing?.spec else { return false }
+            let isLookup = spec.namesImage(among: [former.pinnedImage.familiarName]) && !spec.namesImage(among: built)
+            return spec.taskTemplate.forceUpdate != former.taskTemplate.forceUpdate
+                || differences.contains { $0.replacesTasks && !(isLookup && $0.path.hasSuffix(".Image")) }
+        }
+
         /// Whether the service has a port now that is in the way of this one, and gives it up.
         func frees(_ port: PortConfig) -> Bool { existing?.blocks(port) == true && !spec.blocks(port) }
 
@@ -67,10 +81,11 @@ package struct StackChanges {
 
     /// - Parameters:
     ///   - built: the names of the images that the deployment has built.
+    ///   - restartsDependents: false for a stored release, which has these restarts among its `reruns`.
     ///   - resolvesImages: whether the cluster is to look up the image of a service again.
     /// - Throws: `Failure` where something is missing or cannot be changed.
     package init(
-        _ stack: Stack, from state: StackState, built: Set<String> = [],
+        _ stack: Stack, from state: StackState, built: Set<String> = [], restartsDependents: Bool = true,
         resolvesImages: (StackService) -> Bool = { _ in false }
     ) throws {
         let (objects, byName) = (ObjectNames(state), state.services.byName)
@@ -88,7 +103,10 @@ package struct StackChanges {
             // Without a digest, a new build changes nothing in the spec.
             let restarts =
                 resolvesImage && service.spec.namesImage(among: built) && existing?.spec.pinnedImage.digest == nil
-            let isForced = restarts || state.failed.contains(existing?.id ?? "")
+            let follows = (service.restartsWith ?? []).contains { key in
+                restartsDependents && services.contains { $0.service.key == key && $0.replacesTasks(built: built) }
+            }
+            let isForced = restarts || follows || state.failed.contains(existing?.id ?? "")
             try Self.at(service.place) {
                 try add(service, existing, objects, &ports, resolvesImage: resolvesImage, isForced: isForced)
             }

@@ -119,7 +119,14 @@ package struct StackDefinition: Sendable {
     /// The release that deploys it.
     package func release(prunes: Bool) -> ReleaseSpec {
         var release = ReleaseSpec(stack, prunes: prunes)
-        guard let override else { return release }
+        guard let override else {
+            // Earlier managers refuse a release with members that they do not know.
+            for index in stack.services.indices {
+                release.stack.services[index].optionalDependencies = nil
+                release.stack.services[index].restartsWith = nil
+            }
+            return release
+        }
         release.override = override
         release.sourceContent = source
         let received = stack.services.flatMap { service in

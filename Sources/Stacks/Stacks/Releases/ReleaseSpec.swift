@@ -167,7 +167,7 @@ package struct ReleaseSpec: Codable, Sendable {
             reruns.compactMap { name, count in
                 present[name].flatMap { $0.spec.taskTemplate.forceUpdate ?? 0 == count ? $0.id : nil }
             })
-        return try StackChanges(stackToWrite, from: state) { service in
+        return try StackChanges(stackToWrite, from: state, restartsDependents: false) { service in
             guard let image = images[service.name], !written.contains(service.name) else { return false }
             guard let wanted = image.digest, let running = present[service.name]?.spec.pinnedImage.digest else {
                 return image.isRefreshed

@@ -184,7 +184,12 @@ package struct StackRollout {
     private func waitForDependencies(of service: StackService) async throws {
         for (key, condition) in service.dependencies.sorted(by: { $0.key < $1.key }) where condition != .started {
             guard let name = names[key] else { continue }
-            try await dependencies.run(for: name, condition, isUpdated: updated.contains(name), dependent: service.name)
+            do {
+                try await dependencies.run(
+                    for: name, condition, isUpdated: updated.contains(name), dependent: service.name)
+            } catch is Failure where service.optionalDependencies?.contains(key) == true {
+                warn(of: ["\(service.name) starts without \(name), which it does not require"])
+            }
         }
     }
 
@@ -243,7 +248,7 @@ package struct StackRollout {
         }
         try await update(existing, to: spec)
         let isRerun = change.differences.isEmpty && release.images[name]?.isBuilt != true
-        report(.init("service \(name) \(isRerun ? "has failed and runs again" : "updated")"))
+        report(.init("service \(name) \(isRerun ? change.rerunText : "updated")"))
     }
 
     private func update(_ existing: Service, to spec: ServiceSpec) async throws {

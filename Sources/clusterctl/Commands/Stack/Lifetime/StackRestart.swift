@@ -1,4 +1,7 @@
+import APIClient
+import Compose
 import Model
+import Stacks
 
 /// Replaces the tasks of a stack.
 enum StackRestart: Command {
@@ -11,7 +14,9 @@ enum StackRestart: Command {
         ])
 
     static func run(_ given: Arguments, in session: Session) async throws {
-        let arguments = try StackFileArguments.naming(given)
+        var arguments = try StackFileArguments.naming(given)
+        arguments.positionals += try await dependents(
+            of: arguments.positionals.dropFirst(), in: arguments.positionals[0], session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in
             let runsOnce =
                 spec.isJob || spec.group?.role == .before
@@ -19,5 +24,21 @@ enum StackRestart: Command {
             if !runsOnce, !spec.isStopped { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
+    }
+
+    /// The services that restart with the named ones, by `restart: true` in their `depends_on`.
+    private static func dependents(of names: ArraySlice<String>, in stack: String, _ session: Session) async throws
+        -> [String]
+    {
+        guard !names.isEmpty, let release = try await session.engine.releases(of: stack).last else { return [] }
+        let services = try await session.engine.spec(of: release).stack.services
+        let present = try await session.engine.services(inStack: stack).byName
+        var keys = Set(services.filter { names.contains($0.key) || names.contains($0.name) }.map(\.key))
+        // Each service stands after those that it depends on.
+        for service in services where present[service.name] != nil && !keys.isDisjoint(with: service.restartsWith ?? [])
+        {
+            keys.insert(service.key)
+        }
+        return services.map(\.key).filter(keys.contains)
     }
 }
