@@ -16,7 +16,7 @@ public struct TaskContainer: Sendable, Equatable {
 
 extension AccessView {
     /// The container that a reference of a docker command means: its ID, its name (`web.1.<task>`), the name without the task
-    /// (`web.1`), or the beginning of an ID or a whole name. The names of services and IDs of tasks are none, because `docker inspect`
+    /// (`web.1`), its `container_name`, or the beginning of an ID or a whole name. The names of services and IDs of tasks are none, because `docker inspect`
     /// asks for a container first.
     ///
     /// - Throws: `Refusal` where there is none, where there are several, or where the caller may only look.
@@ -27,7 +27,9 @@ extension AccessView {
             task.spec.attachment == nil && allows(.read, containerOf: task)
         }
         let serves = { (task: ClusterTask) in snapshot.get(Service.self, task.serviceID)?.serves(task) ?? true }
-        guard let task = try Self.task(name, among: shown, serves: serves) else {
+        var found = try self.task(withContainerName: name, among: shown)
+        if found == nil { found = try Self.task(name, among: shown, serves: serves) }
+        guard let task = found else {
             throw Refusal(.notFound, "No such container: \(name.prefix(200))")
         }
         guard allows(access, containerOf: task) else {
@@ -49,6 +51,22 @@ extension AccessView {
         }
         let node = snapshot.get(Node.self, nodeID)?.description.hostname ?? nodeID
         return TaskContainer(id: id, taskID: task.id, nodeID: nodeID, nodeName: node)
+    }
+
+    /// The current task of the service that has this `container_name` in its file.
+    ///
+    /// Any deployer chooses such a name, so it never stands for what could be a service, a task or the ID of a container.
+    private func task(withContainerName name: String, among tasks: [ClusterTask]) throws(Refusal) -> ClusterTask? {
+        let services = snapshot.all(Service.self)
+        let named = services.filter { $0.spec.labels?[StackLabel.containerName] == name && !$0.spec.isOneTimeCommand }
+        guard !named.isEmpty, name.utf8.count < 12 || !name.allSatisfy(\.isHexDigit),
+            !services.contains(where: { (name + ".").hasPrefix(($0.name ?? "") + ".") })
+        else { return nil }
+        return try Self.only(
+            name,
+            named.compactMap { service in
+                tasks.filter { $0.serviceID == service.id && service.serves($0) }.max { $0.currency < $1.currency }
+            })
     }
 
     private static func task(

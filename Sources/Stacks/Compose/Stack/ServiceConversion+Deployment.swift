@@ -8,6 +8,7 @@ extension ServiceConversion {
         var deploy = settings.below("deploy")
         var labels = try names.labels(deploy.pairs("labels"))
         labels[Stack.imageLabel] = image
+        labels[StackLabel.containerName] = settings.rest["container_name"].flatMap { $0.isNull ? nil : $0.text }
         labels[Stack.platformLabel] = settings.rest["platform"].flatMap { $0.isNull ? nil : $0.text }
         let scale = try settings.integer("scale", in: 0...Int64(Stack.mostReplicas))
         let replicas = try deploy.integer("replicas", in: 0...Int64(Stack.mostReplicas)) ?? scale

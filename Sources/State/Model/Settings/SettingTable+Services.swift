@@ -42,6 +42,7 @@ extension SettingTable {
         // `stack deploy` writes the rest itself.
         "com.docker.stack.namespace": .init(.namesObject, .claims),
         "com.docker.stack.image martlet.pre-start martlet.stack.*": .harmless,
+        "martlet.stack.container-name": .init(preview: .drop),
         "martlet.stack.volume-group martlet.stack.volume-constraints": .init(.namesObject, preview: .drop),
     ])
 
