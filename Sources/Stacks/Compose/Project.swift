@@ -24,6 +24,8 @@ public struct Project: Sendable {
         public var name: String?
         /// Besides those of `COMPOSE_PROFILES`; `*` is all.
         public var profiles: [String] = []
+        /// A service whose profiles are on too.
+        public var service: String?
         /// Instead of `.env` beside the first file.
         public var environmentFiles: [String] = []
 
@@ -63,7 +65,9 @@ public struct Project: Sendable {
         variables = scope.variables
         let merged = try loader.load(paths, in: scope)
         let listed = loader.lookUp(in: scope)("COMPOSE_PROFILES") ?? ""
-        let profiles = Set(request.profiles + listed.split(byte: ",").map { String($0).trimmed })
+        let ofService = request.service.flatMap { merged["services"]?[$0]?["profiles"]?.list } ?? []
+        let profiles = Set(
+            request.profiles + ofService.compactMap(\.text) + listed.split(byte: ",").map { String($0).trimmed })
         let active = try loader.activated(merged, profiles: profiles)
         settings = try loader.withFiles(active, in: scope)
         emptyFiles = loader.emptyFiles

@@ -1,9 +1,9 @@
 import APIClient
 package import Compose
-import Model
+package import Model
 
 /// Translates between the names and the IDs of the networks, secrets and configs that services refer to.
-struct ObjectNames {
+package struct ObjectNames {
     private let networks: [String: String]
     private let secrets: StoredFiles
     private let configs: StoredFiles
@@ -50,7 +50,7 @@ struct ObjectNames {
     /// The spec with the IDs of its secrets and configs.
     ///
     /// - Parameter unknown: `StackFile.key` of the files that keep only their names.
-    func findingFiles(of spec: ServiceSpec, except unknown: Set<String> = []) throws -> ServiceSpec {
+    package func findingFiles(of spec: ServiceSpec, except unknown: Set<String> = []) throws -> ServiceSpec {
         var spec = spec
         guard var container = spec.taskTemplate.containerSpec else { return spec }
         for kind in [FileKind.secret, .config] {

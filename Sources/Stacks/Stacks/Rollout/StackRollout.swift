@@ -126,8 +126,8 @@ package struct StackRollout {
             || (before?.id == present.id && before?.spec == present.spec)
     }
 
-    /// Creates and updates everything, services in the order in which they need each other.
-    private mutating func apply(_ changes: StackChanges, from state: StackState) async throws {
+    /// Creates the missing networks, secrets and configs.
+    package func createObjects(of changes: StackChanges, in state: StackState) async throws -> ObjectNames {
         for network in changes.networks {
             _ = try await unlessOvertaken {
                 try await engine.call(.post, ["networks", "create"], json: NetworkRequest(network))
@@ -137,7 +137,12 @@ package struct StackRollout {
         var state = state
         for file in changes.files { try await unlessOvertaken { try await create(file) } }
         if !changes.files.isEmpty { try await state.loadFiles(engine) }
-        let objects = ObjectNames(state)
+        return ObjectNames(state)
+    }
+
+    /// Creates and updates everything, services in the order in which they need each other.
+    private mutating func apply(_ changes: StackChanges, from state: StackState) async throws {
+        let objects = try await createObjects(of: changes, in: state)
         // The services that have given up ports, as the managers show them since.
         var handedOver: [String: Service] = [:]
         // The services that hold ports which they no longer ask for, also after an earlier release.

@@ -48,6 +48,7 @@ enum StackFileArguments {
         var request = Project.Request(files: arguments.values("compose-file"), name: name)
         request.environmentFiles = arguments.values("env-file")
         request.profiles = arguments.values("profile")
+        if arguments.path == StackRun.syntax.path { request.service = arguments.positionals.last }
         var sources = ProjectSources(folder: folder) { name in
             // The cluster must not choose which files of this machine are read.
             let isLocal = name.hasPrefix(bytes: "COMPOSE_") || name == "HOME"

@@ -22,10 +22,11 @@ enum StackRun: Command {
             .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
             .value("workdir", short: "w", "PATH", "Working directory in the container"),
             .value("timeout", "DURATION", "How long to wait for a node to prepare the container (default 5m)"),
-        ], trailing: "COMMAND ARG...", passesOn: true,
+        ] + StackFileArguments.options, trailing: "COMMAND ARG...", passesOn: true,
         notes: [
             "The command runs in a new container, without the ports, routes, names and health check of the service. It reads standard "
                 + "input, and gets a terminal if this command has one.",
+            "A service that is not deployed, such as one in a profile, is read from the Compose files.",
             "The exit status is that of the command. It is 125 if the command could not be started.",
         ],
         examples: [
@@ -40,9 +41,9 @@ enum StackRun: Command {
         let stack = arguments.positionals[0]
         // Fails if the leader is too old to hold a task.
         _ = try await session.engine.releases(of: stack)
-        let service = try await StackServiceNames.choose([arguments.positionals[1]], of: stack, session)[0]
         let hasTerminal = session.input.isTerminal && session.console.width != nil && !arguments.flag("no-tty")
-        var spec = try service.spec.forOneTimeCommand(suffix: String(Identifier.random().prefix(6)))
+        var spec = try await service(arguments, session).forOneTimeCommand(
+            suffix: String(Identifier.random().prefix(6)))
         try spec.taskTemplate.containerSpec?.setCommand(arguments, hasTerminal: hasTerminal)
         let deadline = ContinuousClock.now + (try ConvergenceWait.timeout(arguments) ?? ConvergenceWatch.defaultTimeout)
         let id = try await session.engine.fetch(
@@ -64,6 +65,22 @@ enum StackRun: Command {
         }
         _ = try? await session.engine.call(.delete, ["services", id])
         if status != 0 { throw ProgramExit(status: status) }
+    }
+
+    /// The settings of the service, from the cluster or else from the Compose files.
+    private static func service(_ arguments: Arguments, _ session: Session) async throws -> ServiceSpec {
+        let (stack, key) = (arguments.positionals[0], arguments.positionals[1])
+        do { return try await StackServiceNames.choose([key], of: stack, session)[0].spec } catch let missing as Failure
+        {
+            let present = try await session.engine.services(inStack: stack)
+            // Standard output belongs to the command.
+            var session = session
+            session.console = session.console.besideResult
+            guard arguments.flag("compose-file") || PushedProject.composeFiles.contains(where: Files.exists),
+                let spec = try await UndeployedService.prepare(key, beside: present, arguments, session)
+            else { throw missing }
+            return spec
+        }
     }
 
     private static func attach(

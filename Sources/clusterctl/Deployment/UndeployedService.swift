@@ -1,0 +1,39 @@
+import APIClient
+import Compose
+import Model
+import Platform
+import Stacks
+
+/// Prepares a service for `stack run` that only the Compose files have, usually because its profile is off.
+enum UndeployedService {
+    /// Builds the service's image, and creates the networks, secrets and configs that only it needs.
+    ///
+    /// - Parameter present: the services of the stack.
+    /// - Returns: nil if the files do not have the service, or are those of another stack.
+    static func prepare(_ key: String, beside present: [Service], _ arguments: Arguments, _ session: Session)
+        async throws -> ServiceSpec?
+    {
+        var stack = try await StackFileArguments.definition(arguments, session).stack
+        let names = present.byName
+        let deployed = Set(stack.services.filter { names[$0.name] != nil }.map(\.key))
+        guard let service = stack.services.first(where: { $0.key == key }), !deployed.isEmpty else { return nil }
+        if let missing = Set(service.dependencies.keys).subtracting(deployed).subtracting(
+            service.optionalDependencies ?? []
+        ).min() {
+            throw Failure(
+                "\(key) depends on \(missing), which is not deployed",
+                hint: "Deploy it first, with 'clusterctl stack deploy --profile'.")
+        }
+        session.console.warn(of: Notice.summary(of: stack.notices.filter { $0.subject == "service \(key)" }))
+        // The other services decide where a path of the project is.
+        let files = try await ProjectFiles(in: &stack, ProjectFiles.Choice(arguments, session), session)
+        stack.services.removeAll { $0.key != key }
+        let state = try await StackState.load(session.engine)
+        _ = try await StackBuilds.run(stack, state, all: false, session)
+        try await files.send(for: &stack, session)
+        await StackFolders.create(for: stack, session)
+        let rollout = StackRollout(ReleaseSpec(stack, prunes: false), session.engine, clock: SystemTime()) { _ in }
+        return try await rollout.createObjects(of: StackChanges(stack, from: state), in: state).findingFiles(
+            of: stack.services[0].spec)
+    }
+}
