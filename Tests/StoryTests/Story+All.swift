@@ -89,6 +89,7 @@ extension Story {
         Story("service-volumes", seconds: 30, needs: "docker"),
         Story("setting-rights", seconds: 30, needs: "restic", "openssl"),
         Story("sites", seconds: 60, needs: "wg", "wireguard-go", "nft", "tcpdump", "rsync", "python3"),
+        Story("stack-compose", seconds: 45, needs: "docker", "curl"),
         Story("stack-overrides", seconds: 50, needs: "docker-registry", "haproxy", "restic"),
         Story("stacks", seconds: 55, needs: "docker", "curl"),
         Story("timeline", seconds: 60),

@@ -22,6 +22,7 @@ struct NameScopeTests {
     /// What a name is for a task of the service `web` in a stack, which is on all of the networks.
     private func resolve(
         _ name: String, task id: String = "t1", stack: String? = "shop", check: String? = nil,
+        labels: [String: String]? = nil,
         on networks: [OverlayNetwork]
     ) throws -> [String]? {
         var container = ContainerSpec(image: "web")
@@ -30,11 +31,23 @@ struct NameScopeTests {
         var task = ClusterTask(
             id: id, createdAt: Timestamp(seconds: 0), spec: TaskSpec(containerSpec: container),
             serviceID: "id-shop_web", serviceName: "shop_web", slot: 1)
+        task.labels = labels
         task.networksAttachments = networks.map {
             NetworkAttachment(network: .init(id: $0.id, name: $0.name), addresses: [], aliases: ["web"])
         }
         let table = NameTable(NameState(NetworkState(networks: networks), nodeID: "n1"))
         return try NameTableTests.addresses(name, in: table.view(of: NameScope.searchOrder(of: task)))
+    }
+
+    @Test(arguments: [(1, true, "10.0.1.11"), (2, true, "10.0.1.2"), (1, false, "10.0.1.2")])
+    func onlyTaskOfAReleaseGetsItsOwnAddress(replicas: Int, isOfRelease: Bool, address: String) throws {
+        let network = try NameTableTests.network(
+            "s", "inner", subnet: "10.0.1.0/24",
+            endpoints: (1...replicas).map { try endpoint("t\($0)", of: "shop_web", "10.0.1.1\($0)") },
+            services: [service("shop", "web", "10.0.1.2")])
+        let labels = isOfRelease ? [StackLabel.replicas: "1"] : nil
+        #expect(try resolve("web", labels: labels, on: [network]) == [address])
+        #expect(try resolve("web", task: "other", labels: labels, on: [network]) == ["10.0.1.2"])
     }
 
     @Test func theOwnStackWinsOverAnotherStackOnAnEarlierNetwork() throws {
