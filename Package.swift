@@ -41,8 +41,7 @@ let sources: [[Target]] = [
             "Manager",
             on: [
                 "Monitoring", "Releases", "Backups", "Users", "ControlAPI", "Dispatcher", "Planning",
-                "Proxy", "Store",
-                "Model", "DockerAPI", "HTTP", "Channels", "Platform",
+                "Proxy", "Store", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         // The features. The modules below them know none of them.
         module(
@@ -418,7 +417,7 @@ func settings(of name: String) -> [SwiftSetting] {
     let waiting: Set = [
         "APIClient", "YAML", "Daemon", "Agent", "Builder", "Registry", "Engine", "Images", "Overlay", "Curl",
         "RouteLabels", "Proxy", "Volumes", "GoTemplate", "Compose", "Manager", "Monitoring", "Releases", "Backups",
-        "Users",
+        "Users", "ControlAPI",
     ]
     // These run once for a user's command, and leave the work on many bytes to other modules. They are not optimised.
     let rare: Set = [
