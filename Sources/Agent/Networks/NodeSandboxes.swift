@@ -46,7 +46,12 @@ public actor NodeSandboxes: TaskNetworking {
                 namespacePath: handle.path, hosts: Self.hosts(task, handle), resolverConfiguration: "")
         }
         let handle = try await network.attachSandbox(task.id, ofService: task.serviceID, attachments: attachments)
-        let settings = task.spec.containerSpec?.dnsConfig
+        var container = task.spec.containerSpec
+        // Questions to the host's name servers would be a way out of internal networks.
+        if task.followsCompose, handle.gateway == nil, container?.dnsConfig?.nameservers == nil {
+            container?.useOwnResolver()
+        }
+        let settings = container?.dnsConfig
         let servers = settings?.nameservers ?? []
         let registration = SandboxRegistration(
             id: task.id, namespacePath: handle.path, networkIDs: NameScope.searchOrder(of: task),
@@ -99,8 +104,9 @@ public actor NodeSandboxes: TaskNetworking {
     static func hosts(_ task: ClusterTask, _ handle: SandboxHandle) -> String {
         let name = task.spec.containerSpec?.hostname ?? Worker.shortContainerID(task.id)
         let attachments = task.networksAttachments ?? []
+        let domain = task.spec.containerSpec?.sysctls?[ContainerSpec.domainNameSysctl]
         let addresses = attachments.compactMap { handle.addresses[$0.network.id]?.address }
         let ipv6 = attachments.flatMap(\.addresses).compactMap { IPv6Prefix($0)?.address }
-        return HostsFile.text(name, addresses.map(HostAddress.ipv4) + ipv6.map(HostAddress.ipv6))
+        return HostsFile.text(name, domain: domain, addresses.map(HostAddress.ipv4) + ipv6.map(HostAddress.ipv6))
     }
 }

@@ -1,6 +1,7 @@
 import DockerAPI
 import Engine
 import Model
+import Platform
 import Volumes
 
 extension ContainerSpecification {
@@ -10,6 +11,7 @@ extension ContainerSpecification {
             id: Worker.containerID(task.id), name: task.containerName, image: spec.image, network: network)
         labels = TaskLabels.all(of: task, nodeID: nodeID)
         entrypoint = spec.command ?? []
+        if spec.labels?[ContainerSpec.noEntrypointLabel] != nil { ignoresImageEntrypoint = true }
         command = spec.args ?? []
         environment = spec.env ?? []
         workingDirectory = spec.dir
@@ -23,13 +25,14 @@ extension ContainerSpecification {
         healthCheck = spec.healthcheck
         checksHealthEarly = task.isForWaking
         startLimit = task.startLimit
-        hostname = spec.hostname
+        hostname = spec.hostname ?? (task.followsCompose && network.namespacePath == nil ? HostName.current : nil)
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false
         // The task's limit names the sources before their placeholders are filled in.
         mounts = zip(spec.mounts ?? [], task.spec.containerSpec?.mounts ?? []).map { expanded, written in
             var mount = ContainerMount(expanded, use: VolumeUse(written, of: task))
             if task.data?.createdMounts?.contains(written.target) == true { mount.createsSource = true }
+            if written.type == .tmpfs { mount.tmpfsOptions = spec.tmpfsOptions(at: written.target) }
             mount.copiedFrom = task.data?.copies?[written.target]
             // The copy needs an empty volume.
             if mount.copiedFrom != nil {
@@ -50,6 +53,9 @@ extension ContainerSpecification {
                 nanoCPUs: resources.nanoCPUs, memoryBytes: resources.memoryBytes, processes: resources.pids)
         }
         resourceLimits = (spec.ulimits ?? []).map { ResourceLimit(name: $0.name, soft: $0.soft, hard: $0.hard) }
+        if task.followsCompose, !resourceLimits.contains(where: { $0.name.lowercased() == "nofile" }) {
+            resourceLimits.append(.mostOpenFiles)
+        }
         sysctls = spec.sysctls ?? [:]
         addedCapabilities = spec.capabilityAdd ?? []
         droppedCapabilities = spec.capabilityDrop ?? []

@@ -25,8 +25,16 @@ enum ResourceLimits {
         return .init(type: "RLIMIT_NOFILE", soft: min(1_024, hard), hard: hard)
     }
 
-    private static let ownOpenFiles: UInt64 = {
+    fileprivate static let ownOpenFiles: UInt64 = {
         var own = rlimit()
         return getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &own) == 0 ? UInt64(own.rlim_max) : .max
     }()
+}
+
+extension ResourceLimit {
+    /// A soft limit of open files that is as high as the usual hard one, as under Docker 28.
+    public static var mostOpenFiles: ResourceLimit {
+        let most = Int64(ResourceLimits.openFiles(own: ResourceLimits.ownOpenFiles).hard)
+        return ResourceLimit(name: "nofile", soft: most, hard: most)
+    }
 }

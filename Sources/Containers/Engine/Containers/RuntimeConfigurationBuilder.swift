@@ -76,7 +76,7 @@ struct RuntimeConfigurationBuilder {
                     consoleSize: specification.terminalSize.map { .init(height: $0.rows, width: $0.columns) },
                     user: user,
                     args: hasInit ? Self.initCommand + arguments : arguments,
-                    env: environment, cwd: workingDirectory,
+                    env: users.addingHome(of: user, to: environment), cwd: workingDirectory,
                     capabilities: .init(bounding: capabilities, effective: capabilities, permitted: capabilities),
                     rlimits: ResourceLimits.all(besides: specification.resourceLimits),
                     noNewPrivileges: security.forbidsNewPrivileges, oomScoreAdj: options.outOfMemoryScore ?? 0,

@@ -50,6 +50,12 @@ struct UserResolver {
         return user
     }
 
+    /// The variables with `HOME=/` for a user whom the image does not know. runc sets that itself, and crun does not.
+    func addingHome(of user: User, to environment: [String]) -> [String] {
+        let isKnown = user.uid == 0 || lines(passwd).contains { $0.count >= 4 && UInt32($0[2]) == user.uid }
+        return isKnown || environment.contains { $0.hasPrefix(bytes: "HOME=") } ? environment : environment + ["HOME=/"]
+    }
+
     private func number(ofGroup wanted: String) throws(EngineError) -> UInt32 {
         if let line = lines(group).first(where: { $0.count >= 3 && $0[0].hasSameBytes(as: wanted) }),
             let gid = UInt32(line[2])

@@ -77,7 +77,8 @@ package struct ServiceCopy {
 
     private func copiedLabels(from original: [String: String]?) -> [String: String] {
         var labels = (original ?? [:]).filter { label in
-            Self.keptLabels.contains(label.key) || !Self.droppedPrefixes.contains { label.key.hasPrefix(bytes: $0) }
+            Self.keptLabels.contains(label.key) || label.key.hasPrefix(bytes: ContainerSpec.optionLabelPrefix)
+                || !Self.droppedPrefixes.contains { label.key.hasPrefix(bytes: $0) }
         }
         labels[StackLabel.name] = drill.copyName
         labels["SERVICE_IGNORE"] = "true"

@@ -6,7 +6,8 @@ import RouteLabels
 extension ServiceConversion {
     /// The container without its secrets, configs and share of the host.
     mutating func container(_ image: String) throws(ComposeError) -> ContainerSpec {
-        let entrypoint = words("entrypoint")
+        let dropsEntrypoint = settings.rest["entrypoint"]?.list?.isEmpty == true
+        let entrypoint = settings.list("entrypoint")
         // An entrypoint drops the image's command anyway.
         let command = entrypoint == nil ? words("command") : settings.list("command")
         var container = ContainerSpec(image: image, command: entrypoint, args: command, env: environment())
@@ -15,6 +16,7 @@ extension ServiceConversion {
             note("\(label) has no effect on containers. Move it to deploy.labels", "labels", at: value.place)
         }
         container.labels = try names.labels(settings.pairs("labels"))
+        if dropsEntrypoint { container.labels?[ContainerSpec.noEntrypointLabel] = "true" }
         container.hostname = settings.text("hostname")
         container.dir = settings.text("working_dir")
         container.user = settings.text("user")
@@ -22,7 +24,7 @@ extension ServiceConversion {
         container.tty = try settings.flag("tty")
         container.openStdin = try settings.flag("stdin_open")
         container.readOnly = try settings.flag("read_only")
-        container.mounts = try mounts()
+        container.mounts = try mounts(labels: &container.labels)
         container.stopSignal = settings.text("stop_signal")
         container.stopGracePeriod = try settings.nanoseconds("stop_grace_period")
         container.healthcheck = try healthCheck()
@@ -32,6 +34,9 @@ extension ServiceConversion {
         container.dnsConfig = dns == DNSConfig() ? nil : dns
         container.initProcess = try settings.flag("init")
         container.sysctls = try settings.pairs("sysctls")
+        if let domain = settings.text("domainname"), !domain.isEmpty, settings.rest["uts"]?.text != "host" {
+            container.sysctls = [ContainerSpec.domainNameSysctl: domain].merging(container.sysctls ?? [:]) { $1 }
+        }
         container.capabilityAdd = settings.list("cap_add")
         container.capabilityDrop = settings.list("cap_drop")
         container.ulimits = try ulimits()
@@ -115,14 +120,14 @@ extension ServiceConversion {
 
     // MARK: Mounts
 
-    private mutating func mounts() throws(ComposeError) -> [Mount]? {
+    private mutating func mounts(labels: inout [String: String]?) throws(ComposeError) -> [Mount]? {
         var mounts: [Mount] = []
         for entry in settings.take("volumes")?.list ?? [] {
             var taker = SettingTaker(entry, "\(settings.path).volumes", at: entry.place)
             mounts.append(try mount(&taker))
             report(taker)
         }
-        for entry in settings.take("tmpfs")?.list ?? [] { mounts.append(try memory(entry)) }
+        for entry in settings.take("tmpfs")?.list ?? [] { mounts.append(try memory(entry, labels: &labels)) }
         return mounts.isEmpty ? nil : mounts
     }
 
@@ -192,10 +197,11 @@ extension ServiceConversion {
     }
 
     /// `/run` or `/run:size=64M,mode=755`.
-    private mutating func memory(_ entry: Setting) throws(ComposeError) -> Mount {
+    private mutating func memory(_ entry: Setting, labels: inout [String: String]?) throws(ComposeError) -> Mount {
         let (target, words) = (entry.text ?? "").cut(byte: ":")
         var mount = Mount(type: .tmpfs, target: String(target))
         var options = Mount.TmpfsOptions()
+        var others: [String] = []
         for word in words?.split(byte: ",") ?? [] {
             let (name, value) = word.cut(byte: "=")
             let text = String(value ?? "")
@@ -215,11 +221,13 @@ extension ServiceConversion {
                 }
                 options.mode = mode
             case "ro": mount.readOnly = true
-            case "rw": break
+            case "rw", "noexec", "nosuid", "nodev", "relatime": break
+            case _ where ContainerSpec.isTmpfsOption(word): others.append(String(word))
             default: note("the option \(word) is not supported by clusters", "tmpfs", at: entry.place)
             }
         }
         if options != Mount.TmpfsOptions() { mount.tmpfsOptions = options }
+        if !others.isEmpty { labels?[ContainerSpec.tmpfsLabel(at: mount.target)] = others.joined(separator: ",") }
         return mount
     }
 }

@@ -125,7 +125,6 @@ struct ServiceConversion {
         "ports": "a service has all ports that it opens on the network of its node, and none without a network",
         "volumes_from":
             "it shares only the named volumes and paths of a service of this stack. Name the volumes in both services",
-        "domainname": "not supported by clusters. Write the whole name as 'hostname'",
         "develop": "for development on one machine only",
         "attach": "for 'docker compose up' only",
         "pull_refresh_after": lookUps,

@@ -38,7 +38,6 @@ struct UnsupportedSettingsTests {
             "deploy.resources.reservations.devices"
         ),
         ("develop: {watch: []}", "develop"), ("devices: [fuse]", "devices"),
-        ("domainname: example.com", "domainname"), ("entrypoint: \"\"", "entrypoint"),
         ("external_links: [a]", "external_links"), ("extra_hosts: [\"a=db.example\"]", "extra_hosts"),
         ("gpus: [{driver: magic}]", "gpus"), ("ipc: \"service:db\"", "ipc"), ("isolation: hyperv", "isolation"),
         ("mac_address: 02:42:ac:11:00:03", "mac_address"),
@@ -53,7 +52,7 @@ struct UnsupportedSettingsTests {
         ("platform: linux/arm/v6", "platform"), ("pull_policy: never", "pull_policy"),
         ("pull_policy: build", "pull_policy"), ("pull_policy: daily", "pull_policy"),
         ("pull_policy: every_12h", "pull_policy"), ("pull_refresh_after: 24h", "pull_refresh_after"),
-        ("storage_opt: {size: 1G}", "storage_opt"), ("tmpfs: \"/run:uid=5\"", "tmpfs"),
+        ("storage_opt: {size: 1G}", "storage_opt"), ("tmpfs: \"/run:suid\"", "tmpfs"),
         ("use_api_socket: true", "use_api_socket"), ("volumes: [\"/a:/b:z\"]", "volumes.bind.selinux"),
         ("volumes_from: [db]", "volumes_from"),
     ])
@@ -108,6 +107,16 @@ struct UnsupportedSettingsTests {
     func settingThatCannotBeLeftOutIsRefused(setting: String, problem: String) {
         let files = ProjectFiles(["compose.yaml": "services:\n  web:\n    image: a\n    \(setting)"])
         #expect(files.problem().hasPrefix("compose.yaml:4: \(problem)"), "\(files.problem())")
+    }
+
+    @Test func settingsThatSwarmLacksAreKept() throws {
+        let stack = try stack("<<: {entrypoint: '', domainname: example.com, tmpfs: '/run:uid=5,nosuid,exec'}")
+        var container = try #require(stack["web"]?.spec.taskTemplate.containerSpec)
+        #expect(stack.notices.isEmpty && container.labels?[ContainerSpec.noEntrypointLabel] != nil)
+        #expect(container.sysctls == ["kernel.domainname": "example.com"])
+        #expect(container.tmpfsOptions(at: "/run") == ["uid=5", "exec"])
+        container.labels?[ContainerSpec.tmpfsLabel(at: "/run")] = "dev,rbind,uid=x,gid=7"
+        #expect(container.tmpfsOptions(at: "/run") == ["gid=7"])
     }
 
     @Test func limitsOfDisksAreKept() throws {

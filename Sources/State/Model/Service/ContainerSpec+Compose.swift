@@ -1,0 +1,38 @@
+import Platform
+
+/// Settings of Compose files for which Swarm's services have no member. They are labels of the container, which earlier nodes ignore.
+extension ContainerSpec {
+    /// The start of these labels.
+    package static let optionLabelPrefix = "martlet.stack.option."
+    /// Set for an empty `entrypoint`, which removes that of the image.
+    package static let noEntrypointLabel = optionLabelPrefix + "no-entrypoint"
+    /// The sysctl that holds `domainname`.
+    package static let domainNameSysctl = "kernel.domainname"
+
+    /// The label with the options of a tmpfs, separated by commas.
+    package static func tmpfsLabel(at target: String) -> String { optionLabelPrefix + "tmpfs." + target }
+
+    /// Whether a service can have this option of a tmpfs. None of them reaches the node.
+    package static func isTmpfsOption(_ option: some StringProtocol) -> Bool {
+        let (name, value) = String(option).cut(byte: "=")
+        guard let value else { return ["exec", "noatime"].contains(name) }
+        return ["uid", "gid", "nr_inodes"].contains(name) && UInt32(value) != nil
+    }
+
+    /// The options of a tmpfs besides its size and mode.
+    package func tmpfsOptions(at target: String) -> [String]? {
+        labels?[Self.tmpfsLabel(at: target)]?.split(byte: ",").map(String.init).filter(Self.isTmpfsOption)
+    }
+}
+
+extension ClusterTask {
+    /// Whether it belongs to a release, and so gets the defaults of Docker Compose instead of those of Swarm.
+    package var followsCompose: Bool { startLimit != nil }
+
+    /// `shop-web-1`: the name of its container under Docker Compose, unless it has a `container_name`.
+    package var composeName: String? {
+        guard followsCompose, let slot, let stack = labels?[StackLabel.name], labels?[StackLabel.containerName] == nil
+        else { return nil }
+        return serviceName.after(bytes: stack + "_").map { "\(stack)-\($0)-\(slot)" }
+    }
+}
