@@ -10,6 +10,27 @@ struct DependencyWait {
     let timeout: Duration
     let report: @Sendable (ReleaseProgress.Line) -> Void
 
+    /// How long the planners may take to create the first task of a service.
+    private static let planning: Duration = .seconds(2)
+
+    /// Waits until a container of the service has started, healthy or not. A service that cannot start holds up no other.
+    func awaitStart(of name: String) async throws {
+        guard let id = try? await engine.fetch(Service.self, ["services", name]).id else { return }
+        let start = clock.monotonic
+        var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(200))
+        var former: Set<String>?
+        while clock.monotonic - start < timeout, let reading = try? await ServiceReading.load([id], engine)[id],
+            reading.service.reasonToWait == nil, reading.service.spec.mode?.replicated?.replicas != 0
+        {
+            // Earlier tasks may have had the same settings.
+            former = former ?? Set(reading.tasks.filter { $0.desiredState > .running }.map(\.id))
+            let statuses = reading.tasks.filter { former?.contains($0.id) == false }.map(\.status)
+            if statuses.contains(where: { $0.state >= .running || $0.awaitsHealth }) { return }
+            if clock.monotonic - start >= Self.planning, statuses.allSatisfy({ $0.error != nil }) { return }
+            try await clock.pause(for: intervals.next())
+        }
+    }
+
     /// - Parameter isUpdated: whether this deployment has updated the service.
     /// - Throws: `Failure` if the service does not come to meet the condition.
     func run(for name: String, _ condition: StackService.Condition, isUpdated: Bool, dependent: String) async throws {

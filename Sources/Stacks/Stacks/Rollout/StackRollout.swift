@@ -187,8 +187,13 @@ package struct StackRollout {
     }
 
     private func waitForDependencies(of service: StackService) async throws {
-        for (key, condition) in service.dependencies.sorted(by: { $0.key < $1.key }) where condition != .started {
+        for (key, condition) in service.dependencies.sorted(by: { $0.key < $1.key }) {
             guard let name = names[key] else { continue }
+            guard condition != .started else {
+                // The managers start the members of a group after their main task.
+                if written.contains(name), service.spec.group == nil { try await dependencies.awaitStart(of: name) }
+                continue
+            }
             do {
                 try await dependencies.run(
                     for: name, condition, isUpdated: updated.contains(name), dependent: service.name)
