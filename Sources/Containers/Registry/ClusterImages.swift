@@ -296,7 +296,7 @@ package final class ClusterImages: Sendable {
             storedAt: image.loadedAt)
         held.taggedAt = names.isEmpty ? nil : provenance.taggedAt.filter { names.contains($0.key) }
         held.serviceNames = provenance.serviceNames.isEmpty ? nil : provenance.serviceNames
-        held.isCopy = provenance.source == .copied ? true : nil
+        held.isCopy = provenance.isCopy ? true : nil
         return held
     }
 

@@ -14,6 +14,8 @@ public struct ImageProvenance: Codable, Sendable, Equatable {
 
     /// Nil if a user loaded, imported, committed or pulled the image, or an earlier version stored it.
     public var source: Source?
+    /// True once any node of the cluster is known to have pulled it from its registry. A later transfer does not change that.
+    public var isFromRegistry: Bool?
     /// When it last got each tag.
     public var taggedAt: [String: Timestamp] = [:]
     /// Tags that it took over from another node. They follow the name in the cluster.
@@ -22,6 +24,9 @@ public struct ImageProvenance: Codable, Sendable, Equatable {
     public var deployedAs: String?
     /// The names under which services run or ran it, where a user gave them on some node.
     public var serviceNames: [String: ImageNaming] = [:]
+
+    /// Whether another node is its only known origin.
+    public var isCopy: Bool { source == .copied && isFromRegistry != true }
 
     public init() {}
 }

@@ -9,8 +9,15 @@ extension ImageStore {
     ) async throws -> Image {
         let owned = Set(index.images.values.filter { $0.provenance?.source == nil }.map(\.id))
         let image = try await body()
-        guard !owned.contains(image.id) else { return image }
-        do { try await change { $0.updateProvenance(of: image.id) { $0.source = source } } } catch {
+        guard source == .pulled || !owned.contains(image.id) else { return image }
+        do {
+            try await change {
+                $0.updateProvenance(of: image.id) { provenance in
+                    if !owned.contains(image.id) { provenance.source = source }
+                    if source == .pulled { provenance.isFromRegistry = true }
+                }
+            }
+        } catch {
             // The image works without it, and is only kept longer.
             log.warning("cannot record the source of an image", ["image": image.id, "error": "\(error)"])
         }
@@ -37,9 +44,13 @@ extension ImageStore {
     /// Records under which names services run the images. An image that no service uses any more keeps its names, so that a stack
     /// that is removed and deployed again finds its last build while the node that built it is down.
     ///
-    /// - Parameter uses: by the digest of a manifest.
+    /// - Parameters:
+    ///   - uses: by the digest of a manifest.
+    ///   - pulled: the manifests that some node has pulled from their registry.
     /// - Returns: whether anything has changed.
-    public func recordServices(_ uses: [ContentDigest: [(name: String, naming: ImageNaming?)]]) async throws -> Bool {
+    public func recordServices(
+        _ uses: [ContentDigest: [(name: String, naming: ImageNaming?)]], pulled: Set<ContentDigest>
+    ) async throws -> Bool {
         func updated(_ record: ImageRecord) -> ImageProvenance? {
             let former = record.provenance ?? ImageProvenance()
             var provenance = former
@@ -47,6 +58,7 @@ extension ImageStore {
                 provenance.serviceNames[name] = naming
                 provenance.deployedAs = (try? ImageReference(name))?.familiarName ?? name
             }
+            if !record.manifests.isDisjoint(with: pulled) { provenance.isFromRegistry = true }
             return provenance == former ? nil : provenance
         }
         guard index.images.values.contains(where: { updated($0) != nil }) else { return false }

@@ -113,7 +113,8 @@ final class ImageUpkeep: Sendable {
         for image in kept where image.isPushed != true {
             if let digest = ContentDigest(image.digest) { uses[digest, default: []].append((image.name, image.naming)) }
         }
-        if try await engine.images.recordServices(uses) { changed() }
+        let pulled = Set(kept.filter { $0.isPulled == true }.compactMap { ContentDigest($0.digest) })
+        if try await engine.images.recordServices(uses, pulled: pulled) { changed() }
     }
 
     /// - Returns: the images that may be removed to free space, the oldest first.

@@ -77,9 +77,13 @@ struct ImageCopies {
     ) -> [String: [ServiceImage]] {
         var plan: [String: Set<ServiceImage>] = [:]
         for node in nodes { plan[node] = [] }
+        let pulled = directory.pulledOrigins
         for image in wanted.union(older) {
             let naming = directory.naming(of: image.digest, as: image.name)
-            let kept = ServiceImage(digest: image.digest, name: image.name, naming: naming)
+            var kept = ServiceImage(digest: image.digest, name: image.name, naming: naming)
+            if naming == nil, pulled.contains("\(PinnedImage(image.name).repository)@\(image.digest)") {
+                kept.isPulled = true
+            }
             var holders = directory.holders(of: image.digest).filter { plan[$0] != nil }
             if older.contains(image), holders.count > Limits.copies {
                 holders = Set(Self.ranked(holders, for: image.digest).prefix(Limits.copies))

@@ -89,6 +89,11 @@ package struct ImageDirectory {
     /// Images of a node, by digest.
     func images(of nodeID: String) -> [String: HeldImage] { images[nodeID] ?? [:] }
 
+    /// The origins (`nginx@sha256:...`) of the images that nodes have pulled from registries.
+    var pulledOrigins: Set<String> {
+        Set(images.values.lazy.flatMap(\.values).filter { $0.isCopy != true }.flatMap { $0.origins ?? [] })
+    }
+
     /// When and where a user last gave the image this name; nil for the image of a registry.
     func naming(of digest: String, as name: String) -> ImageNaming? {
         holders(of: digest).compactMap { node in images[node]?[digest].flatMap { naming(of: $0, on: node, as: name) } }

@@ -20,7 +20,7 @@ public struct HeldImage: Codable, Sendable, Equatable {
     public var taggedAt: [String: Timestamp]?
     /// The names under which services run it, where a user gave them on some node.
     public var serviceNames: [String: ImageNaming]?
-    /// True if it came from another node, so that `origins` does not mean a registry; nil for no or unknown.
+    /// True if it came from another node and no node is known to have pulled it, so that `origins` may not mean a registry.
     public var isCopy: Bool?
 
     public init(
@@ -70,6 +70,8 @@ public struct ServiceImage: Codable, Sendable, Hashable {
     public var isPushed: Bool?
     /// Where the image got this name; nil for the image of a registry.
     public var naming: ImageNaming?
+    /// True if some node has pulled it from the registry of this name. Agents of earlier versions ignore it.
+    public var isPulled: Bool?
 
     public init(digest: String, name: String, isPushed: Bool = false, naming: ImageNaming? = nil) {
         self.naming = naming

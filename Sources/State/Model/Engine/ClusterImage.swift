@@ -16,7 +16,7 @@ public struct ClusterImage: Codable, Sendable, Equatable {
     public var namedAt: Timestamp?
     /// True if it has the name that was asked for in the cluster's registry.
     public var isPushed: Bool?
-    /// True if every node that has it got it from another node.
+    /// True if every node that has it got it from another node, and no node is known to have pulled it.
     public var isCopy: Bool?
     /// For an image of several platforms that the cluster keeps: the digests of their manifests.
     public var parts: [String]?

@@ -74,6 +74,17 @@ import Testing
         }
     }
 
+    @Test func anImageThatAnyNodeHasPulledIsNoCopy() async throws {
+        try await withBench { bench in
+            let (pulled, copy) = (try await bench.store(.pulled), try await bench.store(.copied))
+            let images = bench.engine.images
+            _ = try await images.recording(.copied) { pulled }
+            #expect(await images.list().filter(\.provenance.isCopy).map(\.id) == [copy.id])
+            _ = try await images.recordServices([:], pulled: Set(copy.manifests))
+            #expect(await images.list().filter(\.provenance.isCopy).isEmpty)
+        }
+    }
+
     @Test func theImageOfARemovedServiceStaysForADay() async throws {
         try await withBench { bench in
             let image = try await bench.store(.pulled)

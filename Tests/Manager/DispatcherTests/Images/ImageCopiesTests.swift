@@ -27,6 +27,15 @@ import Testing
 
     private static let nodes = ["a", "b", "c", "d", "e"]
 
+    @Test(arguments: [true, false]) func everyCopyLearnsThatItsImageWasPulled(isPulled: Bool) {
+        var image = HeldImage(digest: "x", origins: ["web@list"], id: "id", names: [], size: 1, storedAt: .zero)
+        image.isCopy = isPulled ? nil : true
+        var directory = ImageDirectory()
+        directory.apply(ImageReport(isWhole: true, images: [image]), from: "a")
+        let plan = ImageCopies(of: [Self.service("web:1@list")]).plan(directory, on: ["a", "b"])
+        #expect(plan["b"]?.map { $0.isPulled == true } == [isPulled])
+    }
+
     @Test func anImageOfAServiceGoesToThreeNodes() {
         let copies = ImageCopies(of: [Self.service("web:1@x", before: "web:0@old")])
         let plan = copies.plan(Self.directory(["a": ["x", "other"], "b": ["old"]]), on: Self.nodes)
