@@ -141,6 +141,7 @@ enum StackSettingsRoutes {
         settings.upstream?.authorID =
             given.upstream?.token != nil && api.proposer.reaches(level: CommandLevel.stackOwners)
             ? request.headers[AccessToken.callerField] : former.upstream?.authorID
+        if !api.proposer.reaches(level: CommandLevel.imageChecks) { settings.upstream?.unsentStatuses = nil }
         // Clients send back what they were shown. A pause ends with its cause.
         if given.upstream?.problem == view.snapshot.pause(ofFollowing: former, at: transaction.now),
             given.upstream?.problem != nil

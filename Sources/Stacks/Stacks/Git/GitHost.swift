@@ -63,6 +63,7 @@ package final class GitHost: Sendable {
     let directory: String
     let loop: EventLoop
     let proxyVariables: [String: String]
+    let apiClient: GitHostClient
     private let runDirectory: String
     private let api = Mutex<HTTPHandler?>(nil)
     private let stateSource = Mutex<(@Sendable () async -> ClusterState?)?>(nil)
@@ -75,6 +76,7 @@ package final class GitHost: Sendable {
     /// - Parameter proxyVariables: the daemon's settings as `http_proxy`, `https_proxy` and `no_proxy`.
     package init(directory: String, runDirectory: String, proxyVariables: [String: String], loop: EventLoop) {
         self.proxyVariables = proxyVariables.filter { !$0.value.isEmpty }
+        apiClient = GitHostClient(proxyVariables: self.proxyVariables, clock: loop.time)
         self.directory = directory
         sources = SourceFiles(folder: directory + "/sources")
         self.runDirectory = runDirectory

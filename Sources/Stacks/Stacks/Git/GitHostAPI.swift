@@ -7,15 +7,13 @@ import Platform
 struct GitHostAPI: Sendable {
     enum Kind { case github, gitlab, gitea }
 
-    /// The state of a deployment, as GitHub and Gitea spell it.
-    enum State: String { case pending, success, failure }
-
     private enum Limits {
         /// The most that Gitea gives by default.
         static let pageSize = 50
         static let pages = 10
-        static let time: Duration = .seconds(20)
-        static let answerBytes = 16 << 20
+        /// How many statuses wait for a git host that is away, and for how long.
+        static let unsent = 50
+        static let unsentTime: Duration = .seconds(86_400)
         /// GitHub refuses a longer description.
         static let descriptionCharacters = 140
     }
@@ -24,10 +22,10 @@ struct GitHostAPI: Sendable {
     /// The URL of the repository in the API.
     let base: String
     private let token: String?
-    private let proxyVariables: [String: String]
+    private let client: GitHostClient
 
     /// Nil if the stack names no API, or one of an unknown kind.
-    init?(_ upstream: StackSettings.Upstream, proxyVariables: [String: String] = [:]) {
+    init?(_ upstream: StackSettings.Upstream, client: GitHostClient = GitHostClient()) {
         guard let url = upstream.apiURL, let address = WebAddress(url), let project = GitAddress(upstream.url)?.project
         else {
             return nil
@@ -36,7 +34,7 @@ struct GitHostAPI: Sendable {
         guard let kind = address.host == "api.github.com" ? .github : kinds[String(url.suffix(7))] else { return nil }
         self.kind = kind
         token = upstream.apiToken
-        self.proxyVariables = proxyVariables
+        self.client = client
         // Gitea may be served below a path, which is part of the repository's address.
         base =
             kind == .gitlab
@@ -73,33 +71,48 @@ struct GitHostAPI: Sendable {
         return (branch, commit)
     }
 
-    /// Sets the status of a commit. It does nothing without a token.
-    func report(_ state: State, of commit: String, stack: String, description: String, url: String?) async throws {
-        guard token != nil else { return }
+    /// Sets the statuses of commits. It does nothing without a token.
+    ///
+    /// - Parameter statuses: the newest first. Only the first one of each commit counts.
+    /// - Returns: those that are to be sent again; nil for none.
+    func report(_ statuses: [StackSettings.CommitStatus], stack: String) async -> [StackSettings.CommitStatus]? {
+        guard token != nil else { return nil }
+        var seen: Set<String> = []
+        var unsent = statuses.filter {
+            GitRepository.isCommit($0.commit) && seen.insert($0.commit).inserted
+                && client.clock.wall - $0.createdAt < Limits.unsentTime
+        }.prefix(Limits.unsent)
+        while let status = unsent.popFirst() {
+            do { try await send(status, stack: stack) } catch {
+                Logger("git").warning("cannot set the status of a commit", ["stack": stack, "error": "\(error)"])
+                if error is GitHostClient.Unavailable { return [status] + unsent }
+            }
+        }
+        return nil
+    }
+
+    private func send(_ given: StackSettings.CommitStatus, stack: String) async throws {
+        let state = given.state
         var status = [
             "state": kind == .gitlab
                 ? [.pending: "running", .failure: "failed"][state] ?? state.rawValue : state.rawValue,
             kind == .gitlab ? "name" : "context": "martlet/\(stack)",
             "description": String(
-                String.UnicodeScalarView(description.unicodeScalars.prefix(Limits.descriptionCharacters))),
+                String.UnicodeScalarView(given.text.unicodeScalars.prefix(Limits.descriptionCharacters))),
         ]
-        status["target_url"] = url
-        _ = try await call("statuses/\(commit)", body: try JSON.encode(status))
+        status["target_url"] = given.url
+        _ = try await call("statuses/\(given.commit)", body: try JSON.encode(status))
     }
 
     private func call(_ path: String, body: [UInt8]? = nil) async throws -> [UInt8] {
         guard let address = WebAddress("\(base)/\(path)") else { throw Failure("\(base) is no URL") }
-        var request = TransferRequest(
-            method: body == nil ? .get : .post, address: address, body: body.map { .bytes($0) } ?? .none)
-        request.headers =
-            [("Content-Type", "application/json")] + (token.map { [("Authorization", "Bearer \($0)")] } ?? [])
-        request.timeout = Limits.time
-        request.limit = Limits.answerBytes
-        var settings = TransferSettings()
-        settings.proxy = PrivateURL(proxyVariables["\(address.scheme)_proxy"] ?? "")
-        settings.withoutProxy = proxyVariables["no_proxy"] ?? ""
-        let response = try await TransferPool().send(request, settings)
+        let response = try await client.send(to: address, token: token, body: body)
         guard response.isSuccess else {
+            guard response.address.authority == address.authority else {
+                throw Failure(
+                    "\(base) has moved to \(response.address.authority), which gets no token. Configure the new address"
+                )
+            }
             let advice = [401, 403, 404].contains(response.status) ? ". Give a token for it with --api-token-file" : ""
             throw Failure("\(base) answers with status \(response.status)\(advice)")
         }

@@ -11,6 +11,8 @@ actor GitUpkeep {
         static let interval: Duration = .seconds(60)
         /// Between two attempts to remove a preview.
         static let removal: Duration = .seconds(60)
+        /// The longest time between two attempts to send the status of a commit.
+        static let status: Duration = .seconds(60)
         /// Between two looks for repositories. One is removed when two looks in a row find no use for it.
         static let sweep: Duration = .seconds(3_600)
         /// Stacks that are worked on at once. Pushes need places too.
@@ -95,7 +97,9 @@ actor GitUpkeep {
             return .zero - Limits.sweep
         }
         let interval = settings.preview == nil ? settings.upstream.map { Duration.seconds($0.intervalSeconds) } : nil
-        return last.time + (interval ?? Limits.removal) - clock.monotonic
+        let pause = interval ?? Limits.removal
+        return last.time + (settings.upstream?.unsentStatuses == nil ? pause : min(pause, Limits.status))
+            - clock.monotonic
     }
 
     private static func target(of settings: StackSettings) -> [String?] {

@@ -29,7 +29,7 @@ struct UpstreamLook {
         self.upstream = upstream
         stored = upstream
         repository = host.repository(of: settings.id)
-        api = GitHostAPI(upstream, proxyVariables: host.proxyVariables)
+        api = GitHostAPI(upstream, client: host.apiClient)
         caller = GitHost.Caller(
             peer: HTTPPeer(entrance: .secured(nil)), authorization: "Bearer \(upstream.token ?? "")")
         remote = try host.remote(upstream)
@@ -47,6 +47,7 @@ struct UpstreamLook {
         } catch {
             if !upstream.hasCommitFailed { upstream.problem = explain(error) }
         }
+        upstream.unsentStatuses = await api?.report(upstream.unsentStatuses ?? [], stack: stack)
         try await save()
     }
 
@@ -137,12 +138,15 @@ struct UpstreamLook {
     /// Deploys a commit, and shows the result at the git host.
     ///
     /// - Returns: why it has failed.
-    private func deploy(_ commit: String, as name: String, _ options: [String]) async throws -> String? {
-        async let announced: Void = report(.pending, of: commit, as: name, "Deploying \(name)")
+    private mutating func deploy(_ commit: String, as name: String, _ options: [String]) async throws -> String? {
+        let start = StackSettings.CommitStatus(.pending, of: commit, text: "Deploying \(name)", at: host.loop.time.wall)
+        let (api, stack) = (api, stack)
+        // It is not sent again, because the result replaces it.
+        async let announced = api?.report([start], stack: stack)
         let failure = try await host.run(
             ["git", "deploy", "--reason=follow"] + options + ["--", stack, commit], for: stack, as: caller,
             upstream: upstream)
-        await announced
+        _ = await announced
         // Everybody who can read the repository sees the status. The reason may have the output of a build or of a task.
         let text =
             failure == nil
@@ -151,20 +155,20 @@ struct UpstreamLook {
         return failure
     }
 
-    private func report(_ state: GitHostAPI.State, of commit: String, as name: String, _ text: String) async {
+    private mutating func report(
+        _ state: StackSettings.CommitStatus.State, of commit: String, as name: String, _ text: String
+    ) async {
         guard let api else { return }
         let engine = host.engine(as: caller)
-        var url: String?
+        var status = StackSettings.CommitStatus(state, of: commit, text: text, at: host.loop.time.wall)
         if state == .success, let services = try? await engine.services(inStack: name), !services.isEmpty {
             let listing = try? await engine.fetch(
                 RouteListing.self, ["cluster", "routes"], query: services.map { ("service", $0.id) })
-            url = listing?.routes.filter { $0.redirect == nil }.map(\.url).min {
+            status.url = listing?.routes.filter { $0.redirect == nil }.map(\.url).min {
                 ($0.utf8.count, $0) < ($1.utf8.count, $1)
             }
         }
-        do { try await api.report(state, of: commit, stack: stack, description: text, url: url) } catch {
-            Logger("git").warning("cannot set the status of a commit", ["stack": stack, "error": "\(error)"])
-        }
+        upstream.unsentStatuses = await api.report([status] + (upstream.unsentStatuses ?? []), stack: stack)
     }
 
     private func explain(_ error: any Error) -> String {
@@ -189,6 +193,7 @@ struct UpstreamLook {
             present.upstream?.pulls = upstream.pulls
             present.upstream?.pullProblems = upstream.pullProblems
             present.upstream?.waiting = upstream.waiting
+            present.upstream?.unsentStatuses = upstream.unsentStatuses
             present.upstream?.problem = upstream.problem
             present.upstream?.hasCommitFailed = upstream.hasCommitFailed
         }

@@ -1,6 +1,33 @@
-import Platform
+public import Platform
 
 extension StackSettings {
+    /// The result of a deployment, as the git host shows it beside a commit.
+    public struct CommitStatus: Codable, Sendable, Equatable {
+        /// As GitHub and Gitea spell it.
+        public enum State: String, Codable, Sendable { case pending, success, failure }
+
+        public var commit: String
+        public var state: State
+        public var text: String
+        public var url: String?
+        public var createdAt: Timestamp
+
+        public init(_ state: State, of commit: String, text: String, at now: Timestamp) {
+            self.commit = commit
+            self.state = state
+            self.text = text
+            createdAt = now
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case commit = "Commit"
+            case state = "State"
+            case text = "Text"
+            case url = "URL"
+            case createdAt = "CreatedAt"
+        }
+    }
+
     /// A repository elsewhere, whose branch the leader deploys whenever it changes.
     public struct Upstream: Codable, Sendable, Equatable {
         /// The address, with the password for the repository if it needs one. The API hides the password.
@@ -32,6 +59,8 @@ extension StackSettings {
         public var waiting: [String: String]?
         /// For each of these branches: the commit that a user has allowed to run on a copy of the stack's data.
         public var approved: [String: String]?
+        /// The statuses that the git host has not taken yet, the newest first. Needs `CommandLevel.imageChecks`.
+        public var unsentStatuses: [CommitStatus]?
         /// The ID of the git tree that `StackSettings.folder` has in `commit`.
         public var tree: String?
         /// The last commits that were deployed from it, as many as a stack has releases.
@@ -76,6 +105,7 @@ extension StackSettings {
             case waiting = "Waiting"
             case approved = "Approved"
             case deployed = "Deployed"
+            case unsentStatuses = "UnsentStatuses"
             case tree = "Tree"
             case commit = "Commit"
             case problem = "Problem"

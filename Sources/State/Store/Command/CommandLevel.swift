@@ -89,6 +89,8 @@ public enum CommandLevel {
     public static let defaultNetwork = 15
     /// The owners of stacks and of built images, and the overrides and sources of releases.
     public static let stackOwners = 15
+    /// `NewerImages.gap`, the unresolved images of releases, and unsent statuses of commits.
+    public static let imageChecks = 15
     /// The level of managers that announce none.
     public static let first = 1
 }
