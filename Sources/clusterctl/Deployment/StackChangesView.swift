@@ -86,7 +86,13 @@ enum StackChangesView {
     static func namingImages(_ changes: StackChanges, of release: ReleaseSpec) -> StackChanges {
         var changes = changes
         for (index, change) in changes.services.enumerated() {
-            guard let place = change.differences.firstIndex(where: { $0.path == "ContainerSpec.Image" }),
+            if change.differences.isEmpty, release.images[change.service.name]?.gainsDigest == true {
+                var pinned = change.spec
+                pinned.taskTemplate.containerSpec?.image = release.images[change.service.name]?.name ?? ""
+                changes.services[index].differences = (try? SpecDifference.list(change.spec, pinned)) ?? []
+            }
+            guard
+                let place = changes.services[index].differences.firstIndex(where: { $0.path == "ContainerSpec.Image" }),
                 let former = change.existing?.spec.pinnedImage, let wanted = release.images[change.service.name],
                 wanted.digest != nil
             else { continue }

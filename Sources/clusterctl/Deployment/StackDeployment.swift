@@ -26,6 +26,8 @@ struct StackDeployment {
     var withExposedPorts: (([UInt16]) throws -> StackDefinition)?
     /// The digests of newer builds that services are to get, by the names of the services.
     var newerBuilds: [String: String] = [:]
+    /// The running services for which `askingRegistries` got no answer.
+    var unanswered: [Service] = []
     /// Whether the user has seen the plan and agreed to it.
     var isAgreed = false
 
@@ -85,7 +87,8 @@ struct StackDeployment {
         for hazard in continuation.hazards { session.console.line(Hazards.mark + hazard) }
         let state = try await StackState.load(session.engine, of: stack.name)
         let behind = await StackBuilds.leftBehind(release.stack, state, session)
-        let changes = try changes(of: &release, from: state, outdated: behind)
+        let changes = try await askingRegistries(continuation, session).changes(
+            of: &release, from: state, outdated: behind)
         await warn(of: release.stack, changes, continuation, session)
         let builds = try await StackBuilds.survey(release.stack, state, session)
         return try await StackChangesView.show(
@@ -118,12 +121,12 @@ struct StackDeployment {
         release.take(builds: builds)
         let isRefreshed = { (service: StackService) in
             refreshesImages || outdated.contains(service.key) || builds[service.name] != nil
+                || unanswered.contains { $0.name == service.name }
         }
         let changes = try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isRefreshed)
             .sparing(release.spared)
         release.note(changes, built: built, digests: digests, isRefreshed: isRefreshed)
-        release.take(builds: builds)
-        return changes
+        return try noting(builds, in: &release, changes, from: state)
     }
 
     private func warn(of stack: Stack, _ changes: StackChanges, _ continuation: Continuation, _ session: Session) async
@@ -144,8 +147,9 @@ struct StackDeployment {
         let first = try await session.engine.continuation(of: defined)
         session.console.warn(of: first.hazards)
         var release = first.release
+        let asked = await askingRegistries(first, session)
         var check = try await StackCheck.passed(by: release, session.engine) { state in
-            let changes = try changes(of: &release, from: state)
+            let changes = try asked.changes(of: &release, from: state)
             await warn(of: release.stack, changes, first, session)
             return changes
         }
@@ -168,7 +172,7 @@ struct StackDeployment {
         release = try await session.engine.continuation(of: defined).release
         check = try await StackCheck.passed(by: release, session.engine) { state in
             let outdated = try await outdated(in: state, built: built, digests: digests, session)
-            return try changes(of: &release, from: state, outdated: outdated, built: built, digests: digests)
+            return try asked.changes(of: &release, from: state, outdated: outdated, built: built, digests: digests)
         }
         return (release, check)
     }

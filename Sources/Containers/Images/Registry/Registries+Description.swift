@@ -1,5 +1,5 @@
 public import DockerAPI
-import Platform
+public import Platform
 
 /// Description of an image in a registry, without downloading it.
 extension Registries {
@@ -60,6 +60,27 @@ extension Registries {
         return try await source.manifest(reference).digest
     }
 
+    /// The digests of an image's manifests for some architectures of Linux. Nil for an image without a list of manifests.
+    public func variants(of reference: ImageReference, for architectures: [String], _ credentials: RegistryCredentials?)
+        async throws -> [String]?
+    {
+        let found = try await source(of: reference, credentials).manifest(reference)
+        return try ManifestList(found, name: reference.description).map { list in
+            architectures.compactMap { list.manifest(for: .init(architecture: $0, os: "linux"))?.digest.description }
+        }
+    }
+
+    /// When an image was built, according to its configuration; nil if that does not say.
+    ///
+    /// - Parameter reference: of one manifest, not of a list.
+    public func creationTime(of reference: ImageReference, _ credentials: RegistryCredentials?) async throws
+        -> Timestamp?
+    {
+        let source = try source(of: reference, credentials)
+        let manifest = try StoredManifest(try await source.manifest(reference).bytes)
+        return try await Self.configuration(manifest.config, source)?.created.flatMap { Timestamp($0) }
+    }
+
     /// Describes an image of any source.
     public static func describe(_ reference: ImageReference, from source: any ImageSource) async throws -> Description {
         let found = try await source.manifest(reference)
@@ -71,16 +92,20 @@ extension Registries {
         } else {
             let manifest = try StoredManifest(found.bytes)
             type = manifest.mediaType
-            if manifest.config.size <= 4 << 20 { platforms = [try await platform(manifest.config, source)] }
+            if let read = try await configuration(manifest.config, source) {
+                platforms = [ImagePlatform(architecture: read.architecture, os: read.os, variant: read.variant)]
+            }
         }
         return Description(
             descriptor: .init(mediaType: type, digest: found.digest, size: Int64(found.bytes.count)),
             platforms: platforms.map { .init(architecture: $0.architecture, os: $0.os, variant: $0.variant) })
     }
 
-    private static func platform(
+    /// Nil if it is too large to read.
+    private static func configuration(
         _ configuration: ContentDescriptor, _ source: any ImageSource
-    ) async throws -> ImagePlatform {
+    ) async throws -> ImageConfiguration? {
+        guard configuration.size <= 4 << 20 else { return nil }
         defer { source.finish(configuration.digest, isStored: false) }
         let collected = CollectedBytes()
         try await source.blob(configuration.digest, size: configuration.size, from: 0) {
@@ -90,8 +115,7 @@ extension Registries {
         guard configuration.digest.names(bytes) else {
             throw ImageError(.corrupt, "the configuration \(configuration.digest) arrived damaged")
         }
-        let read = try ImageConfiguration(bytes, of: configuration.digest)
-        return ImagePlatform(architecture: read.architecture, os: read.os, variant: read.variant)
+        return try ImageConfiguration(bytes, of: configuration.digest)
     }
 }
 

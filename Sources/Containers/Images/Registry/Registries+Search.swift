@@ -6,7 +6,7 @@ import Platform
 extension Registries {
     private enum Limits {
         /// Names of a catalog, or tags of a repository, that are read.
-        static let names = 100_000
+        static let names = 1_000_000
         static let page = 1_000
     }
 
@@ -103,9 +103,9 @@ extension Registries {
             let more = part(page) ?? []
             names += more
             let link = response["link"].flatMap { $0.split(byte: ">").first?.drop { $0 == "<" || $0 == " " } }
-            guard let link, !more.isEmpty else { break }
+            guard let link, !more.isEmpty else { return names }
             next = try await client.resolve(String(link), from: response.address)
         }
-        return names
+        throw ImageError(.tooLarge, "\(subject): there are more than \(Limits.names)")
     }
 }

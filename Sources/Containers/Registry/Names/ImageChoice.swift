@@ -1,3 +1,4 @@
+import Images
 import Model
 import Platform
 
@@ -8,6 +9,8 @@ struct ImageChoice {
     struct Outcome: Equatable {
         var digest: String?
         var warning: String?
+        /// Whether the registry was away or limited the requests, and may have another image than this.
+        var isUnresolved = false
     }
 
     /// As nodes list it.
@@ -114,21 +117,23 @@ struct ImageChoice {
             }
             return outcome
         }
-        // A restart must not go back to an image that this manager pulled long ago.
-        let preferred = build != nil ? pulled : isForced ? current ?? own?.digest : own?.digest
+        let isTemporary =
+            error is SilentRegistries.Timeout || [.unavailable, .interrupted].contains((error as? ImageError)?.code)
+        // A restart or an outage must not go back to an image that this manager pulled long ago.
+        let preferred = build != nil ? pulled : isForced || isTemporary ? current ?? own?.digest : own?.digest
         let known = [preferred, current, named.first?.digest, others.first]
         guard let digest = known.compactMap({ $0 }).first else {
             return Outcome(
                 warning:
                     WarningStart.missingImage
                     + "\(name), and its registry does not provide it: \(error). If it exists on another "
-                    + "machine, load it on any node with 'clusterctl image load'")
+                    + "machine, load it on any node with 'clusterctl image load'", isUnresolved: isTemporary)
         }
         return Outcome(
             digest: digest,
             warning:
                 "The registry did not say whether there is a newer \(name), so the one that the cluster already has is used: "
-                + "\(error)" + (advice(insteadOf: digest).map { ". \($0)" } ?? ""))
+                + "\(error)" + (advice(insteadOf: digest).map { ". \($0)" } ?? ""), isUnresolved: isTemporary)
     }
 
     /// Warns where the new image may be another one than the user expects.

@@ -17,6 +17,15 @@ package struct ServiceImageNames: Sendable {
         static let digests = 32
     }
 
+    /// The image of one service of a release.
+    package struct Resolution: Sendable {
+        /// Nil for an image that has a digest already.
+        package let image: String?
+        package let warning: String?
+        /// Whether the next deployment is to ask the registry again.
+        package let isUnresolved: Bool
+    }
+
     private struct Spec: Decodable {
         struct Task: Decodable {
             struct Container: Decodable {
@@ -71,9 +80,9 @@ package struct ServiceImageNames: Sendable {
 
     /// Forwards the creation or update of a service to the leader. Adds a warning if the image may not be the one that the user means.
     package func respond(to request: HTTPRequest) async throws -> HTTPResponse {
-        let (noted, warning) = try await note(in: request, of: try? request.capture("id"))
+        let (noted, outcome) = try await note(in: request, of: try? request.capture("id"))
         let response = try await leader(noted)
-        guard let warning, response.status.isSuccess else { return response }
+        guard let warning = outcome?.warning, response.status.isSuccess else { return response }
         var answer = try await response.decode(Answer.self)
         answer.warnings = (answer.warnings ?? []) + [warning]
         return try .json(answer, status: response.status)
@@ -90,14 +99,15 @@ package struct ServiceImageNames: Sendable {
     ///   - spec: the JSON of the service.
     ///   - headers: with the user's login.
     ///   - service: the name of the service if it exists.
-    /// - Returns: nil for an image that has a digest already.
     package func resolve(
         _ spec: [UInt8], headers: HTTPHeaders, updating service: String?, isJustBuilt: Bool
-    ) async throws -> (image: String?, warning: String?) {
+    ) async throws -> Resolution {
         let request = HTTPRequest(
             .post, "/", query: isJustBuilt ? [("justBuilt", "1")] : [], headers: headers, body: HTTPBody(spec))
-        let (noted, warning) = try await note(in: request, of: service)
-        return (noted.headers[PinnedImage.field], warning)
+        let (noted, outcome) = try await note(in: request, of: service)
+        return Resolution(
+            image: noted.headers[PinnedImage.field], warning: outcome?.warning,
+            isUnresolved: outcome?.isUnresolved == true)
     }
 
     /// The digest of a name, as docker's client asks for it before it creates a service (`GET
@@ -141,7 +151,7 @@ package struct ServiceImageNames: Sendable {
     ///   - fetches: whether this node gets the image, for others too.
     private func note(
         in given: HTTPRequest, of service: String?, fetches: Bool = true
-    ) async throws -> (HTTPRequest, warning: String?) {
+    ) async throws -> (HTTPRequest, ImageChoice.Outcome?) {
         // A manager has done so.
         guard given.peer.nodeID == nil else { return (given, nil) }
         var request = given
@@ -158,18 +168,18 @@ package struct ServiceImageNames: Sendable {
             if fetches { images.pullSoon(reference, credentials) }
             return (request, nil)
         }
-        let (image, warning) = await resolve(
+        let (image, outcome) = await resolve(
             name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches,
             isJustBuilt: request.query.flag("justBuilt"))
         request.headers[PinnedImage.field] = image.description
-        return (request, warning)
+        return (request, outcome)
     }
 
     /// - Parameter service: that is to be updated; nil for a new one.
     private func resolve(
         _ name: String, _ reference: ImageReference, of service: String?, _ spec: Spec,
         _ credentials: RegistryCredentials?, fetches: Bool, isJustBuilt: Bool
-    ) async -> (PinnedImage, warning: String?) {
+    ) async -> (PinnedImage, ImageChoice.Outcome?) {
         let full = reference.description
         if let digest = await pushed(reference) { return (PinnedImage(name: full, digest: digest), nil) }
         let own = await images.image(named: name)
@@ -193,7 +203,7 @@ package struct ServiceImageNames: Sendable {
                 outcome = choice.registryFails(error)
             }
         }
-        return (PinnedImage(name: full, digest: outcome?.digest), outcome?.warning)
+        return (PinnedImage(name: full, digest: outcome?.digest), outcome)
     }
 
     /// Collects from the leader what the choice of an image depends on.

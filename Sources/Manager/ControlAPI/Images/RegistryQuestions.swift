@@ -1,4 +1,5 @@
 public import DockerAPI
+public import Platform
 
 /// The leader's questions to registries.
 public struct RegistryQuestions: Sendable {
@@ -15,7 +16,12 @@ public struct RegistryQuestions: Sendable {
     }
 
     package let digest: @Sendable (_ image: String, RegistryCredentials?) async throws -> String
-    package let tags: @Sendable (_ image: String, RegistryCredentials?) async throws -> [String]
+    package var tags: @Sendable (_ image: String, RegistryCredentials?) async throws -> [String]
+    /// The digests of an image's manifests for those of the architectures that it has; nil for an image with a single manifest.
+    package let variants:
+        @Sendable (_ image: String, _ architectures: [String], RegistryCredentials?) async throws -> [String]?
+    /// When the image of a single manifest was built; nil if it does not say.
+    package let creationTime: @Sendable (_ image: String, RegistryCredentials?) async throws -> Timestamp?
     /// Brings an image to this node, from which the others get it.
     package let fetch: @Sendable (_ image: String, RegistryCredentials?) async throws -> Void
 
@@ -23,10 +29,14 @@ public struct RegistryQuestions: Sendable {
     public init(
         digest: @escaping @Sendable (_ image: String, RegistryCredentials?) async throws -> String,
         tags: @escaping @Sendable (_ image: String, RegistryCredentials?) async throws -> [String],
+        variants: @escaping @Sendable (String, [String], RegistryCredentials?) async throws -> [String]?,
+        creationTime: @escaping @Sendable (_ image: String, RegistryCredentials?) async throws -> Timestamp?,
         fetch: @escaping @Sendable (_ image: String, RegistryCredentials?) async throws -> Void
     ) {
         self.digest = digest
         self.tags = tags
+        self.variants = variants
+        self.creationTime = creationTime
         self.fetch = fetch
     }
 }

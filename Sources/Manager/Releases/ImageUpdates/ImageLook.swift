@@ -2,142 +2,135 @@ import APIClient
 import ControlAPI
 import DockerAPI
 import Model
+import Planning
 import Platform
 import Stacks
 import Store
 
-/// One look for newer images. It sends one request at a time, and each question only once.
+/// One look for newer images: decides which images are asked about, and stores the findings.
 struct ImageLook {
-    private static let patience: Duration = .seconds(60)
-
     private let api: ClusterAPI
-    private let registries: RegistryQuestions
-    /// The answers of the registries, by the image or repository and the login.
-    private var answers: [[String]: Result<[String], RegistryQuestions.Problem>] = [:]
-    /// The registries that are not asked any more.
-    private var silent: [String: RegistryQuestions.Problem] = [:]
+    private let answers: RegistryAnswers
+    private let services: [Service]
+    /// The images of these services, and of those that are updated with them.
+    private let held: [ClusterImage]
 
-    init(_ api: ClusterAPI, _ registries: RegistryQuestions) {
+    init(_ api: ClusterAPI, _ answers: RegistryAnswers, at isWanted: (Service) -> Bool) async {
         self.api = api
-        self.registries = registries
+        self.answers = answers
+        let all = api.snapshot.all(Service.self) { !$0.spec.isOneTimeCommand }
+        services = all.filter(isWanted)
+        held = await api.operations.lookUpImages(named: "", digests: Set(all.compactMap(\.spec.pinnedImage.digest)))
+            .byDigest
     }
 
-    /// Looks at the services of a stack, or at all, and stores the findings.
-    mutating func run(stack: String?) async throws {
-        try await look(at: stack, isAskedFor: false) { [api] service, found in
-            try await Self.store(found, of: service, api)
+    /// Looks for builds and versions, chooses the automatic updates, and stores the findings.
+    func run() async throws {
+        var done: Set<String> = []
+        for id in services.map(\.id) where !done.contains(id) {
+            guard let service = api.snapshot.get(Service.self, id) else { continue }
+            let group = api.snapshot.servicesUpdated(with: service)
+            let policy = ImageUpdatePolicy(of: group)
+            done.formUnion(group.map(\.id))
+            var choice = UpdateChoice(checks: [])
+            for member in group where policy != nil || !member.spec.hasFixedImage {
+                var check = try await check(member, isAskedFor: false)
+                if check.row.wasAsked {
+                    do {
+                        try await check.findBuild(willDeploy: policy != nil)
+                        try await check.findVersions(isRequired: policy?.step != nil)
+                    } catch { try check.note(error) }
+                }
+                choice.checks.append(check)
+            }
+            if let policy { try await choice.choose(upTo: policy.step) }
+            if !choice.checks.isEmpty { try await store(choice.checks.map(\.findings)) }
         }
     }
 
-    /// Looks at the services of a stack, and stores nothing.
-    mutating func findings(in stack: String) async throws -> [(service: Service, row: NewerImages)] {
+    /// Looks for new builds of the present tags, and stores nothing. Images of the cluster itself are left out.
+    func builds() async throws -> [(service: Service, row: NewerImages)] {
         var all: [(service: Service, row: NewerImages)] = []
-        try await look(at: stack, isAskedFor: true) { all.append(($0, $1)) }
+        for service in services {
+            var check = try await check(service, isAskedFor: true)
+            if check.row.wasAsked {
+                do { try await check.findBuild(willDeploy: true) } catch { try check.note(error) }
+            }
+            if check.row.gap != .exempt { all.append((service, check.row)) }
+        }
         return all
     }
 
-    /// - Parameter isAskedFor: whether a user will see the findings before anything is deployed.
-    private mutating func look(at stack: String?, isAskedFor: Bool, _ note: (Service, NewerImages) async throws -> Void)
-        async throws
-    {
-        let services = api.snapshot.all(Service.self) { service in
-            (stack == nil || service.spec.stack == stack) && service.spec.pinnedImage.digest != nil
-                && service.spec.labels?[PinnedImage.builtLabel] == nil && !service.spec.isOneTimeCommand
-                && PinnedImage(service.spec.labels?[StackLabel.image] ?? "").digest == nil
+    /// Prepares the check of a service, or says why there is none.
+    ///
+    /// - Parameter isAskedFor: whether a user has asked for new builds, so that a service without a digest may get one.
+    private func check(_ service: Service, isAskedFor: Bool) async throws -> ImageCheck {
+        let (snapshot, image) = (api.snapshot, service.spec.pinnedImage)
+        var check = ImageCheck(
+            answers: answers, row: NewerImages(of: service.id, image: image.description, at: api.now()))
+        check.login = snapshot.registryLogin(of: service.id)
+        check.held = held.filter { $0.has(digest: image.digest ?? "") }
+        let running = snapshot.taskSet(ofService: service.id).filter { $0.desiredState <= .running }.compactMap(
+            \.nodeID)
+        let nodes = running.isEmpty ? check.held.flatMap(\.nodes) : running
+        let architectures = Set(nodes.compactMap { snapshot.read(Node.self, $0, \.architecture) })
+        if !architectures.isEmpty { check.architectures = architectures.sorted() }
+        if service.spec.hasFixedImage {
+            check.skip(.exempt, "the stack builds the image, or names it by digest")
+        } else if snapshot.newerImages(of: service)?.wasAsked != true,
+            !check.held.contains(where: { $0.isPulled(as: image.name) })
+        {
+            try await verifyOrigin(&check, isAskedFor: isAskedFor)
         }
-        let digests = Set(services.compactMap(\.spec.pinnedImage.digest))
-        let held = await api.operations.lookUpImages(named: "", digests: digests).byDigest
-        for service in services {
-            let image = service.spec.pinnedImage
-            let own = held.first { $0.has(digest: image.digest ?? "") }
-            // The name of an image that was built or loaded here may belong to a stranger at a registry that nobody uses.
-            let wasPulled = api.snapshot.get(NewerImages.self, service.id).map { PinnedImage($0.image) } == image
-            // A node that has an image from another repository or node does not pull it again. The digest then shows whose it is.
-            let registry = RegistryName.of(image: image.name)
-            let isOfRegistry = own?.origins.contains { RegistryName.of(image: $0) == registry } == true
-            let isPulled =
-                wasPulled || own?.isPulled(as: image.name) == true || isAskedFor && isOfRegistry && own?.namedAt == nil
-            if isAskedFor, own == nil, !isPulled {
-                var row = NewerImages(of: service.id, image: image.description, at: api.now())
-                row.problem = "no node that is up has it, so its registry was not asked"
-                try await note(service, row)
+        return check
+    }
+
+    /// Skips an image unless it is that of its registry. The name of an image that was built or loaded here may belong to a stranger there.
+    private func verifyOrigin(_ check: inout ImageCheck, isAskedFor: Bool) async throws {
+        let (image, registry) = (check.image, RegistryName.of(image: check.image.name))
+        let named = await api.operations.lookUpImages(named: image.familiarName, digests: []).named
+        let isMade = named.contains { image.digest.map($0.has) != false && $0.isMade(as: image.name) }
+        let isOfRegistry = check.held.flatMap(\.origins).contains { RegistryName.of(image: $0) == registry }
+        if isMade || !check.held.isEmpty && !isOfRegistry {
+            return check.skip(.exempt, "the image was built, loaded or pushed in the cluster")
+        }
+        guard let digest = image.digest else {
+            if !isAskedFor {
+                check.skip(.unknownOrigin, "the service has no digest. 'clusterctl stack upgrade' gives it one")
             }
-            guard isPulled || isOfRegistry && own?.isCopy != true else { continue }
-            let found = try await findings(for: service, held: own)
-            guard isPulled || found.digest == nil && found.problem == nil else { continue }
-            try await note(service, found)
+            return
+        }
+        guard !check.held.isEmpty else { return check.skip(.unknownOrigin, "no node that is up has the image") }
+        guard !isAskedFor else { return }
+        // Earlier versions lost the origin of copies, and a node does not pull an image that it has from another repository.
+        do { _ = try await answers.digest(of: "\(image.repository)@\(digest)", check.login) } catch {
+            try check.note(error)
+            check.row.gap = .unknownOrigin
         }
     }
 
-    private static func store(_ found: NewerImages, of service: Service, _ api: ClusterAPI) async throws {
+    /// Stores the rows of services that are updated together.
+    private func store(_ found: [NewerImages]) async throws {
+        // An earlier leader would take the row of an image that was not asked about as proof that it was pulled.
+        let found = found.filter { $0.wasAsked || api.proposer.reaches(level: CommandLevel.imageChecks) }
         try await api.update { transaction in
-            guard transaction.get(Service.self, service.id) != nil else { return }
-            var row = found
-            if let former = transaction.get(NewerImages.self, service.id) {
-                row.createdAt = former.createdAt
-                row.version = former.version
-                row.tried = former.tried
-                row.reported = former.reported
+            let tried = found.flatMap { transaction.get(NewerImages.self, $0.id)?.tried ?? [] }
+            let repeated = found.compactMap(\.update).first(where: tried.contains)
+            for var row in found where transaction.get(Service.self, row.id) != nil {
+                if let former = transaction.get(NewerImages.self, row.id) {
+                    row.createdAt = former.createdAt
+                    row.version = former.version
+                    row.tried = former.tried
+                    row.reported = former.reported
+                    if row.gap == .readingTags, row.image == former.image { row.tags = former.tags }
+                }
+                if let repeated {
+                    row.update = nil
+                    row.obstacle =
+                        "\(PinnedImage(repeated).name) was deployed before and taken back, so it is not tried again"
+                }
+                try transaction.put(row)
             }
-            if let update = row.update, row.tried.contains(update) {
-                row.update = nil
-                row.obstacle =
-                    "\(PinnedImage(update).name) was deployed before and taken back, so it is not tried again"
-            }
-            try transaction.put(row)
-        }
-    }
-
-    private mutating func findings(for service: Service, held: ClusterImage?) async throws -> NewerImages {
-        let image = service.spec.pinnedImage
-        let login = api.snapshot.registryLogin(of: service.id)
-        var row = NewerImages(of: service.id, image: image.description, at: api.now())
-        do {
-            let digest = try await ask(forTags: false, image, login)[0]
-            row.digest = digest == image.digest || held?.has(digest: digest) == true ? nil : digest
-            let tags = ImageVersion(tag: image.tag) == nil ? [] : try await ask(forTags: true, image, login)
-            let newest = ImageVersion.newest(for: image, among: tags).sorted { $0.key < $1.key }
-            row.tags = newest.map(\.value)
-            guard let policy = ImageUpdatePolicy(of: api.snapshot.servicesSharingImage(with: service)) else {
-                return row
-            }
-            if let step = policy.step, let tag = newest.last(where: { $0.key <= step })?.value {
-                var newer = image.with(tag: tag)
-                newer.digest = try await ask(forTags: false, newer, login)[0]
-                row.update = newer.description
-            } else {
-                row.update = row.digest.map { PinnedImage(name: image.name, digest: $0).description }
-            }
-        } catch let problem as RegistryQuestions.Problem {
-            row.problem = Terminal.harmless(String(problem.message.prefix(Alert.reasonLimit)))
-        }
-        return row
-    }
-
-    /// - Returns: the tags of the image's repository, or the digest of its tag.
-    private mutating func ask(forTags: Bool, _ image: PinnedImage, _ login: RegistryCredentials?) async throws
-        -> [String]
-    {
-        let (key, registry) = (
-            [forTags ? image.repository : image.familiarName, login?.headerValue ?? ""],
-            RegistryName.of(image: image.name)
-        )
-        if let known = answers[key] { return try known.get() }
-        if let problem = silent[registry] { throw problem }
-        do {
-            let answer = try await withTimeLimit(Self.patience, on: api.clock) { [registries] in
-                try await forTags
-                    ? registries.tags(image.name, login) : [registries.digest(image.name, login)]
-            }
-            answers[key] = .success(answer)
-            return answer
-        } catch {
-            try Task.checkCancellation()
-            let problem =
-                error as? RegistryQuestions.Problem ?? .init("\(registry) does not answer", concernsRegistry: true)
-            answers[key] = .failure(problem)
-            if problem.concernsRegistry { silent[registry] = problem }
-            throw problem
         }
     }
 }

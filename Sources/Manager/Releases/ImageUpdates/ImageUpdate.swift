@@ -24,7 +24,7 @@ struct ImageUpdate {
         let services = snapshot.all(Service.self) { $0.spec.stack == stack }
         let due = services.filter { service in
             snapshot.newerImages(of: service)?.update != nil
-                && ImageUpdatePolicy(of: snapshot.servicesSharingImage(with: service))?.isOpen(at: now) == true
+                && ImageUpdatePolicy(of: snapshot.servicesUpdated(with: service))?.isOpen(at: now) == true
         }
         guard !due.isEmpty, releases.last?.isUnderWay != true else { return }
         do {

@@ -1,9 +1,9 @@
 import APIClient
-import Model
+package import Model
 import Planning
 import Platform
 import Stacks
-import Store
+package import Store
 
 /// The labels of a service for automatic updates of its image.
 struct ImageUpdatePolicy {
@@ -72,18 +72,30 @@ struct ImageUpdatePolicy {
     }
 }
 
+extension ServiceSpec {
+    /// Services that share one of these keys are updated together.
+    fileprivate var updateKeys: [String] {
+        let group = labels?[ImageUpdateLabel.group].map { "\($0) \(ImageVersion(tag: pinnedImage.tag)?.numbers ?? [])" }
+        return [pinnedImage.familiarName, group].compactMap(\.self)
+    }
+}
+
 extension Snapshot {
-    /// The services of a service's stack that have its image. They are updated together.
-    func servicesSharingImage(with service: Service) -> [Service] {
+    /// The services of a stack that are updated together with one of them: those with its image, and those of its group and version.
+    func servicesUpdated(with service: Service) -> [Service] {
         guard let stack = service.spec.stack else { return [service] }
-        let name = service.spec.pinnedImage.familiarName
-        return all(Service.self) {
-            $0.spec.stack == stack && !$0.spec.isOneTimeCommand && $0.spec.pinnedImage.familiarName == name
+        let others = all(Service.self) { $0.spec.stack == stack && !$0.spec.isOneTimeCommand }
+        var keys = Set(service.spec.updateKeys)
+        while true {
+            let members = others.filter { !keys.isDisjoint(with: $0.spec.updateKeys) }
+            let reached = keys.union(members.flatMap(\.spec.updateKeys))
+            guard reached != keys else { return members }
+            keys = reached
         }
     }
 
     /// The findings that hold for the image which the service has now.
-    func newerImages(of service: Service) -> NewerImages? {
+    package func newerImages(of service: Service) -> NewerImages? {
         get(NewerImages.self, service.id).flatMap { $0.image == service.spec.pinnedImage.description ? $0 : nil }
     }
 

@@ -22,6 +22,7 @@ public actor ImageWatch {
     /// Sends the summary, and returns whether the receivers have got it.
     private let announce: @Sendable (Alert) async -> Bool
     private let signal = Signal()
+    private let lists: TagLists
     private let turns = NameLocks()
     /// The number of looks that run or wait.
     private var looks = 0
@@ -32,12 +33,14 @@ public actor ImageWatch {
         self.api = api
         self.registries = registries
         self.announce = announce
+        lists = TagLists(registries, clock: api.clock, waking: signal)
     }
 
     /// Runs until the term ends.
     func run() async {
         await ControlLoop(to: "look for newer images", on: api.clock, wokenBy: signal)
             .run(watching: [AppSettings.self, NewerImages.self, StackRelease.self], in: api.store) { try await round() }
+        await lists.stop()
     }
 
     /// Has the loop look at a stack soon.
@@ -48,6 +51,10 @@ public actor ImageWatch {
 
     /// Looks at a stack, or at all services, once the looks before it have ended.
     func look(at stack: String?) async throws {
+        try await look { stack == nil || $0.spec.stack == stack }
+    }
+
+    private func look(where isWanted: @Sendable (Service) -> Bool) async throws {
         looks += 1
         await turns.enter("")
         defer {
@@ -55,8 +62,9 @@ public actor ImageWatch {
             looks -= 1
             signal.wake()
         }
-        var look = ImageLook(api, registries)
-        try await look.run(stack: stack)
+        var questions = registries
+        questions.tags = { [lists] in try await lists.tags(of: $0, $1) }
+        try await ImageLook(api, RegistryAnswers(questions, clock: api.clock), at: isWanted).run()
     }
 
     /// - Returns: the time until the next round.
@@ -65,6 +73,11 @@ public actor ImageWatch {
         if !requested.isEmpty, api.clock.monotonic >= nextRequest {
             nextRequest = api.clock.monotonic + Limits.requestPause
             for stack in exchange(&requested, with: []) { try await look(at: stack) }
+        }
+        if await lists.takeNews(),
+            looks > 0 || api.snapshot.contains(NewerImages.self, where: { $0.gap == .readingTags })
+        {
+            try await look { [api] in api.snapshot.newerImages(of: $0)?.gap == .readingTags }
         }
         if timeToDailyLook <= .zero { try await lookAtAll() }
         // The services of a stack are updated together, so a look must have stored all its findings.
@@ -88,7 +101,9 @@ public actor ImageWatch {
         let (snapshot, now) = (api.snapshot, api.now())
         let settings = snapshot.appSettings(at: now)
         guard settings.looksDaily, let last = settings.lookedAt ?? snapshot.all(Cluster.self).first?.createdAt,
-            snapshot.contains(Service.self, where: { $0.spec.pinnedImage.digest != nil })
+            snapshot.contains(
+                Service.self,
+                where: { $0.spec.pinnedImage.digest != nil || $0.spec.labels?[ImageUpdateLabel.update] != nil })
         else { return Limits.longestPause }
         return last + Limits.day - now
     }

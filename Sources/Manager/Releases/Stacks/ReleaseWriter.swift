@@ -180,7 +180,7 @@ struct ReleaseWriter: Sendable {
         return try release.state == .done && changes.isEmpty && changes.unfinished.isEmpty
             && (!spec.prunes || changes.leftOver.isEmpty)
             && former.template?.summary == spec.template?.summary && release.source == spec.source
-            && release.digest == spec.digest
+            && release.digest == spec.digest && former.unresolved == spec.unresolved
             && api.snapshot.lastingAuthor(of: release) != nil
     }
 

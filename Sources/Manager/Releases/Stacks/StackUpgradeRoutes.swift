@@ -13,6 +13,7 @@ import Store
 /// Works out the release that gives a stack the newer builds of its images. The client sends it as any other.
 ///
 /// The query `asRunning` asks for a release that changes nothing. A stack without releases needs it as the target of a rollback.
+/// The query `services` limits the look to some names, with commas between them.
 enum StackUpgradeRoutes {
     static func register(in leader: inout LeaderRoutes) {
         leader.post(
@@ -22,6 +23,18 @@ enum StackUpgradeRoutes {
         }
     }
 
+    /// Stores nothing, so that a plan begins no automatic update.
+    private static func findings(_ writer: ReleaseWriter) async throws -> [(service: Service, row: NewerImages)] {
+        let (api, query) = (writer.api, writer.request.query)
+        guard !query.flag("asRunning"), let registries = api.feature(ReleaseFeature.self).registries else { return [] }
+        let names = query["services"]?.split(byte: ",").map(String.init)
+        // A deployment names services, and goes on without an answer.
+        let answers = RegistryAnswers(registries, clock: api.clock, patience: .seconds(names == nil ? 60 : 10))
+        return try await ImageLook(api, answers) {
+            $0.spec.stack == writer.stack && names?.contains($0.name ?? "") != false
+        }.builds()
+    }
+
     private static func plan(_ writer: ReleaseWriter) async throws -> StackUpgrade {
         let (api, stack) = (writer.api, writer.stack)
         let view = try api.view(for: writer.request)
@@ -29,10 +42,7 @@ enum StackUpgradeRoutes {
             throw Refusal(.notFound, "stack not found: \(stack.prefix(80))")
         }
         try view.checkOwner(of: stack)
-        // A plan begins no automatic update.
-        var look = api.feature(ReleaseFeature.self).registries.map { ImageLook(api, $0) }
-        if writer.request.query.flag("asRunning") { look = nil }
-        let findings = try await look?.findings(in: stack) ?? []
+        let findings = try await findings(writer)
         let (snapshot, state) = (
             api.snapshot, try await ReleaseWriter.answering { try await StackState.load(writer.engine) }
         )
@@ -44,6 +54,7 @@ enum StackUpgradeRoutes {
             $1
         }
         spec.take(builds: builds)
+        spec.restartUnpinned(among: builds, in: state)
         spec.reason = builds.isEmpty ? "as running" : "upgrade"
         spec.basis = ReleaseSpec.Basis(snapshot.get(StackSettings.self, stack), newest: newest)
         spec.stack.rollsBack = true

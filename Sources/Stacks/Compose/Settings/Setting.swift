@@ -25,6 +25,8 @@ struct Setting: Sendable {
     var wasRelative = false
     /// Whether that path begins with `~`.
     var wasInHome = false
+    /// For the image of a service: the variables in its tag.
+    var tagVariables: [String] = []
 
     init(_ content: Content, change: Change? = nil, at place: Place) {
         self.content = content

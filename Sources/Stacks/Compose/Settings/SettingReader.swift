@@ -19,8 +19,12 @@ struct SettingReader {
     mutating func read(_ node: YAMLNode, as shape: Shape, _ path: String = "") throws(ComposeError) -> Setting {
         let place = Place(file: file, line: node.mark.line)
         if node.tag == "!reset" { return Setting(.scalar(YAMLScalar("", isPlain: true)), change: .reset, at: place) }
-        return Setting(
+        var setting = Setting(
             try content(node, shape, path, place), change: node.tag == "!override" ? .override : nil, at: place)
+        if path.hasSuffix(".image"), let text = node.text {
+            setting.tagVariables = interpolation.tagVariables(of: text)
+        }
+        return setting
     }
 
     private mutating func content(

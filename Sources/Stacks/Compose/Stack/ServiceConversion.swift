@@ -65,6 +65,7 @@ struct ServiceConversion {
         reportRest()
         service.build = build
         service.portRanges = portRanges
+        service.pullsAlways = settings.rest["pull_policy"]?.text == "always"
         service.places = places
         if let steps { self.steps = try self.steps(before: &service, steps) }
         return service
@@ -109,7 +110,7 @@ struct ServiceConversion {
     /// Why a `pull_policy` has no effect; nil if nodes do just that.
     private static func reason(ofPulling policy: String) -> String? {
         switch policy {
-        case "missing", "if_not_present": nil
+        case "missing", "if_not_present", "always": nil
         case "never": "nodes pull an image that they do not have"
         case "build": "an image that exists is built again with 'stack deploy --build' only"
         default: lookUps

@@ -50,6 +50,7 @@ extension Stack {
         notices += Self.noticesAboutPeers(among: found)
         services = try Self.ordered(found, settings)
         labelBuiltImages()
+        labelImageGroups(settings)
         places = files.places
         for key in usedNetworks.sorted() {
             networks.append(try network(key, settings["networks"]?.fields?[key], names))

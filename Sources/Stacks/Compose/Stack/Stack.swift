@@ -130,6 +130,8 @@ public struct StackService: Codable, Sendable {
     /// The dependencies with `restart: true`.
     public var restartsWith: [String]?
     public var build: StackBuild?
+    /// `pull_policy: always`. Only the client that reads the files needs it.
+    public var pullsAlways = false
     /// Published ports that are still to be chosen. They are not in `spec`.
     public var portRanges: [StackPortRange] = []
     /// Its place among the services of the files, from 0.

@@ -10,6 +10,8 @@ package struct Continuation {
     package var hazards: [String] = []
     /// See `ReleaseSpec.changesSetBack`.
     package var setBack: [String] = []
+    /// See `ReleaseSpec.servicesToRefresh`.
+    package var refreshed: [Service] = []
 }
 
 extension EngineClient {
@@ -47,6 +49,7 @@ extension EngineClient {
         if let former, newest?.state == .done, given.keepsChanges != true {
             result.setBack = try result.release.changesSetBack(since: former, in: state)
         }
+        result.refreshed = result.release.servicesToRefresh(after: former, in: state)
         result.hazards = await hazards(of: result.release, over: state.services(of: given.stack.name))
         return result
     }

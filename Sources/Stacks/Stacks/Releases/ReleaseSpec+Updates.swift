@@ -51,6 +51,28 @@ extension ReleaseSpec {
             images[service.name] = Image(name: image.description, former: images[service.name]?.former)
         }
     }
+
+    /// Replaces the tasks of services that get their first digest. Managers pin an image only when its tasks change.
+    package mutating func restartUnpinned(among builds: [String: String], in state: StackState) {
+        for service in state.services where service.spec.pinnedImage.digest == nil {
+            guard let name = service.name, builds[name] != nil else { continue }
+            images[name]?.former = service.spec.pinnedImage.description
+            reruns[name] = service.spec.taskTemplate.forceUpdate ?? 0
+        }
+    }
+
+    /// The running services whose tags a deployment asks about although the files have not changed: those with `pull_policy: always`,
+    /// and those that an earlier release got no answer for.
+    func servicesToRefresh(after former: ReleaseSpec?, in state: StackState) -> [Service] {
+        let present = state.services(of: stack.name).byName
+        return stack.services.filter { !$0.spec.hasFixedImage && !spared.contains($0.name) }.compactMap { service in
+            guard let running = present[service.name],
+                running.spec.pinnedImage.familiarName == service.spec.pinnedImage.familiarName
+            else { return nil }
+            return service.pullsAlways && keepsChanges != true || former?.unresolved?.contains(service.name) == true
+                ? running : nil
+        }
+    }
 }
 
 extension Stack {
@@ -88,6 +110,11 @@ extension EngineClient {
 }
 
 extension ServiceSpec {
+    /// Whether the stack builds the image or names its digest, so that no registry has a newer one.
+    package var hasFixedImage: Bool {
+        labels?[PinnedImage.builtLabel] != nil || PinnedImage(labels?[Stack.imageLabel] ?? "").digest != nil
+    }
+
     fileprivate mutating func setUpdatedImage(_ name: String) {
         taskTemplate.containerSpec?.image = name
         labels?[ImageUpdateLabel.updatedTo] = name

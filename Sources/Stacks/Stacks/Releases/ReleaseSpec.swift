@@ -22,6 +22,8 @@ package struct ReleaseSpec: Codable, Sendable {
         package var isBuilt = false
 
         package var digest: String? { PinnedImage(name).digest }
+        /// Whether the service has run without a digest so far, and now gets one.
+        package var gainsDigest: Bool { digest != nil && former.map { PinnedImage($0).digest == nil } == true }
 
         enum CodingKeys: String, CodingKey {
             case name = "Name"
@@ -104,6 +106,8 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The definitions of the services to which it adds such changes or protections, by their names.
     var defined: [String: ServiceSpec]?
     package var automatic: AutomaticUpdate?
+    /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
+    package var unresolved: [String]?
 
     /// The release as the API shows it to those who may read the stack.
     package var shown: ReleaseSpec {
@@ -250,5 +254,6 @@ package struct ReleaseSpec: Codable, Sendable {
         case variableNames = "VariableNames"
         case keepsChanges = "KeepsChanges"
         case defined = "Defined"
+        case unresolved = "Unresolved"
     }
 }

@@ -257,7 +257,9 @@ package struct StackRollout {
                 of: (made.warnings ?? []).filter { !isEarly || !$0.hasPrefix(bytes: WarningStart.missingMainService) })
         }
         try await update(existing, to: spec)
-        let isRerun = change.differences.isEmpty && release.images[name]?.isBuilt != true
+        let isRerun =
+            change.differences.isEmpty && release.images[name]?.isBuilt != true
+            && release.images[name]?.gainsDigest != true
         report(.init("service \(name) \(isRerun ? change.rerunText : "updated")"))
     }
 

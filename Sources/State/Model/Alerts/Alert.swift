@@ -16,6 +16,7 @@ public struct Alert: Codable, Sendable, Equatable {
         case outOfMemory = "out-of-memory"
         case updateFailed = "update-failed"
         case jobFailed = "job-failed"
+        case imageUnchecked = "image-unchecked"
         case portTaken = "port-taken"
         case releaseFailed = "release-failed"
         case repositoryProblem = "repository-problem"

@@ -2,6 +2,18 @@ public import Platform
 
 /// What the registry of a service's image had at the last look, and what the automatic update has made of it.
 public struct NewerImages: ClusterObject {
+    /// Why a row has no answer of a registry. Needs `CommandLevel.imageChecks`.
+    public enum Gap: String, Codable, Sendable {
+        /// The image was built, loaded or pushed in the cluster, or the files name its digest.
+        case exempt
+        /// It is not known which image runs, or where it came from.
+        case unknownOrigin
+        /// The registry has not named the digest of the tag.
+        case noAnswer
+        /// The list of tags is still being read.
+        case readingTags
+    }
+
     public static let table = "newer-images"
 
     /// The ID of the service.
@@ -16,8 +28,9 @@ public struct NewerImages: ClusterObject {
     public var digest: String?
     /// The highest tags of the same pattern: for a patch, a minor and a major version, as far as these exist. The lowest comes first.
     public var tags: [String] = []
-    /// Why the registry could not be asked.
+    /// Why the registry was not asked or did not answer, or why the tag cannot be compared.
     public var problem: String?
+    public var gap: Gap?
     /// The image that `martlet.image.update` is to deploy, with its digest.
     public var update: String?
     /// Why the automatic update does not take place.
@@ -28,6 +41,9 @@ public struct NewerImages: ClusterObject {
     public var reported: [String] = []
 
     public var name: String? { nil }
+
+    /// Whether the image is known to come from its registry, which was therefore asked.
+    public var wasAsked: Bool { gap != .exempt && gap != .unknownOrigin }
 
     /// The digest and the tags.
     public var findings: [String] { [digest].compactMap(\.self) + tags }
@@ -50,6 +66,7 @@ public struct NewerImages: ClusterObject {
         case digest = "Digest"
         case tags = "Tags"
         case problem = "Problem"
+        case gap = "Gap"
         case update = "Update"
         case obstacle = "Obstacle"
         case tried = "Tried"
@@ -66,6 +83,8 @@ public enum ImageUpdateLabel {
     public static let timeZone = "martlet.image.timezone"
     /// `images`, or `data` if the data goes back too after a failure.
     public static let rollback = "martlet.image.rollback"
+    /// Services of a stack with the same value and the same version are updated together.
+    public static let group = "martlet.image.group"
     /// The image that an update has put in place of the one in the files. The managers write it.
     public static let updatedTo = "martlet.stack.updated-image"
 }

@@ -51,6 +51,11 @@ package struct DatabaseVersion {
         return product != nil && (product != .postgres || image.tag.hasPrefix(bytes: "9"))
     }
 
+    /// Whether the tags of an image begin with a version of PostgreSQL, whose second number counts corrections.
+    package static func isPostgres(_ image: PinnedImage) -> Bool {
+        products[String(image.repository.split(byte: "/").last ?? "")] == .postgres || image.tag.hasPrefix(bytes: "pg")
+    }
+
     private init?(_ spec: ServiceSpec?) {
         guard let image = spec?.taskTemplate.containerSpec.map({ PinnedImage($0.image) }),
             let name = image.repository.split(byte: "/").last.map(String.init)

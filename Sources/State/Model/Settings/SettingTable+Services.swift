@@ -20,7 +20,7 @@ extension SettingTable {
         // Prometheus requests this page from the containers.
         "martlet.metrics.port martlet.metrics.path": .init(.runsCommand, preview: .drop),
         "martlet.backup.timeout": .init(.claims, preview: .drop),
-        "martlet.image.update martlet.image.rollback": .init(.runsCommand, preview: .drop),
+        "martlet.image.update martlet.image.rollback martlet.image.group": .init(.runsCommand, preview: .drop),
         """
         martlet.priority martlet.ports.local martlet.ports.addresses
         martlet.scale.min martlet.scale.max martlet.scale.cpu

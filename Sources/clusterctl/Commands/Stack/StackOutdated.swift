@@ -18,29 +18,30 @@ enum StackOutdated: Command {
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)
         let services = try await StackServiceNames.load(arguments.positionals[0], session).map(\.value).filter {
-            service in
-            service.spec.labels?[PinnedImage.builtLabel] == nil
-                && PinnedImage(service.spec.labels?[StackLabel.image] ?? "").digest == nil
+            !$0.spec.hasFixedImage
         }
         guard !services.isEmpty else {
             return session.console.warn("The stack builds all its images, or names them by digest")
         }
         var newest: [String: Result<String, any Error>] = [:]
-        let findings = try await findings(of: arguments.positionals[0], session)
+        let (findings, isFresh) = try await findings(of: arguments.positionals[0], session)
         var rows: [Listing.Row] = []
         for service in services {
             let image = service.spec.pinnedImage
-            if newest[image.name] == nil { newest[image.name] = await digest(of: service.spec, session) }
-            let digest = try? newest[image.name]?.get()
-            var state =
-                image.digest == nil
-                ? "unknown: the service has no digest" : digest == image.digest ? "up to date" : "outdated"
-            if case .failure(let error)? = newest[image.name] { state = "unknown: \(error)" }
             let name = service.name ?? service.id
             let found = findings.first { $0.id == service.id }
-            let versions = found?.tags.joined(separator: ", ") ?? "not asked"
-            if state == "up to date", found?.tags.isEmpty == false { state = "newer version" }
-            if let problem = found?.problem, state == "up to date" { state = "versions unknown: \(problem)" }
+            // Findings of this moment need no second request, which the registry may count as a pull.
+            var digest = found?.digest ?? image.digest
+            var problem = found == nil ? "not asked" : found?.problem
+            if !isFresh || found?.wasAsked != true || found?.gap == .noAnswer {
+                if newest[image.name] == nil { newest[image.name] = await Self.digest(of: service.spec, session) }
+                digest = try? newest[image.name]?.get()
+                if case .failure(let error)? = newest[image.name] { problem = "\(error)" }
+            }
+            let state = state(of: image, newest: digest, versions: found?.tags ?? [], problem: problem)
+            let tags = found?.tags.joined(separator: ", ") ?? ""
+            let versions =
+                found?.wasAsked != true ? "not asked" : tags.isEmpty && found?.problem != nil ? "unknown" : tags
             let update = found?.obstacle ?? found?.update.map { "to \(PinnedImage($0).tag), pending" } ?? ""
             let object = [
                 "Service": name, "Image": image.name, "Running": image.digest ?? "", "Newest": digest ?? "",
@@ -64,16 +65,26 @@ enum StackOutdated: Command {
                 rows: rows))
     }
 
+    private static func state(of image: PinnedImage, newest: String?, versions: [String], problem: String?) -> String {
+        guard image.digest != nil else { return "unknown: the service has no digest" }
+        guard let newest else { return "unknown: \(problem ?? "")" }
+        guard newest == image.digest else { return "outdated" }
+        guard versions.isEmpty else { return "newer version" }
+        return problem.map { "versions unknown: \($0)" } ?? "up to date"
+    }
+
     /// Has the leader look now. A caller who may only read gets the last findings, and an earlier leader has none.
-    private static func findings(of stack: String, _ session: Session) async throws -> [NewerImages] {
+    private static func findings(of stack: String, _ session: Session) async throws -> ([NewerImages], isFresh: Bool) {
         let path = ["cluster", "stacks", stack, "images"]
         for (method, path) in [(HTTPMethod.post, path + ["look"]), (.get, path)] {
-            do { return try await session.engine.fetch([NewerImages].self, path, method: method) } catch let error
+            do {
+                return (try await session.engine.fetch([NewerImages].self, path, method: method), method == .post)
+            } catch let error
                 as EngineError
                 where error.isUnknownCall
             {}
         }
-        return []
+        return ([], false)
     }
 
     private static func digest(of spec: ServiceSpec, _ session: Session) async -> Result<String, any Error> {

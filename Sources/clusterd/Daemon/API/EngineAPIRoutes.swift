@@ -14,6 +14,7 @@ import Platform
 import Proxy
 import Registry
 import Stacks
+import Store
 import Volumes
 
 /// Every route of a node: those about itself, those about containers, and those that the leader answers.
@@ -60,7 +61,9 @@ enum EngineAPIRoutes {
             routes.intercept(.post, "/services/create") { try await names.respond(to: $0) }
             routes.intercept(.post, "/services/{id}/update") { try await names.respond(to: $0) }
             routes.intercept(.post, "/cluster/services/plan") { try await names.plan($0) }
-            let releases = ReleaseImages(names: names, cluster: cluster)
+            let releases = ReleaseImages(names: names, cluster: cluster) {
+                await node.reaches(level: CommandLevel.imageChecks)
+            }
             routes.intercept(.post, "/cluster/stacks/{name}/releases") { try await releases.respond(to: $0) }
         } else {
             routes.intercept(.get, "/cluster/images") { _ in

@@ -18,6 +18,8 @@ struct ReleaseImages: Sendable {
 
     let names: ServiceImageNames
     let cluster: ClusterForwarding
+    /// Whether all managers know `ReleaseSpec.unresolved`.
+    let keepsUnresolved: @Sendable () async -> Bool
 
     func respond(to given: HTTPRequest) async throws -> HTTPResponse {
         // A manager has done so.
@@ -25,6 +27,7 @@ struct ReleaseImages: Sendable {
         var release = try await given.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes)
         do { try release.validate(as: try given.capture("name")) } catch { throw HTTPError(.badRequest, "\(error)") }
         let warnings = try await resolve(&release)
+        if await !keepsUnresolved() { release.unresolved = nil }
         var request = given
         request.headers["Content-Length"] = nil
         request.body = HTTPBody(try JSON.encode(release))
@@ -44,7 +47,7 @@ struct ReleaseImages: Sendable {
             groups[Key(image: image, isRerun: given.reruns[service.name] != nil), default: []].append(service)
         }
         var warnings: Set<String> = []
-        try await withThrowingTaskGroup(of: ([StackService], (image: String?, warning: String?)).self) { lookups in
+        try await withThrowingTaskGroup(of: ([StackService], ServiceImageNames.Resolution).self) { lookups in
             var (waiting, running) = (Array(groups), 0)
             while true {
                 while running < Self.lookupsAtOnce, let (key, services) = waiting.popLast() {
@@ -54,6 +57,9 @@ struct ReleaseImages: Sendable {
                 guard let (services, found) = try await lookups.next() else { return }
                 running -= 1
                 if let warning = found.warning { warnings.insert(warning) }
+                if found.isUnresolved {
+                    release.unresolved = Set((release.unresolved ?? []) + services.map(\.name)).sorted()
+                }
                 guard let image = found.image else { continue }
                 for service in services { release.images[service.name]?.name = image }
             }
@@ -63,7 +69,7 @@ struct ReleaseImages: Sendable {
 
     private func lookUp(
         _ image: ReleaseSpec.Image, of service: StackService, in release: ReleaseSpec
-    ) async throws -> (image: String?, warning: String?) {
+    ) async throws -> ServiceImageNames.Resolution {
         var spec = service.spec
         spec.taskTemplate.containerSpec?.image = image.name
         return try await names.resolve(

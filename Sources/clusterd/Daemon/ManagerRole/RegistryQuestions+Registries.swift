@@ -11,6 +11,12 @@ extension RegistryQuestions {
             try await Self.ask(image) { try await registries.digest(of: $0, login?.meant(for: $0)).description }
         } tags: { image, login in
             try await Self.ask(image) { try await registries.tagsAsPulled(of: $0, login?.meant(for: $0)) }
+        } variants: { image, architectures, login in
+            try await Self.ask(image) {
+                try await registries.variants(of: $0, for: architectures, login?.meant(for: $0))
+            }
+        } creationTime: { image, login in
+            try await Self.ask(image) { try await registries.creationTime(of: $0, login?.meant(for: $0)) }
         } fetch: { image, login in
             try await Self.ask(image) { _ in try await images.provide(image, login: login) { _ in } }
         }

@@ -41,7 +41,7 @@ struct BackupImageTests {
                     throw RegistryQuestions.Problem("manifest unknown", concernsRegistry: false)
                 }
                 return Self.list
-            }, tags: { _, _ in [] }, fetch: { _, _ in })
+            }, tags: { _, _ in [] }, variants: { _, _, _ in nil }, creationTime: { _, _ in nil }, fetch: { _, _ in })
         search.registries = (questions, HandClock(world.now))
         let images = await search.all()
         #expect(images.map { [$0.digest, $0.origin] } == (isAvailable ? [] : [[Self.digest, Self.list]]))

@@ -65,7 +65,8 @@ struct UnsupportedSettingsTests {
 
     @Test(arguments: [
         "attach: true", "command: null", "entrypoint: ", "entrypoint: /start\n    command: []", "expose: [80]",
-        "links: [db]", "platform: linux/arm64/v8", "pull_policy: missing", "use_api_socket: false", "x-own: 1",
+        "links: [db]", "platform: linux/arm64/v8", "pull_policy: missing", "pull_policy: always",
+        "use_api_socket: false", "x-own: 1",
     ])
     func settingThatAsksForNothingElseIsNotReported(setting: String) throws {
         let stack = try stack(setting)

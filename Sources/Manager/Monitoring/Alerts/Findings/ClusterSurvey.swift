@@ -26,7 +26,7 @@ struct ClusterSurvey {
     /// The tables that the reused findings are made from.
     static let tables: [any ClusterObject.Type] = [
         Node.self, Service.self, ClusterTask.self, StackRelease.self, StackSettings.self, ClusterVolume.self,
-        VolumeCopies.self, AlertSettings.self, AccessToken.self,
+        VolumeCopies.self, AlertSettings.self, AccessToken.self, NewerImages.self,
     ]
 
     private var stamps: [UInt64] = []

@@ -3,9 +3,10 @@ import ControlAPI
 import Model
 import Planning
 import Platform
+import Releases
 import Store
 
-/// Finds what is wrong with one service: its tasks, its update, its last run and its ports.
+/// Finds what is wrong with one service: its tasks, its update, its last run, its ports and its automatic updates.
 struct ServiceFindings {
     /// The key of the alert about tasks. It stays the same alert when a stuck service begins to restart.
     private static let tasksKey = "tasks"
@@ -28,7 +29,7 @@ struct ServiceFindings {
             Self.cover(&tasks, by: &update)
         }
         if service.isPaused { Self.cover(&memory, by: &update) }
-        return [tasks, memory, update, run ?? skippedRuns, ports].compactMap(\.self)
+        return [tasks, memory, update, run ?? skippedRuns, ports, image].compactMap(\.self)
     }
 
     private static func cover(_ effect: inout Finding?, by cause: inout Finding?) {
@@ -121,6 +122,17 @@ struct ServiceFindings {
             advice: (
                 "Give its runs a time limit", "clusterctl service update \(name) --label-add \(JobTimeLimit.label)=1h"
             ))
+    }
+
+    private var image: Finding? {
+        guard
+            service.spec.labels?[ImageUpdateLabel.update] != nil || service.spec.labels?[ImageUpdateLabel.group] != nil,
+            let row = snapshot.newerImages(of: service), let problem = row.problem, row.gap != .readingTags
+        else { return nil }
+        return finding(
+            .imageUnchecked, .warning,
+            "\(name) may miss automatic updates of \(service.spec.pinnedImage.name): \(problem)",
+            advice: ("Correct it, and look again", "clusterctl stack outdated \(service.spec.stack ?? "")"))
     }
 
     private var ports: Finding? {

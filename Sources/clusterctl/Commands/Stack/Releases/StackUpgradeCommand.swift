@@ -66,7 +66,7 @@ enum StackUpgradeCommand: Command {
         } catch let error as EngineError where error.isUnknownCall && error.status != 403 { return nil }
     }
 
-    private static func plan(of stack: String, query: [(String, String?)], _ session: Session) async throws
+    static func plan(of stack: String, query: [(String, String?)], _ session: Session) async throws
         -> StackUpgrade
     {
         try await session.engine.fetch(
