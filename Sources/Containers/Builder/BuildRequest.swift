@@ -28,7 +28,7 @@ package struct BuildRequest: Sendable {
     /// Whether the client lends the Dockerfile although the files are elsewhere.
     var lendsDockerfile = false
     /// Replacements for image names in the Dockerfile, as BuildKit's clients send them: `local:FOLDER`,
-    /// `docker-image://NAME`.
+    /// `docker-image://NAME` or an address. In `POST /build`, the empty name stands for the main context.
     var contexts: [String: String] = [:]
     /// Credentials by the names of their registries in docker's configuration.
     var logins: [String: RegistryCredentials] = [:]
@@ -69,6 +69,13 @@ package struct BuildRequest: Sendable {
         try limit.check(network: settings.configuration.networkMode)
         // A user namespace cannot have the host's network, and builds have no option to leave it.
         settings.options.apply(options.allowsHostNetwork ? Isolation(userNamespace: "host") : limit.isolation)
+    }
+
+    /// The replacement for an image name. `alpine` stands for `alpine:latest`, too.
+    func context(named name: String) -> String? {
+        if let exact = contexts[name] { return exact }
+        guard let wanted = try? ImageReference(name).withDefaultTag.description else { return nil }
+        return contexts.first { (try? ImageReference($0.key).withDefaultTag.description) == wanted }?.value
     }
 
     /// The client's login at the registry of an image.

@@ -13,6 +13,8 @@ package struct ImageBuilder: Sendable {
     /// A build that is ready to start: its settings, its files and its parsed Dockerfile.
     package struct Source: Sendable {
         fileprivate let build: ImageBuild
+        /// The folders of the archive, by their sources in `BuildRequest.contexts`.
+        fileprivate var folders: [String: BuildContext] = [:]
     }
 
     /// The result of a successful build.
@@ -46,7 +48,17 @@ package struct ImageBuilder: Sendable {
     ) async throws -> Source where Pieces.Element == [UInt8] {
         let context = try await makeContext()
         try await context.unpack(archive)
-        return try await source(in: context, for: request)
+        guard let main = request.contexts[""] else { return try await source(in: context, for: request) }
+        var folders: [String: BuildContext] = [:]
+        for source in Set(request.contexts.values) {
+            guard let number = source.after(bytes: "local:").flatMap({ UInt16($0) }) else { continue }
+            let folder = try await makeContext()
+            try await context.move(folder: number, to: folder)
+            folders[source] = folder
+        }
+        var result = try await source(in: files(of: main, among: folders), for: request)
+        result.folders = folders
+        return result
     }
 
     /// Fetches the context of a build from a git repository or a web server, and parses its Dockerfile.
@@ -66,7 +78,14 @@ package struct ImageBuilder: Sendable {
         _ source: Source, progress: (String) async throws -> Void
     ) async throws -> Result {
         let build = source.build
-        let plan = try await build.plan { BuildBase(try await build.image($0, progress)) }
+        let plan = try await build.plan { name in
+            let meaning = build.request.context(named: name) ?? "docker-image://\(name)"
+            if let image = meaning.after(bytes: "docker-image://") {
+                return BuildBase(try await build.image(String(image), progress))
+            }
+            return BuildBase(
+                BuildPlatform.current.emptyImage, .folder(try await files(of: meaning, among: source.folders)))
+        }
         let count = plan.graph.instructions.count
         let output = BuildProgress(
             plan.graph.instructions.enumerated().map { "Step \($0 + 1)/\(count) : \($1.text)\n" })
@@ -80,6 +99,17 @@ package struct ImageBuilder: Sendable {
     /// Creates an empty context.
     func makeContext() async throws -> BuildContext {
         try await runOnThread(named: "build") { try BuildContext(in: scratchDirectory) }
+    }
+
+    /// The files of a context: one of the archive's folders, or those at an address.
+    private func files(of source: String, among folders: [String: BuildContext]) async throws -> BuildContext {
+        if let folder = folders[source] { return folder }
+        guard ["http://", "https://", "git://"].contains(where: source.hasPrefix(bytes:)) else {
+            throw EngineError(.invalid, "the build context \(source.prefix(200)) is not supported")
+        }
+        let context = try await makeContext()
+        try await fetch(source, into: context)
+        return context
     }
 
     private func source(in context: BuildContext, for request: BuildRequest) async throws -> Source {

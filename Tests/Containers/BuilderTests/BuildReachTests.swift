@@ -5,6 +5,29 @@ import Testing
 
 /// The routes of builds with a caller that may not reach the node.
 @Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15))) struct BuildReachTests {
+    @Test func contextCannotBeTheImageOfAnotherStack() async throws {
+        try await BuildSite.with { site in
+            var headers = HTTPHeaders()
+            ImageLimit(stacks: ["shop"], own: [], foreign: ["localhost:9/blog"]).write(to: &headers)
+            let answer = try await site.build(
+                BuildSite.context("FROM base"), [("contexts", #"{"base": "docker-image://localhost:9/blog"}"#)],
+                headers: headers)
+            #expect(answer.error?.contains("belongs to another stack") == true)
+        }
+    }
+
+    @Test func contextCannotBeALinkToAFolderOfTheNode() async throws {
+        try await BuildSite.with { site in
+            var archive = TarBuilder()
+            archive.add("0/Dockerfile", text: "FROM scratch\nCOPY --from=other . /")
+            archive.add("1", type: "2", link: site.folder.path)
+            let refusal = await #expect(throws: (any Error).self) {
+                try await site.start(archive.finished, [("contexts", #"{"": "local:0", "other": "local:1"}"#)])
+            }
+            #expect(refusal.map { "\($0)".contains("is not a folder") } == true)
+        }
+    }
+
     /// A route that is added with `reach: .possible` needs a case here.
     @Test func everyRouteThatCanReachTheNodeChecksTheLimit() async throws {
         try await BuildSite.with { site in

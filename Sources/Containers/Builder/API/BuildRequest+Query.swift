@@ -11,6 +11,7 @@ extension BuildRequest {
     /// Secrets for `RUN --mount=type=secret`, by their IDs: a JSON object with Base64 texts, all of it in Base64. Docker's clients send
     /// secrets by BuildKit's protocol only.
     static let secretsHeader = "X-Martlet-Build-Secrets"
+    private static let contextLimit = 100
 
     init(_ request: HTTPRequest) throws {
         self.init()
@@ -23,6 +24,10 @@ extension BuildRequest {
         }
         // The other two are BuildKit's ways to send the files.
         if let place = query["remote"], !["", "client-session", "upload-request"].contains(place) { remote = place }
+        contexts = try Self.object(query, "contexts", of: String.self)
+        guard contexts.count <= Self.contextLimit else {
+            throw HTTPError(.badRequest, "a build can have at most \(Self.contextLimit) contexts")
+        }
         usesCache = !query.flag("nocache")
         if let text = query["cachefrom"], !text.isEmpty {
             cacheImages = try HTTPJSON.decode([String]?.self, from: Array(text.utf8)) ?? []

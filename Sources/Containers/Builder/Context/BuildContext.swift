@@ -32,6 +32,16 @@ struct BuildContext: Sendable {
         while try !next().isEmpty {}
     }
 
+    /// Makes a numbered folder the content of another, empty context. An archive has no entry for a folder without files.
+    func move(folder number: UInt16, to other: BuildContext) async throws {
+        try await runOnThread(named: "build") {
+            // Only a directory can replace a directory, so a link to the node's files is refused.
+            guard rename("\(path)/\(number)", other.path) == 0 || errno == ENOENT else {
+                throw EngineError(.invalid, "the build context \(number) is not a folder of the archive")
+            }
+        }
+    }
+
     /// Reads the Dockerfile, and removes it from the context if it must not be copied. Nil if it does not exist.
     func takeDockerfile(_ name: String) async throws -> [UInt8]? {
         try await runOnThread(named: "build") {

@@ -17,6 +17,8 @@ struct BuildPlanner {
         var allowsHostNetwork = false
         /// Begins the names of cache mounts. Builds with another scope can neither read nor fill these folders.
         var cacheScope = ""
+        /// The names of the additional contexts. Each replaces a stage of the same name.
+        var contextNames: Set<String> = []
 
         init() {}
     }
@@ -153,6 +155,11 @@ struct BuildPlanner {
     private mutating func state(of index: Int) throws(DockerfileError) -> StageState? {
         if let state = states[index] { return state }
         let stage = file.stages[index]
+        if let name = stage.base.name, options.contextNames.contains(name) {
+            let files = imageFiles(name)
+            states[index] = images[name].map { StageState(files: files, image: $0) }
+            return states[index]
+        }
         let begun = try at(stage.line.number) { planner throws(Problem) in try planner.begin(stage, index) }
         guard var state = begun else { return nil }
         graph.instructions.append(.init(text: stage.line.text, line: stage.line.number))

@@ -24,8 +24,10 @@ struct ImageBuild: Sendable {
     /// Plans the steps. `base` resolves each image name of the Dockerfile.
     nonisolated(nonsending) func plan(_ base: (String) async throws -> BuildBase) async throws -> Plan {
         var images: [String: BuildBase] = [:]
+        var options = request.options
+        options.contextNames = Set(request.contexts.keys)
         while true {
-            switch try BuildPlanner.plan(file, request.options, images: images.mapValues(\.configuration)) {
+            switch try BuildPlanner.plan(file, options, images: images.mapValues(\.configuration)) {
             case .ready(var graph):
                 for (name, base) in images.sorted(by: { $0.key < $1.key }) {
                     let own = Architecture.name(of: base.configuration.architecture)

@@ -15,6 +15,8 @@ enum Build: Command {
             .repeated("tag", short: "t", "NAME[:TAG]", "Name of the image"),
             .value("file", short: "f", "FILE", "Dockerfile, or - for standard input (default PATH/Dockerfile)"),
             .repeated("build-arg", "NAME=VALUE", "Value for ARG; without =VALUE that of this environment"),
+            .repeated(
+                "build-context", "NAME=SOURCE", "Folder, address or docker-image://IMAGE for a name in FROM or --from"),
             .value("target", "STAGE", "Stage to build (default the last one)"),
             .flag("no-cache", "Run every step again"),
             .repeated("cache-from", "IMAGE", "Take the results of steps from an image that was built earlier"),
@@ -56,18 +58,27 @@ enum Build: Command {
         at path: [String],
         in session: Session
     ) async throws -> JSONValue {
-        let files = try BuildFiles(context: arguments.positionals[0], file: arguments.value("file"))
+        let files = try BuildFiles(
+            context: arguments.positionals[0], file: arguments.value("file"),
+            others: arguments.pairs("build-context") ?? [:])
         var headers = headers
         headers["Content-Type"] = "application/x-tar"
         if let secrets = try secrets(arguments, besides: known) { headers["X-Martlet-Build-Secrets"] = secrets }
-        let response = try await session.engine.open(
-            .post, path, query: try query(arguments, files), headers: headers, body: files.body)
-        return try await BuildOutput.print(response, to: session.console)
+        do {
+            let response = try await session.engine.open(
+                .post, path, query: try query(arguments, files), headers: headers, body: files.body)
+            return try await BuildOutput.print(response, to: session.console)
+        } catch let error as EngineError
+            where !files.contexts.isEmpty && error.plainMessage.cut(bytes: "locate specified Dockerfile").after != nil
+        {
+            throw Failure(error.plainMessage, hint: "Additional contexts need version 0.5.0 on the node that builds.")
+        }
     }
 
     private static func query(_ arguments: Arguments, _ files: BuildFiles) throws -> [(String, String?)] {
         var query: [(String, String?)] = [("dockerfile", files.dockerfile)]
         if let remote = files.remote { query.append(("remote", remote)) }
+        if !files.contexts.isEmpty { query.append(("contexts", try JSONValue(encoding: files.contexts).compact)) }
         query += arguments.values("tag").map { ("t", $0) }
         var values: [String: JSONValue] = [:]
         for word in arguments.values("build-arg") {

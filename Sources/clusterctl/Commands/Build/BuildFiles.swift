@@ -6,8 +6,6 @@ import Platform
 
 /// The files that a build is sent: a folder without what `.dockerignore` leaves out, and the Dockerfile.
 struct BuildFiles {
-    /// Begins the name of a Dockerfile that is in no context. The daemon takes it out before anything is copied.
-    private static let draftPrefix = ".dockerfile."
     private static let fileLimit = 2 << 20
 
     let body: HTTPBody
@@ -15,48 +13,60 @@ struct BuildFiles {
     let dockerfile: String
     /// Where the daemon gets them itself.
     private(set) var remote: String?
+    /// The sources of a build with several contexts, by their names. The main one has the empty name. `local:N` is the folder N of
+    /// the archive.
+    private(set) var contexts: [String: String] = [:]
 
     /// - Parameters:
     ///   - context: a folder, `-` for a tar archive or a Dockerfile on standard input, or the address of a git repository, of an archive or
     ///     of a Dockerfile.
     ///   - file: a Dockerfile, or `-` for standard input; nil is the folder's own.
-    init(context: String, file: String?) throws {
+    ///   - others: further contexts by their names: folders, addresses, or `docker-image://IMAGE`.
+    init(context: String, file: String?, others: [String: String]) throws {
         guard context != "-" else {
+            guard others.isEmpty else { throw Failure("--build-context needs a folder or an address as PATH") }
             guard file != "-" else { throw Failure("standard input cannot be both the files and the Dockerfile") }
             (body, dockerfile) = try Self.standardInput(file)
             return
         }
-        if ["http://", "https://", "git://"].contains(where: context.hasPrefix) {
+        var archive = ContextArchive(hasSeveral: !others.isEmpty)
+        var main = context
+        if Self.isAddress(context) {
             guard file != "-" else { throw Failure("--file names a file at \(context), not standard input") }
-            (body, dockerfile, remote) = (.empty, file ?? "Dockerfile", context)
-            return
-        }
-        guard Files.isDirectory(context) else { throw Failure("\(context) is not a folder") }
-        let usual = ["Dockerfile", "dockerfile"].first { Files.exists("\(context)/\($0)") } ?? "Dockerfile"
-        let inside = try file.map { try Self.place(of: $0, in: context) } ?? usual
-        var arguments = ["-C", context]
-        var draft: String?
-        if let inside {
-            guard Files.exists("\(context)/\(inside)") else {
-                throw Failure("\(context) has no file \(inside)", hint: "Use --file to name the Dockerfile.")
+            dockerfile = file ?? "Dockerfile"
+            if others.isEmpty {
+                remote = context
+                body = .empty
+                return
             }
-            dockerfile = inside
         } else {
-            let bytes = try Upload(path: file ?? "-").bytes(upTo: Self.fileLimit)
-            (dockerfile, draft) = try Self.draft(bytes)
+            guard Files.isDirectory(context) else { throw Failure("\(context) is not a folder") }
+            let usual = ["Dockerfile", "dockerfile"].first { Files.exists("\(context)/\($0)") } ?? "Dockerfile"
+            if let inside = try file.map({ try Self.place(of: $0, in: context) }) ?? usual {
+                guard Files.exists("\(context)/\(inside)") else {
+                    throw Failure("\(context) has no file \(inside)", hint: "Use --file to name the Dockerfile.")
+                }
+                dockerfile = inside
+            } else {
+                dockerfile = archive.add(dockerfile: try Upload(path: file ?? "-").bytes(upTo: Self.fileLimit))
+            }
+            let ignored = try Self.ignoreList(context, file ?? "\(context)/Dockerfile")
+            main = try archive.add(FileList(folder: context, ignored: ignored, kept: [dockerfile, ".dockerignore"]))
         }
-        var list = FileList(folder: context, ignored: try Self.ignoreList(context, file ?? "\(context)/Dockerfile"))
-        list.kept = [dockerfile, ".dockerignore"]
-        let names = try TemporaryFile(try list.names())
-        // Their owners and names here are nobody's business there.
-        arguments = Self.options + arguments + ["--null", "--files-from", names.path]
-        if let draft { arguments += ["-C", draft, dockerfile] }
-        body = TarProcess.pack(arguments).keeping(names).removing(draft)
+        contexts = others
+        for (name, source) in others where !Self.isAddress(source) && !source.hasPrefix(bytes: "docker-image://") {
+            guard Files.isDirectory(source) else {
+                throw Failure("the build context \(name): \(source) is not a folder")
+            }
+            contexts[name] = try archive.add(FileList(folder: source, ignored: Self.ignoreList(source, source + "/")))
+        }
+        if !others.isEmpty { contexts[""] = main }
+        body = archive.body
     }
 
-    private static let options = [
-        "--format=pax", "--sparse", "--owner=0", "--group=0", "--numeric-owner", "--no-recursion",
-    ]
+    private static func isAddress(_ text: String) -> Bool {
+        ["http://", "https://", "git://"].contains(where: text.hasPrefix)
+    }
 
     /// The path of a file within the folder; nil if it is elsewhere.
     private static func place(of file: String, in folder: String) throws(Failure) -> String? {
@@ -76,22 +86,14 @@ struct BuildFiles {
         return IgnoreList()
     }
 
-    /// A folder with a Dockerfile alone.
-    private static func draft(_ bytes: [UInt8]) throws -> (name: String, folder: String) {
-        let name = draftPrefix + Identifier.randomHex(bytes: 8)
-        let folder = "/tmp/clusterctl-\(Identifier.randomHex(bytes: 8))"
-        try Files.createDirectories(folder, mode: 0o700)
-        try Files.write("\(folder)/\(name)", bytes, mode: 0o600)
-        return (name, folder)
-    }
-
     private static func standardInput(_ file: String?) throws -> (HTTPBody, String) {
         let upload = try Upload(path: "-")
         let start = try upload.bytes(upTo: 512)
         guard isArchive(start) else {
             let rest = try upload.bytes(upTo: fileLimit)
-            let (name, folder) = try draft(start + rest)
-            return (TarProcess.pack(options + ["-C", folder, name]).removing(folder), name)
+            var archive = ContextArchive(hasSeveral: false)
+            let name = archive.add(dockerfile: start + rest)
+            return (archive.body, name)
         }
         let rest = upload.body(progress: nil)
         let body = HTTPBody.stream { writer in
@@ -168,23 +170,4 @@ final class TemporaryFile: Sendable {
     init(_ bytes: [UInt8]) throws { try Files.write(path, bytes, mode: 0o600) }
 
     deinit { unlink(path) }
-}
-
-extension HTTPBody {
-    /// Keeps a file until all is sent.
-    fileprivate func keeping(_ file: TemporaryFile) -> HTTPBody {
-        .stream { writer in
-            try await copy(to: writer)
-            withExtendedLifetime(file) {}
-        }
-    }
-
-    /// Removes a folder when all is sent.
-    fileprivate func removing(_ folder: String?) -> HTTPBody {
-        guard let folder else { return self }
-        return .stream { writer in
-            defer { try? Files.remove(folder) }
-            try await copy(to: writer)
-        }
-    }
 }

@@ -169,15 +169,6 @@ struct SessionBuild: Sendable {
     }
 }
 
-extension BuildRequest {
-    /// The replacement for an image name. `alpine` stands for `alpine:latest`, too.
-    fileprivate func context(named name: String) -> String? {
-        if let exact = contexts[name] { return exact }
-        guard let wanted = try? ImageReference(name).withDefaultTag.description else { return nil }
-        return contexts.first { (try? ImageReference($0.key).withDefaultTag.description) == wanted }?.value
-    }
-}
-
 extension BuildGraph {
     /// Whether any step reads what the client has.
     fileprivate var needsContext: Bool { steps.contains { $0.inputs.contains(.context) } }
