@@ -9,7 +9,7 @@ struct BuildChain {
 
     /// The builds, each with the names of its services.
     let all: [(keys: [String], build: StackBuild)]
-    /// For each build, the images that its Dockerfile and its arguments may name, as nodes list them.
+    /// For each build, the images that its Dockerfile, its contexts and its arguments may name, as nodes list them.
     private let mentions: [Set<String>]
 
     init(_ all: [(keys: [String], build: StackBuild)]) {
@@ -20,14 +20,22 @@ struct BuildChain {
                 build.dockerfileText.map { Array($0.utf8) } ?? (try? Files.read(path, limit: Self.dockerfileBytes))
             // The builder reports the mistakes of a Dockerfile.
             let words = (try? Dockerfile(text ?? []))?.possibleImages ?? []
-            return Set((words + build.arguments.values).map { PinnedImage($0).familiarName }).subtracting(build.names)
+            let images = build.contexts.values.compactMap { $0.after(bytes: StackBuild.imagePrefix).map(String.init) }
+            return Set((words + images + build.arguments.values).map { PinnedImage($0).familiarName }).subtracting(
+                build.names)
         }
     }
 
-    /// Whether a build uses the image of another one.
-    func hasOwnBase(_ build: StackBuild) -> Bool {
+    /// A build as it is run. It does not pull if it uses the image of another one: that is in no registry, where a stranger may own
+    /// its name.
+    func prepared(_ given: StackBuild) throws -> StackBuild {
+        try given.checkContexts()
         let built = Set(all.flatMap(\.build.names))
-        return all.indices.contains { all[$0].build == build && !mentions[$0].isDisjoint(with: built) }
+        var build = given
+        if all.indices.contains(where: { all[$0].build == given && !mentions[$0].isDisjoint(with: built) }) {
+            build.pulls = false
+        }
+        return build
     }
 
     /// The names of a build's image, and of all images that are built from it.

@@ -15,7 +15,8 @@ enum StackBuilds {
         if all { try await checkSharing(of: stack, session) }
         // Several services may use one image.
         var built: [StackBuild] = []
-        for build in stack.services.compactMap(\.build) where !built.contains(build) {
+        let chain = BuildChain(stack.orderedBuilds.map { ([$0.key], $0.build) })
+        for (_, build) in chain.all where !built.contains(build) {
             if !all, try await exists(build, of: stack, state, session) {
                 if !state.services(of: stack.name).contains(where: {
                     build.names.contains($0.spec.pinnedImage.familiarName)
@@ -28,7 +29,7 @@ enum StackBuilds {
             }
             session.console.line("building \(build.image) from \(build.context)")
             let draft = try build.dockerfileText.map { try TemporaryFile(Array($0.utf8)) }
-            try await Build.run(self.arguments(for: build, dockerfile: draft?.path), in: session)
+            try await Build.run(self.arguments(for: chain.prepared(build), dockerfile: draft?.path), in: session)
             withExtendedLifetime(draft) {}
             built.append(build)
         }
@@ -172,6 +173,7 @@ enum StackBuilds {
         arguments.values["target"] = build.target.map { [$0] }
         arguments.values["network"] = build.network.map { [$0] }
         arguments.values["build-arg"] = build.arguments.isEmpty ? nil : pairs(build.arguments)
+        arguments.values["build-context"] = build.contexts.isEmpty ? nil : pairs(build.contexts)
         arguments.values["label"] = build.labels.isEmpty ? nil : pairs(build.labels)
         if !build.cacheImages.isEmpty { arguments.values["cache-from"] = build.cacheImages }
         if build.isWithoutCache { arguments.values["no-cache"] = [""] }

@@ -31,9 +31,7 @@ enum WorkerBuilds {
         }
         let builds = BuildChain(distinctBuilds(of: stack))
         for (keys, given) in builds.all {
-            var build = given
-            // Its base is in no registry, and a stranger may own that name there.
-            if builds.hasOwnBase(build) { build.pulls = false }
+            let build = try builds.prepared(given)
             let services = keys.joined(separator: ", ")
             let nodes = try await builders(of: builds.names(needing: given), for: services, in: stack, session)
             var digests: [String] = []
@@ -134,18 +132,17 @@ enum WorkerBuilds {
     /// The builds with the services that have each. Builds that differ only in the names of their images are made once.
     private static func distinctBuilds(of stack: Stack) -> [(keys: [String], build: StackBuild)] {
         var builds: [(keys: [String], build: StackBuild)] = []
-        for service in stack.services {
-            guard let build = service.build else { continue }
+        for (key, build) in stack.orderedBuilds {
             let same = builds.firstIndex { known in
                 var renamed = build
                 (renamed.image, renamed.tags) = (known.build.image, known.build.tags)
                 return renamed == known.build
             }
             guard let same else {
-                builds.append(([service.key], build))
+                builds.append(([key], build))
                 continue
             }
-            builds[same].keys.append(service.key)
+            builds[same].keys.append(key)
             let known = builds[same].build.names
             builds[same].build.tags += build.names.filter { !known.contains($0) }
         }

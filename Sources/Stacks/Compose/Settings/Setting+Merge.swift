@@ -21,7 +21,7 @@ extension Setting {
                 })
         case (.named(let shape, _), .fields(let own)):
             result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in shape })
-        case (.pairs, .fields(let own)):
+        case (.pairs, .fields(let own)), (.buildContexts, .fields(let own)):
             // A name without a value replaces the earlier value too, as an empty command does.
             result.content = .fields(Self.merge(own, over: earlier?.fields, keepsChanges) { _ in .command })
         case (.anything, .fields(let own)):

@@ -44,6 +44,13 @@ struct SettingReader {
             return .list(try command(node, shape, path, place))
         case .pairs:
             return .fields(try pairs(node, path, place))
+        case .buildContexts:
+            var fields = try pairs(node, path, place)
+            for (name, value) in fields.entries {
+                guard let text = value.text, !text.hasPrefix(bytes: StackBuild.servicePrefix) else { continue }
+                fields[name]?.content = .scalar(YAMLScalar(folders.resolve(text), isPlain: false))
+            }
+            return .fields(fields)
         case .mapping(let shapes, let short):
             return .fields(try mapping(node, shapes, short, path, place))
         case .driver:

@@ -131,7 +131,8 @@ extension Shape {
 
     private static let build = Shape.mapping(
         [
-            "additional_contexts": .anything, "args": .pairs, "cache_from": texts, "cache_to": texts, "context": .path,
+            "additional_contexts": .buildContexts, "args": .pairs, "cache_from": texts, "cache_to": texts,
+            "context": .path,
             "dockerfile": .value, "dockerfile_inline": .value, "entitlements": texts,
             "extra_hosts": .list(.value, .hosts),
             "isolation": .value, "labels": .pairs, "network": .value, "no_cache": .value, "no_cache_filter": texts,

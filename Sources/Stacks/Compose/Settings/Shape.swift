@@ -18,6 +18,8 @@ indirect enum Shape: Sendable {
     case driver
     /// Names and values: a mapping, or a list of `NAME=VALUE`.
     case pairs
+    /// Pairs whose values are paths, addresses or `service:NAME`.
+    case buildContexts
     /// A list, or one entry alone.
     case list(Shape, Entries = .plain)
 

@@ -207,6 +207,12 @@ struct ServiceConversion {
         var taker = SettingTaker(setting, "\(settings.path).build", at: setting.place)
         let image = settings.rest["image"]?.text ?? "\(names.stack)-\(key)"
         var build = StackBuild(image: image, context: taker.text("context") ?? "")
+        build.contexts = try taker.pairs("additional_contexts") ?? [:]
+        // They are passed on as NAME=SOURCE, where such a name could change the source.
+        if let name = build.contexts.keys.first(where: { $0.isEmpty || $0.contains(byte: "=") }) {
+            throw ComposeError(
+                "\(taker.path).additional_contexts: '\(name.prefix(80))' is not a name", at: setting.place)
+        }
         build.dockerfile = taker.text("dockerfile")
         build.dockerfileText = taker.text("dockerfile_inline")
         build.target = taker.text("target")

@@ -184,6 +184,8 @@ public struct StackBuild: Sendable, Equatable {
     public var image: String
     /// A folder, or an address.
     public var context: String
+    /// `additional_contexts`: by a name in the Dockerfile, a folder, an address, `docker-image://IMAGE` or `service:NAME`.
+    public var contexts: [String: String] = [:]
     /// From the folder on.
     public var dockerfile: String?
     /// The Dockerfile itself.

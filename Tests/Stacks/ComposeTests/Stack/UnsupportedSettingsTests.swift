@@ -19,7 +19,7 @@ struct UnsupportedSettingsTests {
     }
 
     @Test(arguments: [
-        ("attach: false", "attach"), ("build: {context: ., additional_contexts: {a: b}}", "build.additional_contexts"),
+        ("attach: false", "attach"),
         ("build: {context: ., cache_to: [a]}", "build.cache_to"),
         ("build: {context: ., cache_to: [a]}", "build.cache_to"),
         ("build: {context: ., entitlements: [a]}", "build.entitlements"),
