@@ -129,6 +129,7 @@ struct CommitDeployment {
                     ? "What is not in git can be a variable: 'clusterctl stack env set \(stack) --secret NAME'. A secret takes it with 'environment: NAME'."
                     : nil)
         }
+        for reason in project.reasons { session.console.line(reason) }
         for name in project.replacedFiles {
             session.console.line(
                 Terminal.harmless(

@@ -64,16 +64,18 @@ import Testing
             (#""build": "a", "start": "vite-node server.ts""#, false),
         ])
     func nodeProjectWithoutAServerIsServedAsFiles(scripts: String, isSite: Bool) throws {
-        #expect(try lines(["package.json": #"{"scripts": {\#(scripts)}}"#]).contains("FROM busybox:stable") == isSite)
+        #expect(
+            try lines(["package.json": #"{"scripts": {\#(scripts)}}"#]).contains("FROM nginx:stable-alpine-slim")
+                == isSite)
     }
 
     @Test(
         arguments: [
             (
                 ["package.json": #"{"scripts": {"build": "a", "start": "npm run dev", "dev": "vite"}}"#],
-                "FROM busybox:stable"
+                "FROM nginx:stable-alpine-slim"
             ),
-            (["package.json": "{}", "index.html": ""], "FROM busybox:stable"),
+            (["package.json": "{}", "index.html": ""], "FROM nginx:stable-alpine-slim"),
             (["package.json": #"{"scripts": {"build": "nuxt build"}}"#], #"CMD ["node", ".output/server/index.mjs"]"#),
             (["package.json": #"{"main": "dist/a.js", "scripts": {"build": "tsc"}}"#], #"CMD ["node", "."]"#),
             (["package.json": #"{"packageManager": "yarn@4.5.0"}"#, "yarn.lock": ""], #"CMD ["yarn", "start"]"#),
@@ -84,9 +86,77 @@ import Testing
                 "npm run build"
             ),
             (["composer.json": "{}", "web/index.php": ""], "ln -s /app/web"),
+            (["public/index.php": ""], "FallbackResource /index.php"), (["index.php": ""], "display_errors = Off"),
+            (["app.py": "", "package.json": #"{"scripts": {"build": "a"}}"#], "RUN npm run build"),
+            (["package.json": "{}", "Procfile": "web: next start"], "ENV PATH=/app/node_modules/.bin:$PATH"),
+            (["package.json": "{}", "Procfile": "web: bun a.ts"], "--from=oven/bun:1 "),
+            (["package.json": #"{"packageManager": "bun@1.2.3"}"#], "--from=oven/bun:1.2.3 "),
         ] as [([String: String], String)])
     func usualLayoutIsRecognised(files: [String: String], text: String) throws {
         #expect(try lines(files).contains { $0.contains(text) })
+    }
+
+    @Test(
+        arguments: [
+            ("5.4", [:], 7), ("'6.0'", [:], 8), ("'9.0'", [:], 9),
+            ("'9.0'", ["pnpm-workspace.yaml": "packages:\n- a"], 9),
+            ("'9.0'", ["pnpm-workspace.yaml": "onlyBuiltDependencies: [a]"], 10),
+            ("'9.0'", ["package.json": #"{"engines": {"pnpm": ">=11"}}"#], 11),
+            ("'9.0'", ["package.json": #"{"packageManager": "pnpm@9.1.0"}"#], nil), ("'50.0'", [:], nil),
+        ] as [(String, [String: String], Int?)])
+    func lockFileDecidesTheVersionOfPnpm(format: String, more: [String: String], version: Int?) throws {
+        let files = more.merging(["package.json": "{}", "pnpm-lock.yaml": "lockfileVersion: \(format)"]) { own, _ in own
+        }
+        let named = try lines(files).compactMap { $0.cut(bytes: "pnpm@").after?.words.first }
+        #expect(named.first.flatMap { Int($0) } == version)
+    }
+
+    @Test(
+        arguments: [
+            (
+                ["package.json": "{}", "pyproject.toml": "[tool.ruff]"],
+                "Detected node, because the project has package.json"
+            ),
+            (
+                ["package.json": "{}", "pyproject.toml": "[project]\ndependencies = []"],
+                "pyproject.toml does not count"
+            ),
+            (
+                ["package.json": "{}", "pyproject.toml": "dependencies = [\n'a']", "Procfile": "web: a"],
+                "Detected python"
+            ),
+            (["package.json": "{}", "pyproject.toml": "[tool.ruff]", "app.py": ""], "Detected python"),
+            (["package.json": "{}", "bun.lock": ""], "bun installs the packages, because the project has bun.lock"),
+            (
+                ["app.py": "", "ui/package.json": #"{"scripts": {"build": "a"}}"#],
+                "The build script of ui/package.json is not run"
+            ),
+            (["Dockerfile": "FROM a"], "Detected a Dockerfile"),
+            (["compose.yml": "services: {a: {image: a}}"], "Detected a Compose project, because it has compose.yml"),
+        ] as [([String: String], String)])
+    func pushSaysWhatItHasDetected(files: [String: String], reason: String) throws {
+        #expect(try project(files).reasons.contains { $0.hasPrefix(reason) })
+    }
+
+    @Test func phpGetsTheExtensionsOfItsPackagesButNotOfThoseForDevelopment() throws {
+        let lock = """
+            {"packages": [{"require": {"ext-intl": "*", "ext-mcrypt": "*"}}, {"provide": {"ext-mcrypt": "*"}}],
+             "packages-dev": [{"require": {"ext-xdebug": "*"}}]}
+            """
+        let manifest = #"{"require": {"laravel/framework": "*", "ext-Redis": "*", "ext-json": "*", "ext-a; b": "*"}}"#
+        let steps = try lines(["composer.json": manifest, "composer.lock": lock]).compactMap {
+            $0.after(bytes: "RUN php -m | grep -qiw ")
+        }
+        try #require(
+            steps.map { String($0.cut(byte: " ").before) } == ["mysqli", "pdo_mysql", "pdo_pgsql", "intl", "redis"])
+        #expect(steps[3].contains("libicu-dev") && steps[4].contains("pecl install redis"))
+    }
+
+    @Test func composerGetsTheVariablesOfTheStack() throws {
+        let all = try lines(
+            ["composer.json": "{}", "symfony.lock": ""], variables: ["APP_ENV": .init("test", isSecret: false)])
+        #expect(all.drop { $0 != "ARG APP_ENV" }.contains { $0.contains("composer install") })
+        #expect(!all.contains("ENV APP_ENV=prod"))
     }
 
     @Test func djangoGetsItsStaticFilesAndAServerAndOnlyThenTheVariables() throws {

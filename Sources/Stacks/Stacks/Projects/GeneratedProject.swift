@@ -13,6 +13,8 @@ struct GeneratedProject {
     let composeFile: String
     /// The Dockerfile that Martlet has written; nil if the repository has its own.
     let written: (language: Language, dockerfile: String)?
+    /// See `PushedProject.reasons`.
+    private(set) var reasons = ["Detected a Dockerfile, and no Compose file"]
 
     /// - Parameters:
     ///   - host: of the route to the process `web`. Without one, the managers choose a port to publish.
@@ -29,7 +31,7 @@ struct GeneratedProject {
         let own = try project.read("Dockerfile")
         var hasCommand = true
         if own == nil {
-            guard let language = Language.allCases.first(where: { $0.marks.contains(where: project.has) }) else {
+            guard let detection = Detection(project) else {
                 throw Failure(
                     "the repository has no compose.yaml and no Dockerfile, and its language is unknown",
                     hint:
@@ -37,18 +39,20 @@ struct GeneratedProject {
                 )
             }
             let dockerfile = GeneratedDockerfile(
-                language, for: project, variables: variables.mountable,
+                detection.language, for: project, variables: variables.mountable,
                 hasProcesses: processes.contains { $0.name != "release" }, baseImages: baseImages)
-            written = (language, dockerfile.text)
+            written = (detection.language, dockerfile.text)
+            reasons = detection.reasons + dockerfile.reasons
             hasCommand = dockerfile.hasCommand
         } else {
             written = nil
         }
+        if !processes.isEmpty { reasons.append("The Procfile starts \(processes.map(\.name).joined(separator: ", "))") }
         if processes.allSatisfy({ $0.name == "release" }) {
             guard hasCommand else {
                 throw Failure(
                     "the repository does not say how its program starts",
-                    hint: "Add a Procfile with a line such as 'web: COMMAND'.")
+                    hint: "\(reasons[0]). Add a Procfile with a line such as 'web: COMMAND'.")
             }
             processes.append(("web", nil))
         }

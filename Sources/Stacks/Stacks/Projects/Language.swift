@@ -37,7 +37,7 @@ package enum Language: String, CaseIterable, Sendable {
         switch self {
         case .php: "php:\(version)-apache"
         case .go: "golang:\(version)"
-        case .files: "busybox:\(version)"
+        case .files: "nginx:\(version)-alpine-slim"
         case .ruby, .python, .node: "\(rawValue):\(version)"
         }
     }
@@ -94,12 +94,23 @@ package enum Language: String, CaseIterable, Sendable {
         }
     }
 
-    /// A health check that any answer of the server passes, for a server without a route; nil if an open port is enough. Python's
-    /// servers open their port before they load the program.
+    /// A health check for a server without a route; nil if an open port is enough.
     var healthCheck: [String]? {
-        guard self == .python else { return nil }
-        let request =
-            "c = http.client.HTTPConnection('127.0.0.1', int(os.environ['PORT'])); c.request('HEAD', '/'); c.getresponse()"
-        return ["CMD", "python3", "-c", "import http.client, os; " + request]
+        switch self {
+        case .python:
+            // These servers open their port before they load the program. Any answer passes.
+            let request =
+                "c = http.client.HTTPConnection('127.0.0.1', int(os.environ['PORT'])); c.request('HEAD', '/'); c.getresponse()"
+            return ["CMD", "python3", "-c", "import http.client, os; " + request]
+        case .php:
+            // Apache also runs with broken code. One status below 500 is enough, so an outage of the database restarts nothing.
+            let script = #"""
+                if (is_file('/dev/shm/started')) exit; $c = fsockopen('127.0.0.1', getenv('PORT')); \#
+                fwrite($c, "GET / HTTP/1.0\r\nHost: localhost\r\n\r\n"); echo $line = fgets($c); \#
+                exit(preg_match('/^\S+ [1-4]/', $line) && touch('/dev/shm/started') ? 0 : 1);
+                """#
+            return ["CMD", "php", "-r", script]
+        default: return nil
+        }
     }
 }

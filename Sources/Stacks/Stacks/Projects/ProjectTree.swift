@@ -25,6 +25,12 @@ struct ProjectTree {
         String(decoding: SavedText.withoutMark((try? read(name)) ?? []), as: UTF8.self)
     }
 
+    /// Whether a file contains one of these texts.
+    func mentions(_ texts: [String], in name: String) -> Bool {
+        let content = text(name)
+        return texts.contains { content.cut(bytes: $0).after != nil }
+    }
+
     func json(_ name: String) -> JSONValue? { try? JSON.decode(JSONValue.self, from: Array(text(name).utf8)) }
 
     /// The rest of the first line of a file that begins with this word, without a `=` and a comment.
@@ -40,6 +46,11 @@ struct ProjectTree {
 }
 
 extension String {
+    /// Whether this name from a repository can stand in a command without quotes.
+    var isShellWord: Bool {
+        utf8.first?.isAlphanumeric == true && utf8.allSatisfy { $0.isAlphanumeric || "-_".utf8.contains($0) }
+    }
+
     /// The text between its first two quotes, single or double; nil if it has none.
     var firstQuoted: String? {
         let parts = utf8.split(omittingEmptySubsequences: false) { $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "'") }

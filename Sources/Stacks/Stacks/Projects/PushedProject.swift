@@ -13,6 +13,8 @@ package struct PushedProject {
     package private(set) var definition: StackDefinition
     /// The Dockerfile that Martlet has written; nil if the repository has its own.
     package private(set) var written: (language: Language, dockerfile: String)?
+    /// Sentences that tell the user which kind of project was detected, and why.
+    package private(set) var reasons: [String]
 
     /// Whether the stack's port may depend on the ports that its built image exposes.
     package private(set) var needsExposedPorts = false
@@ -44,11 +46,16 @@ package struct PushedProject {
             return variables.mapValues(\.value)
         }
         var files: [String] = []
-        if !Self.composeFiles.contains(where: tree.has), variables["COMPOSE_FILE"] == nil {
+        if variables["COMPOSE_FILE"] != nil {
+            reasons = ["Detected a Compose project, because the stack has the variable COMPOSE_FILE"]
+        } else if let file = Self.composeFiles.first(where: tree.has) {
+            reasons = ["Detected a Compose project, because it has \(file)"]
+        } else {
             let project = try GeneratedProject(
                 tree, stack: name, variables: variables, host: host, baseImages: settings.cluster.baseImages,
                 exposedPorts: exposedPorts)
             written = project.written
+            reasons = project.reasons
             needsExposedPorts = written == nil
             // The program may have a .env of its own, in any format.
             sources.read = { path, _ in path == "\(tree.path)/compose.yaml" ? Array(project.composeFile.utf8) : nil }
@@ -136,6 +143,14 @@ package struct PushedProject {
                 at: service.place(of: .mount(mount.target)))
         }
         guard let build = service.build else { return }
+        for (name, source) in build.contexts where !checkout.contains(source) {
+            if [StackBuild.imagePrefix, StackBuild.servicePrefix].contains(where: source.hasPrefix(bytes:)) {
+                continue
+            }
+            throw ComposeError(
+                "service \(service.key): the additional context \(name) must be an image, a service or a folder in \(checkout.title)",
+                at: service.place)
+        }
         if buildsFromAddresses, GitAddress(build.context)?.scheme == "https" { return }
         guard checkout.contains(build.context), build.dockerfilePath.map(checkout.contains) ?? true else {
             throw ComposeError(
