@@ -46,16 +46,12 @@ public actor NodeSandboxes: TaskNetworking {
                 namespacePath: handle.path, hosts: Self.hosts(task, handle), resolverConfiguration: "")
         }
         let handle = try await network.attachSandbox(task.id, ofService: task.serviceID, attachments: attachments)
-        var container = task.spec.containerSpec
-        // Questions to the host's name servers would be a way out of internal networks.
-        if task.followsCompose, handle.gateway == nil, container?.dnsConfig?.nameservers == nil {
-            container?.useOwnResolver()
-        }
-        let settings = container?.dnsConfig
+        let settings = task.spec.containerSpec?.dnsConfig
         let servers = settings?.nameservers ?? []
-        let registration = SandboxRegistration(
+        var registration = SandboxRegistration(
             id: task.id, namespacePath: handle.path, networkIDs: NameScope.searchOrder(of: task),
             nameServers: servers.isEmpty ? nil : servers)
+        if task.followsCompose, handle.gateway == nil { registration.isInternal = true }
         let ports = try await Phase.name.measure { try await resolver.addSandbox(registration) }
         try await network.setResolver(task.id, udpPort: ports.udp, tcpPort: ports.tcp)
         var network = ContainerNetwork(

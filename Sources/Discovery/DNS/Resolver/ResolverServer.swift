@@ -262,9 +262,12 @@ actor ResolverServer {
         _ query: DNSMessage, _ bytes: [UInt8], over transport: QueryResponder.Transport, of sandbox: Sandbox
     ) async -> [UInt8] {
         var host = upstreams.current()
-        let registration = sandbox.registration
+        var registration = sandbox.registration
         if let domain = domain(for: sandbox), query.questions.first.map({ domain.contains($0.name) }) == true {
             host = UpstreamServers([domain.server])
+        } else if registration.isInternal == true, registration.nameServers == nil {
+            // The resolver does not forward to itself.
+            registration.nameServers = ["\(SandboxSockets.address)"]
         }
         let forwarder = UpstreamForwarder(
             loop: loop, upstreams: registration.nameServers.map { host.replacing($0) } ?? host,

@@ -7,6 +7,8 @@ public struct SandboxRegistration: Codable, Sendable, Equatable {
     public var networkIDs: [String]
     /// Name servers for all other names, asked from inside the sandbox; nil asks the host's.
     public var nameServers: [String]?
+    /// True if the host's name servers are not asked, because that would be a way out. The catalog's names still work.
+    public var isInternal: Bool?
 
     public init(id: String, namespacePath: String, networkIDs: [String], nameServers: [String]? = nil) {
         self.id = id
