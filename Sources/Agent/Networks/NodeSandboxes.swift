@@ -99,7 +99,9 @@ public actor NodeSandboxes: TaskNetworking {
 
     static func hosts(_ task: ClusterTask, _ handle: SandboxHandle) -> String {
         let name = task.spec.containerSpec?.hostname ?? Worker.shortContainerID(task.id)
-        let attachments = task.networksAttachments ?? []
+        // Under Compose, `hostname -i` prints no address of the ingress network or of the proxy's.
+        let count = task.followsCompose ? max(1, task.spec.networks?.count ?? 0) : .max
+        let attachments = (task.networksAttachments ?? []).prefix(count)
         let domain = task.spec.containerSpec?.sysctls?[ContainerSpec.domainNameSysctl]
         let addresses = attachments.compactMap { handle.addresses[$0.network.id]?.address }
         let ipv6 = attachments.flatMap(\.addresses).compactMap { IPv6Prefix($0)?.address }

@@ -111,7 +111,8 @@ struct GeneratedProject {
                 "release": .object(["condition": .string("service_completed_successfully")])
             ])
         }
-        guard process == "web" else { return settings }
+        // Without a policy, a worker that ends with status 0 during its release would count as complete.
+        guard process == "web" else { return settings.merging(["restart": .string("always")]) { $1 } }
         var deploy: [String: JSONValue] = ["update_config": .object(["order": .string("start-first")])]
         if let host {
             deploy["labels"] = .object(["martlet.route": .string("\(host):\(port)")])
