@@ -49,12 +49,12 @@ struct TOMLParser {
 
     private var scanner: TOMLScanner
 
-    init(_ bytes: [UInt8]) throws(TOMLError) {
+    init(_ bytes: [UInt8], isLenient: Bool) throws(TOMLError) {
         guard bytes.count <= Limits.bytes else {
             throw TOMLError(message: "the file has more than \(Limits.bytes >> 20) MiB", line: 1)
         }
         do { _ = try SavedText(bytes) } catch { throw TOMLError(message: "\(error)", line: 1) }
-        scanner = TOMLScanner(Array(SavedText.withoutMark(bytes)))
+        scanner = TOMLScanner(Array(SavedText.withoutMark(bytes)), isLenient: isLenient)
     }
 
     mutating func document() throws(TOMLError) -> TOMLValue {
@@ -118,6 +118,8 @@ struct TOMLParser {
         case (.tables(var tables), true):
             tables.append(element)
             parent.entries[Array(key.utf8)] = .tables(tables)
+        case (.complete(.array(let values)), true) where values.isEmpty && scanner.isLenient:
+            parent.entries[Array(key.utf8)] = .tables([element])
         case (.table(let table), false) where table.origin == .parentOfHeader:
             table.origin = .header
             parent.entries[Array(key.utf8)] = .table(table)

@@ -9,8 +9,13 @@ struct TOMLScanner {
 
     private let bytes: [UInt8]
     private var position = 0
+    /// See `TOMLValue.init`.
+    let isLenient: Bool
 
-    init(_ bytes: [UInt8]) { self.bytes = bytes }
+    init(_ bytes: [UInt8], isLenient: Bool) {
+        self.bytes = bytes
+        self.isLenient = isLenient
+    }
 
     var rest: ArraySlice<UInt8> { bytes[position...] }
 
@@ -101,8 +106,10 @@ struct TOMLScanner {
             position += length
             return Array(scalar.utf8)
         }
+        let backslash = position - 1
         skipBlanks()
         guard mayEndLine, takeLineEnd() else {
+            if isLenient, mayEndLine { return Array(bytes[backslash..<position]) }
             throw error("unknown escape. Write a backslash twice, or use single quotes")
         }
         repeat { skipBlanks() } while takeLineEnd()

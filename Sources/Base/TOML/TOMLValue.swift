@@ -11,8 +11,11 @@ public enum TOMLValue: Sendable {
     case table([(key: String, value: TOMLValue)])
 
     /// Reads a document of up to 1 MiB, whose tables and arrays are nested up to 64 levels deep.
-    public init(_ bytes: [UInt8]) throws(TOMLError) {
-        var parser = try TOMLParser(bytes)
+    ///
+    /// - Parameter isLenient: accepts two mistakes. An unknown escape in a multi-line string stays as it is written, and `[[a]]` may
+    ///   follow `a = []`.
+    public init(_ bytes: [UInt8], isLenient: Bool = false) throws(TOMLError) {
+        var parser = try TOMLParser(bytes, isLenient: isLenient)
         self = try parser.document()
     }
 

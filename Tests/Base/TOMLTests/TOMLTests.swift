@@ -106,4 +106,15 @@ import Testing
         }
         #expect(try await compareWithPython(documents) > 150)
     }
+
+    @Test func lenientReadingKeepsUnknownEscapesAndExtendsAnEmptyArray() throws {
+        let escapes = Array(#"a = """\$b \ \1\t\\""""#.utf8)
+        let tables = Array("a = []\n[[a]]\nb = 1\n[[a]]\nb = 2".utf8)
+        #expect(try TOMLValue(escapes, isLenient: true)["a"]?.text == "\\$b \\ \\1\t\\")
+        #expect(try TOMLValue(tables, isLenient: true)["a"]?.array?.map { $0["b"]?.text } == ["1", "2"])
+        for bytes in [escapes, tables] { #expect(throws: TOMLError.self) { try TOMLValue(bytes) } }
+        for text in ["a = [1]\n[[a]]", "a = []\n[a]", #"a = "\$""#, #"a = """\"#] {
+            #expect(throws: TOMLError.self) { try TOMLValue(Array(text.utf8), isLenient: true) }
+        }
+    }
 }

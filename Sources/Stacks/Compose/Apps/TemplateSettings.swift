@@ -26,7 +26,7 @@ struct TemplateSettings {
 
     init(_ text: String) throws(ComposeError) {
         let document: TOMLValue
-        do { document = try TOMLValue(Array(text.utf8)) } catch {
+        do { document = try TOMLValue(Array(text.utf8), isLenient: true) } catch {
             throw ComposeError(error.message, at: Place(file: AppTemplate.settingsFile, line: error.line))
         }
         variables = Self.entries(of: document["variables"])
