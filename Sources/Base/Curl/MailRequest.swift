@@ -1,9 +1,39 @@
 import CCurl
 import Glibc
 import Platform
+import Synchronization
 
 /// A mail for an SMTP server outside of the cluster.
 public struct MailRequest: Sendable {
+    private enum Limits {
+        /// Servers delay their greeting and their replies to deter and to scan for spam (RFC 5321, 4.5.3.2).
+        static let greetingSeconds = 300
+        static let replySeconds = 600
+        static let totalSeconds = 900
+        /// For a port that is known to wait for TLS instead of greeting.
+        static let wrongPortSeconds = 10
+        static let replyBytes = 2 << 10
+    }
+
+    /// The state that libcurl's callbacks share with the sender.
+    private final class Dialogue: Sendable {
+        let isCancelled = Atomic(false)
+        /// The lines of the server's last reply, if that was an error.
+        let refusal = Mutex<[UInt8]>([])
+
+        func note(_ line: UnsafeRawBufferPointer) {
+            let line = Array(line.prefix(Limits.replyBytes))
+            refusal.withLock { refusal in
+                if "45".utf8.contains(line.first ?? 0) {
+                    if refusal.count < Limits.replyBytes { refusal += line }
+                } else if !line.starts(with: "221".utf8) {
+                    // 221 is the reply to the QUIT that follows an error.
+                    refusal = []
+                }
+            }
+        }
+    }
+
     /// `smtp://HOST:PORT` or `smtps://HOST:PORT`.
     public let server: String
     public let from: String
@@ -64,36 +94,70 @@ public struct MailRequest: Sendable {
         return list?.pointee.ai_canonname.map { String(cString: $0) }
     }
 
+    private var lacksTLSForItsPort: Bool {
+        server.after(bytes: "smtp:").flatMap { WebAddress("http:\($0)") }?.port == 465
+    }
+
     /// Adds advice where the scheme does not suit the port. libcurl then reports only a timeout, or an error of OpenSSL.
     private func explained(_ error: TransferError) -> TransferError {
-        let (scheme, rest) = server.cut(bytes: "://")
         var advice: String?
-        if scheme == "smtp", WebAddress("http://\(rest ?? "")")?.port == 465 {
+        if lacksTLSForItsPort {
             advice = "port 465 expects TLS from the start. Use smtps:// with it, or smtp:// with port 587"
-        } else if scheme == "smtps", error.reason == .notTLS {
+        } else if server.hasPrefix(bytes: "smtps:"), error.reason == .notTLS {
             advice = "this port does not begin with TLS. Use smtp:// with it, or smtps:// with port 465"
         }
         return advice.map { TransferError(reason: error.reason, description: "\($0) (\(error))") } ?? error
     }
 
-    /// Delivers the mail on a thread of its own. Cancelling the task does not interrupt it.
+    /// Delivers the mail on a thread of its own, within 15 minutes. Cancelling the task interrupts it.
     ///
-    /// - Throws: `TransferError`.
-    public func send(within timeout: Duration) async throws {
-        try await runOnThread(named: "mail") {
-            guard let handle = CurlHandle() else {
-                throw TransferError(reason: .unreachable, description: "libcurl has no memory")
-            }
-            let recipients = to.reduce(nil) { curl_slist_append($0, "<\($1)>") }
-            defer { curl_slist_free_all(recipients) }
-            handle.set(CURLOPT_MAIL_RCPT, pointer: recipients)
-            handle.set(CURLOPT_TIMEOUT_MS, Int(max(1, timeout.nanoseconds / 1_000_000)))
-            configure(handle)
-            var unsent = message[...]
-            try withUnsafeMutablePointer(to: &unsent) { unsent in
-                handle.set(CURLOPT_READDATA, pointer: unsent)
-                if let error = handle.perform() { throw explained(error) }
-            }
+    /// - Throws: `MailRefusal` if the server has replied with an error, or else `TransferError`.
+    public func send() async throws {
+        let dialogue = Dialogue()
+        try await withTaskCancellationHandler {
+            try await runOnThread(named: "mail") { try deliver(dialogue) }
+        } onCancel: {
+            dialogue.isCancelled.store(true, ordering: .relaxed)
+        }
+    }
+
+    private func deliver(_ dialogue: Dialogue) throws {
+        guard let handle = CurlHandle() else {
+            throw TransferError(reason: .unreachable, description: "libcurl has no memory")
+        }
+        let recipients = to.reduce(nil) { curl_slist_append($0, "<\($1)>") }
+        defer { curl_slist_free_all(recipients) }
+        handle.set(CURLOPT_MAIL_RCPT, pointer: recipients)
+        configure(handle)
+        watch(handle, dialogue)
+        var unsent = message[...]
+        try withUnsafeMutablePointer(to: &unsent) { unsent in
+            handle.set(CURLOPT_READDATA, pointer: unsent)
+            guard let error = handle.perform() else { return }
+            let reply = dialogue.refusal.withLock { String(decoding: $0, as: UTF8.self) }
+            throw reply.isEmpty ? explained(error) : MailRefusal(reply: reply)
+        }
+    }
+
+    /// Sets the time limits, and the callbacks for replies and for cancellation.
+    private func watch(_ handle: CurlHandle, _ dialogue: Dialogue) {
+        handle.set(CURLOPT_CONNECTTIMEOUT, lacksTLSForItsPort ? Limits.wrongPortSeconds : Limits.greetingSeconds)
+        // CURLOPT_SERVER_RESPONSE_TIMEOUT, which has another name in libcurl 7.76.
+        handle.set(CURLoption(112), Limits.replySeconds)
+        handle.set(CURLOPT_TIMEOUT, Limits.totalSeconds)
+        handle.set(CURLOPT_NOPROGRESS, false)
+        for option in [CURLOPT_HEADERDATA, CURLOPT_XFERINFODATA] {
+            handle.set(option, pointer: Unmanaged.passUnretained(dialogue).toOpaque())
+        }
+        ccurl_set_data_function(handle.pointer, CURLOPT_HEADERFUNCTION) { bytes, size, count, context in
+            let dialogue = context.map { Unmanaged<Dialogue>.fromOpaque($0).takeUnretainedValue() }
+            dialogue?.note(UnsafeRawBufferPointer(start: bytes, count: size * count))
+            return size * count
+        }
+        ccurl_set_progress_function(handle.pointer) { context, _, _, _, _ in
+            guard let context else { return 0 }
+            let dialogue = Unmanaged<Dialogue>.fromOpaque(context).takeUnretainedValue()
+            return dialogue.isCancelled.load(ordering: .relaxed) ? 1 : 0
         }
     }
 
@@ -124,4 +188,10 @@ public struct MailRequest: Sendable {
             return piece.count
         }
     }
+}
+
+/// An SMTP server has refused a mail or a login.
+public struct MailRefusal: Error {
+    /// The lines of the server's reply, with their codes. They may quote what it was sent.
+    public let reply: String
 }

@@ -17,6 +17,15 @@ public actor AlertLoop {
         static let reuseFactor = 10
     }
 
+    /// A receiver with its present settings, as the key of its delivery.
+    private struct Recipient: Hashable {
+        let receiver: AlertReceiver
+
+        func hash(into hasher: inout Hasher) { hasher.combine(receiver.name) }
+    }
+
+    /// A mail server may take minutes, so rounds do not wait for deliveries.
+    private let deliveries = KeyedJobs<Recipient>()
     private let store: Store
     private let proposer: any Proposer
     private let members: any MemberGroup
@@ -40,6 +49,7 @@ public actor AlertLoop {
 
     /// Runs until the term ends.
     func run() async {
+        defer { deliveries.cancelAll() }
         var due = clock.monotonic + Limits.pause.lowerBound
         let loop = ControlLoop(to: "send alerts", on: clock, rest: .fixed(Limits.pause.lowerBound))
         await loop.run(watching: ClusterSurvey.tables, in: store) {
@@ -111,21 +121,26 @@ public actor AlertLoop {
         guard proposer.reaches(level: CommandLevel.alerts) else { return }
         notifier.observe(alerts, store.snapshot.alertJournal, at: clock.monotonic)
         try await storeJournal()
+        let receivers = store.snapshot.alertSettings.receivers
+        deliveries.cancel { !receivers.contains($0.receiver) }
         guard !dueMessages().isEmpty else { return }
         // A leader that is cut off must not send what its successor sends, nor ping for a cluster without a quorum.
         try await members.confirmLeadership()
-        await withTaskGroup(of: (AlertMessage, String?).self) { [sender] group in
-            for formats in dueMessages().map(formats) {
-                group.addTask { (formats.message, await sender.send(formats)) }
-            }
-            for await (message, failure) in group {
-                notifier.note(message, failure: failure, at: clock.monotonic)
-                if let failure {
-                    log.warning("cannot send alerts", ["receiver": message.receiver.name, "error": failure])
-                }
-            }
+        for message in dueMessages() {
+            deliveries.start(Recipient(receiver: message.receiver)) { await self.deliver(message) }
         }
-        try await storeJournal()
+    }
+
+    /// The number of messages that are on their way.
+    var pendingDeliveries: Int { deliveries.count }
+
+    private func deliver(_ message: AlertMessage) async {
+        let failure = await sender.send(formats(of: message))
+        guard !Task.isCancelled else { return }
+        notifier.note(message, failure: failure, at: clock.monotonic)
+        if let failure { log.warning("cannot send alerts", ["receiver": message.receiver.name, "error": failure]) }
+        // After an error, the next round stores the result.
+        try? await storeJournal()
     }
 
     private func findings() async -> [Finding] {
@@ -146,12 +161,13 @@ public actor AlertLoop {
             let journal = notifier.update(stored, transaction.snapshot.alertSettings, wall: wall, now: now)
             if journal != stored { try transaction.put(journal) }
         }
-        self.notifier.didStore()
+        self.notifier.didStore(notifier)
     }
 
     private func dueMessages() -> [AlertMessage] {
         let snapshot = store.snapshot
         return notifier.messages(snapshot.alertJournal, snapshot.alertSettings, at: clock.monotonic)
+            .filter { !deliveries.contains(Recipient(receiver: $0.receiver)) }
     }
 
     private func formats(of message: AlertMessage) -> AlertFormats {

@@ -51,7 +51,7 @@ private struct Rounds {
         let next = notifier.update(journal, settings, wall: wall, now: now)
         if next != journal { writes += 1 }
         journal = next
-        notifier.didStore()
+        notifier.didStore(notifier)
     }
 
     /// `Warning node1` for each event that the receiver has accepted.

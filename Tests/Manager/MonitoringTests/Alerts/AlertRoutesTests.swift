@@ -20,6 +20,8 @@ import Testing
         let loop = Mutex<AlertLoop?>(nil)
         let sent = Mutex<[String]>([])
         let failure = Mutex<String?>(nil)
+        /// The deliveries to the receiver `slow` that have begun. They end only when they are cancelled.
+        let stalled = Mutex(0)
 
         init() async throws {
             cluster = try await TestCluster()
@@ -28,6 +30,11 @@ import Testing
 
         func beginTerm() {
             let sender = AlertSender { [unowned self] formats in
+                if formats.message.receiver.name == "slow" {
+                    stalled.withLock { $0 += 1 }
+                    try? await cluster.time.pause(for: .seconds(86_400))
+                    return "cancelled"
+                }
                 let failure = failure.withLock { $0 }
                 if failure == nil { sent.withLock { $0.append(formats.message.title) } }
                 return failure
@@ -42,7 +49,9 @@ import Testing
         func run(seconds: Int) async throws {
             for _ in 0..<seconds / 2 {
                 cluster.time.advance(by: .seconds(2))
-                try await loop.withLock { $0 }?.round()
+                guard let loop = loop.withLock({ $0 }) else { return }
+                try await loop.round()
+                while await loop.pendingDeliveries > stalled.withLock({ $0 }) { await Task.yield() }
             }
         }
 
@@ -222,5 +231,20 @@ import Testing
         let leader = try await Leader()
         let refusal = await #expect(throws: Refusal.self) { try await leader.call(.post, path, body) }
         #expect(refusal?.code == .invalid && refusal?.description.contains("s3cret") == false)
+    }
+
+    @Test func aSlowReceiverDelaysNoOtherAndGetsOneMessageAtATime() async throws {
+        let leader = try await Leader()
+        try await leader.call(.post, "/receivers", Self.hook)
+        try await leader.call(.post, "/receivers", #"{"Name": "slow", "Type": "webhook", "URL": "https://x.test/"}"#)
+        try await leader.cluster.addNode("n1", state: .down)
+        try await leader.run(seconds: 60)
+        try await leader.cluster.change(Node.self, "n1") { $0.status.state = .ready }
+        try await leader.run(seconds: 20)
+        #expect(leader.sent.withLock { $0 } == ["Critical: node-down n1", "Resolved: node-down n1"])
+        #expect(leader.stalled.withLock { $0 } == 1)
+        try await leader.call(.delete, "/receivers/slow")
+        try await leader.run(seconds: 2)
+        #expect(await leader.loop.withLock { $0 }?.pendingDeliveries == 0)
     }
 }

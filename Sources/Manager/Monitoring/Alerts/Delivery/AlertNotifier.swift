@@ -45,6 +45,7 @@ struct AlertNotifier {
     private var progress: [String: Progress] = [:]
     /// Results of deliveries that the stored journal may not have yet, the oldest first.
     private var unstored: [(message: AlertMessage, failure: String?)] = []
+    private var resultCount = 0
 
     init(at now: Duration) { termBegin = now }
 
@@ -87,7 +88,9 @@ struct AlertNotifier {
     }
 
     /// Notes that the result of `update` is stored.
-    mutating func didStore() { unstored = [] }
+    ///
+    /// - Parameter copy: the notifier that has computed it. Deliveries may have ended since.
+    mutating func didStore(_ copy: AlertNotifier) { unstored = unstored.suffix(resultCount - copy.resultCount) }
 
     /// The messages that are due, at most one for each receiver. None while results of earlier ones are not stored.
     mutating func messages(_ journal: AlertJournal, _ settings: AlertSettings, at now: Duration) -> [AlertMessage] {
@@ -115,6 +118,7 @@ struct AlertNotifier {
     /// - Parameter failure: nil if the receiver has accepted the message.
     mutating func note(_ message: AlertMessage, failure: String?, at now: Duration) {
         unstored.append((message, failure))
+        resultCount += 1
         var next = progress[message.receiver.name] ?? Progress(receiver: message.receiver)
         if failure == nil {
             // A message between two repetitions does not have all open alerts.

@@ -5,7 +5,7 @@ public import Platform
 /// Delivers alerts to receivers outside of the cluster.
 public struct AlertSender: Sendable {
     enum Limits {
-        /// For one delivery, from the name lookup to the answer.
+        /// For one delivery by HTTP, from the name lookup to the answer.
         static let timeout: Duration = .seconds(10)
         static let failureCharacters = 300
         /// The part of an answer that is read.
@@ -28,7 +28,7 @@ public struct AlertSender: Sendable {
             do {
                 if formats.message.receiver.format == .mail {
                     guard let mail = formats.mail() else { return "its settings are invalid" }
-                    try await mail.send(within: Limits.timeout)
+                    try await mail.send()
                     return nil
                 }
                 guard var request = try formats.request() else { return "its URL is invalid" }
@@ -41,8 +41,11 @@ public struct AlertSender: Sendable {
                     settings.withoutProxy = withoutProxy
                 }
                 let response = try await pool.send(request, settings)
-                // The body of an error often quotes the path, which is a secret.
-                return response.isSuccess ? nil : "it answers with the status \(response.status)"
+                guard !response.isSuccess else { return nil }
+                let message = formats.message.receiver.errorMessage(in: response.body)
+                return "it answers with the status \(response.status)" + (message.isEmpty ? "" : ": \(message)")
+            } catch let refusal as MailRefusal {
+                return "it answers " + formats.message.receiver.errorMessage(in: Array(refusal.reply.utf8))
             } catch {
                 return Terminal.harmless(String("\(error)".prefix(Limits.failureCharacters)))
             }
