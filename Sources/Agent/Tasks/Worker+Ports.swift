@@ -95,8 +95,9 @@ extension Worker {
     ///
     /// - Returns: what is wrong with the answers; nil if they pass.
     func ask(_ task: ClusterTask, within limit: Duration) async -> String? {
+        let owner = task.mainTask.flatMap { machines[$0.id]?.task } ?? task
         guard let routing = task.routing, let checks = routing.checks,
-            let address = task.networksAttachments?.first(where: { $0.network.id == routing.networkID })?.addresses
+            let address = owner.networksAttachments?.first(where: { $0.network.id == routing.networkID })?.addresses
                 .first
         else { return nil }
         let advice = "The label martlet.update.check names another path, or is off"

@@ -58,6 +58,11 @@ public struct RouteSet: Sendable, Equatable {
             let taken = Set(routes.map(\.place))
             routes += traefik.routes.filter { !taken.contains($0.place) }
             notes = traefik.notes
+            for port in settings.listeners.ports where traefik.routes.contains(where: { $0.tcpPort == port }) {
+                routes.removeAll { $0.tcpPort == port && !taken.contains($0.place) }
+                notes.append(
+                    "\(WarningStart.traefikRouter) for \(port)/tcp is not served: that is the port for HTTP or HTTPS")
+            }
             for route in routes where !taken.contains(route.place) { ranks[route.id] = traefik.ranks[route.id] }
         }
         for index in routes.indices where routes[index].options.stickyCookie == RouteValue.defaultCookie {

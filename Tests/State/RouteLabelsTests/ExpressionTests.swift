@@ -9,6 +9,10 @@ import Testing
             "https://(.*)/.well-known/(card|cal)dav", "https://${1}/dav/", "https://a.test/.well-known/caldav",
             "https://a.test/dav/"
         ),
+        (
+            "https?://([^/]*)(/.well-known[^#]*)", "https://${1}/index.php${2}",
+            "http://a.test/.well-known/webfinger?a", "https://a.test/index.php/.well-known/webfinger?a"
+        ),
         (#"(^.*\/vault$)"#, "$1/", "https://a.test/vault", "https://a.test/vault/"),
         (#"^https?:\/\/(.+?)\/(.+)$"#, "https://b.test/${2}", "http://a.test/x/y", "https://b.test/x/y"),
         ("/v[0-9]+", "/api$3", "/a/v12/b", "/a/api/b"), ("^/$", "/index", "/", "/index"),
@@ -24,7 +28,7 @@ import Testing
 
     @Test(arguments: [
         "(a+)+$", "(a|aa)*b", "^.*a.*b.*c", ".*a.*b", "^a|.*a.*b", "^a{1000}", "^a?a?a?a?a?a?b", #"^(a)\1"#, "(?i)^a",
-        "(*ANY)a", "^(?R)",
+        "(*ANY)a", "a.*b([^#]*)$", "^(?R)",
         "^a++", "^[[:alpha:]]", "^(a", "^a)(", "^[a", #"^\Qa"#, "^a b", "",
     ])
     func expressionThatMayTakeLongOrIsMisreadIsRefused(expression: String) {

@@ -72,6 +72,10 @@ extension ServiceSpec: ManagerFeatureUser {
                 [labels, taskTemplate.containerSpec?.labels].contains(where: RouteLabels.needLevelOne),
                 CommandLevel.routeLogins, "logins in front of routes, and routes for TCP"
             ),
+            (
+                group != nil && [labels, taskTemplate.containerSpec?.labels].contains(where: RouteLabels.areIn),
+                CommandLevel.memberRoutes, "routes of the members of groups"
+            ),
             (isConfined, CommandLevel.isolation, "network policies and labels of isolation"),
         ])
     }

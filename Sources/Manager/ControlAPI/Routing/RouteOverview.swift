@@ -166,6 +166,7 @@ package struct RouteOverview {
             let task = snapshot.taskSet(ofService: entry.serviceID).filter(\.isServing).first
         else { return nil }
         guard task.routing != nil else {
+            if task.mainTask != nil { return "the service whose network it shares is on no overlay network" }
             return task.spec.networks == nil && task.proxyAttachment(in: snapshot) == nil && !entry.expectsTask
                 ? "its tasks are on no network. Run 'clusterctl service update \(entry.serviceName) --force'" : nil
         }

@@ -81,7 +81,9 @@ package final class RoutedService: Sendable {
             return RoutedService(
                 service, Claims(of: service, snapshot, middlewares), snapshot, endpoints, (claims, tasks))
         }
-        if former.stamps.tasks == tasks, !endpoints.dependsOnOthers(service.id) { return former }
+        if former.stamps.tasks == tasks, !endpoints.dependsOnOthers(service.id), service.spec.group == nil {
+            return former
+        }
         return RoutedService(service, former.claims, snapshot, endpoints, (claims, tasks))
     }
 
@@ -101,8 +103,9 @@ package final class RoutedService: Sendable {
             $0.routing != nil && $0.desiredState <= .running && !$0.status.state.isTerminal
         }
         var ready = wanted.compactMap { task in
-            endpoints.endpoint(of: task.id, on: task.routing?.networkID ?? "").flatMap { endpoint in
-                endpoint.isReady ? (task: task, address: endpoint.address) : nil
+            endpoints.endpoint(of: task.mainTask?.id ?? task.id, on: task.routing?.networkID ?? "").flatMap {
+                endpoint in
+                endpoint.isReady && task.isServing ? (task: task, address: endpoint.address) : nil
             }
         }
         let isRollback = service.updateStatus?.state == UpdateState.rollbackStarted
@@ -114,7 +117,7 @@ package final class RoutedService: Sendable {
         // Requests wait for a replacement, also while its volume is moved or restored, but not for a task that has crashed or finds no node.
         let isOnItsWay = wanted.contains {
             $0.notBefore == nil && ($0.status.error == nil || $0.status.reason == .awaitsVolume)
-                && ($0.status.state < .running || $0.neededMembers != nil)
+                && ($0.status.state < .running || $0.neededMembers != nil || $0.mainTask != nil)
         }
         let labels = LogOwner.labels(of: service.spec.labels)
         routes = claims.routes.map { route in

@@ -230,7 +230,9 @@ package struct Allocator {
         for config in task.spec.networks ?? [] {
             try attach(&task, config.target, aliases: config.aliases, &attachments, &draft)
         }
-        if let networkID = task.routing?.networkID { try attach(&task, networkID, aliases: nil, &attachments, &draft) }
+        if let networkID = task.routing?.networkID, task.mainTask == nil {
+            try attach(&task, networkID, aliases: nil, &attachments, &draft)
+        }
         if service.publishesThroughIngress {
             guard let ingress = draft.snapshot.all(Network.self).first(where: { $0.ingress }) else {
                 throw AllocationProblem(reason: "no ingress network")

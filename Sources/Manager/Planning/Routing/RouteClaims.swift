@@ -163,8 +163,13 @@ package struct RouteClaims {
 
     private static func tcpRoutes(in snapshot: Snapshot) -> [UInt16: Service] {
         var holders: [UInt16: Service] = [:]
-        for service in snapshot.all(Service.self, where: { RouteLabels.needLevelOne($0.spec.labels) }) {
-            for port in RouteSet(of: service.spec, ProxySettings()).routes.compactMap(\.tcpPort) {
+        var settings = ProxySettings()
+        settings.readsTraefikLabels = snapshot.proxySettings.readsTraefikLabels
+        let services = snapshot.all(Service.self) {
+            RouteLabels.needLevelOne($0.spec.labels) || TraefikEntryPoints.areIn($0.spec)
+        }
+        for service in services {
+            for port in RouteSet(of: service.spec, settings).routes.compactMap(\.tcpPort) {
                 holders[port] = service
             }
         }

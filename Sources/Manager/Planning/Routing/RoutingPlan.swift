@@ -37,6 +37,12 @@ enum RoutingPlan {
     /// The task's first encrypted network, or else its first one. A task without any joins the proxy's, unless it has its addresses already.
     private static func network(for task: ClusterTask, _ draft: inout Draft) -> String? {
         let snapshot = draft.snapshot
+        if let main = task.mainTask {
+            // A member of a group is reached at the address of its main task.
+            return snapshot.get(ClusterTask.self, main.id).flatMap {
+                $0.mainTask == nil ? network(for: $0, &draft) : nil
+            }
+        }
         let own = (task.spec.networks ?? []).map(\.target)
         guard own.isEmpty else {
             let networks = own.compactMap { snapshot.get(Network.self, $0) }
@@ -66,9 +72,7 @@ extension ServiceSpec {
     /// Why proxies cannot reach its tasks; nil if they can.
     package var routingObstacle: String? {
         if isJob { return "a job cannot have routes" }
-        if let main = group?.service {
-            return "a member of a group cannot have routes. Give them to \(main.prefix(60)), whose address it shares"
-        }
+        if group?.role == .before { return "a service that runs before another one cannot have routes" }
         guard isOnHostNetwork || hasNoNetwork else { return nil }
         return
             "a service on the network '\(isOnHostNetwork ? "host" : "none")' cannot have routes. Leave that network out"
@@ -76,6 +80,6 @@ extension ServiceSpec {
 
     /// Whether its tasks have to be on the proxy's own network.
     package var needsProxyNetwork: Bool {
-        attachedNetworks.isEmpty && labels?.keys.contains(where: RouteLabels.isLabel) == true
+        attachedNetworks.isEmpty && labels?.keys.contains(where: RouteLabels.isLabel) == true && group == nil
     }
 }

@@ -25,6 +25,7 @@ struct TemplateComposeFile {
     private(set) var mounted: Set<String> = []
     /// The labels that were added, by the names of the services.
     private(set) var addedLabels: [String: [String: String]] = [:]
+    private(set) var warnings: [String] = []
 
     init(_ text: String, variables: [String: String]) throws(ComposeError) {
         self.variables = variables
@@ -50,6 +51,7 @@ struct TemplateComposeFile {
         if let lost = routes.first(where: { root["services"]?.fields?[$0.service] == nil }) {
             throw Self.error("it has no service \(lost.service.prefix(80)), which config.domains names")
         }
+        var converted: [(service: String, routes: TemplateTCPRoutes)] = []
         editServices { file, name, service in
             let own = routes.filter { $0.service == name }
             service.keep("ports") { port in
@@ -60,9 +62,18 @@ struct TemplateComposeFile {
                 // Dokploy's templates list a port without a public number only to document it.
                 return isFixed ? !isRouted || port["protocol"]?.text == "udp" : routes.isEmpty
             }
+            converted.append((name, TemplateTCPRoutes(of: service, expand: file.expand)))
             let isOwn = { (label: String) in !label.hasPrefix(bytes: "traefik.") }
             service.keep("labels", named: isOwn)
             service.edit("deploy") { $0.keep("labels", named: isOwn) }
+        }
+        for (name, tcp) in converted {
+            // They are not among `addedLabels`, so that the user has to agree to their ports.
+            for (label, value) in tcp.labels.sorted(by: { $0.key < $1.key }) { write(label: label, value, of: name) }
+            guard tcp.losesRouter else { continue }
+            warnings.append(
+                "a router of Traefik for TCP or UDP of the service \(name) is left out. To open a TCP port, without TLS by the proxy, "
+                    + "use --label \(name):martlet.routes.tcp=PORT:TARGET/tcp")
         }
         for (name, own) in Dictionary(grouping: routes, by: \.service) {
             set(label: Self.routeLabel, own.map { "\($0.host)\($0.path):\($0.port)" }.joined(separator: ", "), of: name)
@@ -93,6 +104,10 @@ struct TemplateComposeFile {
 
     private mutating func set(label: String, _ value: String, of name: String) {
         addedLabels[name, default: [:]][label] = value
+        write(label: label, value, of: name)
+    }
+
+    private mutating func write(label: String, _ value: String, of name: String) {
         let (text, place) = (value.replacing("$", with: "$$"), root.place)
         editServices { _, other, service in
             guard other == name else { return }

@@ -43,6 +43,9 @@ package struct TemplateProject {
     package private(set) var addresses: [String] = []
     private var composeFile: TemplateComposeFile
 
+    /// The settings of the template that are left out, as sentences for the user.
+    package var warnings: [String] { composeFile.warnings.map(Terminal.harmless) }
+
     /// - Throws: `ComposeError`. It has `missing` if a domain is needed.
     package init(_ template: AppTemplate, _ choices: Choices) throws(ComposeError) {
         var settings = try TemplateSettings(template.settings)

@@ -2,6 +2,9 @@ import Model
 import RouteLabels
 
 extension ServiceConversion {
+    /// Chooses the ports of Traefik's routers for TCP. The spec must have its published ports.
+    func entryPoints(of spec: inout ServiceSpec) { TraefikEntryPoints.addLabels(to: &spec) }
+
     /// Gives the service the labels `martlet.route*` from `labels` and from `deploy.labels`, with the names that the project's secrets and
     /// configs have in the cluster.
     func routes(of spec: inout ServiceSpec, _ files: inout StackFiles) throws(ComposeError) {

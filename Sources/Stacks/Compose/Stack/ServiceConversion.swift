@@ -58,6 +58,7 @@ struct ServiceConversion {
         let replicas = spec.mode?.replicated?.replicas ?? 1
         let ports = spec.isOnHostNetwork || spec.hasNoNetwork ? nil : try ports(replicas: replicas)
         spec.endpointSpec?.ports = ports
+        entryPoints(of: &spec)
         for (port, address) in portAddresses { PortAddresses.add(port, on: address, to: &spec.labels) }
         var service = StackService(key: key, place: settings.place, spec: spec)
         try addDependencies(to: &service)

@@ -18,7 +18,9 @@ extension Stack {
         var closed: Set<String> = []
         for index in services.indices {
             let own = Set(RouteSet(of: services[index].spec, ProxySettings()).routes.map(\.place))
-            let routes = RouteSet(of: services[index].spec, settings).routes.filter { !own.contains($0.place) }
+            let routes = RouteSet(of: services[index].spec, settings).routes.filter {
+                !own.contains($0.place) && $0.tcpPort == nil
+            }
             // A router for plain HTTP may have the place of one for HTTPS, which counts.
             var places: Set<String> = []
             for route in routes.filter({ $0.tls != .off }) + routes.filter({ $0.tls == .off }) {

@@ -38,7 +38,7 @@ extension SettingTable {
         // See `routeOptions`.
         "martlet.route martlet.route.* martlet.routes.*": .init(.claims, preview: .adapt),
         // See `traefikSettings`. The others choose names in the catalog.
-        "traefik.* SERVICE_*": .init(.claims, preview: .drop),
+        "traefik.* martlet.traefik.entrypoint.* SERVICE_*": .init(.claims, preview: .drop),
         // `stack deploy` writes the rest itself.
         "com.docker.stack.namespace": .init(.namesObject, .claims),
         "com.docker.stack.image martlet.pre-start martlet.stack.*": .harmless,

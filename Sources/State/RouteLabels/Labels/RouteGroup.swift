@@ -3,6 +3,8 @@ import Platform
 
 /// The routes of one label with their options.
 struct RouteGroup {
+    /// The default timeout of a route for TCP, in seconds. Sessions of ssh and IMAP are silent for hours.
+    static let tcpTimeout = 86_400
     /// The options that name secrets or configs.
     static let fileKinds: [String: AccessPolicy.Kind] = [
         "certificate": .secret, "auth": .secret, "error-page": .config, "maintenance-page": .config,
@@ -103,15 +105,11 @@ struct RouteGroup {
                 throw RouteMistake("a route for TCP has no options for TLS and redirects")
             }
             route.tls = .passthrough
-            // Sessions of ssh and IMAP are silent for hours.
-            route.options.timeout = options.timeout ?? 86_400
+            route.options.timeout = options.timeout ?? Self.tcpTimeout
         }
         try setLogin(of: &route)
         if route.tls == .passthrough {
-            var others = route.options
-            others.proxyProtocol = nil
-            (others.allowedRanges, others.timeout, others.canaryShare) = (nil, nil, nil)
-            guard !route.host.isPattern, route.path.isEmpty, others == RouteOptions(), files == RouteFiles() else {
+            guard !route.host.isPattern, route.path.isEmpty, route.options.suitPassthrough, files == RouteFiles() else {
                 throw RouteMistake(
                     (place.tcpPort == nil
                         ? "TLS passthrough needs a host name without a path. Its"
@@ -201,5 +199,15 @@ struct RouteGroup {
             throw RouteMistake(value, mustBe: most == 1 ? "one name" : "one or two names")
         }
         return try names.map { name throws(RouteMistake) in try RouteValue.name(name) }
+    }
+}
+
+extension RouteOptions {
+    /// Whether the proxy can apply all of them without reading HTTP.
+    var suitPassthrough: Bool {
+        var others = self
+        others.proxyProtocol = nil
+        (others.allowedRanges, others.timeout, others.canaryShare) = (nil, nil, nil)
+        return others == RouteOptions()
     }
 }

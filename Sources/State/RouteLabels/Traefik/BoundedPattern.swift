@@ -74,8 +74,9 @@ struct BoundedPattern {
                 if take("?") {
                     choices += 1
                 } else if take("*") || take("+") {
-                    // A repeated dot takes the rest of the text at the first try.
-                    let isFinal = !take("?") && byte == UInt8(ascii: ".") && rest.allSatisfy(")$".utf8.contains)
+                    // Nothing can fail after a repetition at the end. Before `$`, that holds only for a dot, which takes all the rest.
+                    let ending = byte == UInt8(ascii: ".") ? ")$" : ")"
+                    let isFinal = !take("?") && rest.allSatisfy(ending.utf8.contains)
                     if !isFinal { repetitions += 1 }
                 }
             }

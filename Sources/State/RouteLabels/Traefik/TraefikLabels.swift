@@ -17,11 +17,18 @@ struct TraefikLabels {
     /// The value of `traefik.enable` if it is neither true nor false. Traefik ignores such a container.
     private(set) var unreadableSwitch: String?
 
+    /// The values of the labels of `TraefikEntryPoints`, by the names of the entry points.
+    private(set) var entryPoints: [String: String] = [:]
+
     var foreign = ForeignMiddlewares.unknown
 
     /// Reads true and false in the spellings of Go.
     static func flag(_ text: String) -> Bool? {
         ["1": true, "t": true, "true": true, "0": false, "f": false, "false": false][text.lowercased()]
+    }
+
+    static func asksForTLS(_ router: Settings) -> Bool {
+        router["tls"].map { flag($0) != false } ?? router.keys.contains { $0.hasPrefix("tls.") }
     }
 
     static func areIn(_ spec: ServiceSpec) -> Bool {
@@ -35,6 +42,9 @@ struct TraefikLabels {
         var enable = "true"
         for labels in [spec.taskTemplate.containerSpec?.labels, spec.labels] {
             for (label, value) in (labels ?? [:]).sorted(by: { $0.key < $1.key }) {
+                if let name = label.after(bytes: TraefikEntryPoints.labelPrefix) {
+                    entryPoints[name.lowercased()] = value
+                }
                 guard let parts = label.after(bytes: Self.prefix)?.lowercased().split(byte: ".", maxSplits: 3) else {
                     continue
                 }
@@ -52,6 +62,14 @@ struct TraefikLabels {
     /// The objects of a kind, sorted by name.
     func all(_ kind: String) -> [(name: String, settings: Settings)] {
         (objects[kind] ?? [:]).sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
+    /// The service that a router names, or else the only one. `kind` is `http` or `tcp`.
+    func service(of router: Settings, _ kind: String) throws(RouteMistake) -> Settings {
+        if let name = router["service"] { return try object("\(kind).services", name) }
+        let services = all("\(kind).services")
+        guard services.count <= 1 else { throw RouteMistake("it does not say which of several services it uses") }
+        return services.first?.settings ?? [:]
     }
 
     /// The object that a router refers to, with or without the name of its provider.

@@ -3,9 +3,6 @@ import Platform
 
 /// The routes that Traefik's labels stand for. A router with a setting that Martlet lacks is not served: that may be its protection.
 struct TraefikRouters {
-    private static let plainEntryPoints: Set = ["web", "http", "insecure", "web-insecure"]
-    private static let secureEntryPoints: Set = ["websecure", "web-secure", "https", "secure"]
-
     /// A router whose rule is understood.
     private struct Router {
         let name: String
@@ -54,7 +51,17 @@ struct TraefikRouters {
                         }
                     }
                     if kind == "http" { web.append(Router(name: name, settings: router, places: places)) }
-                    if kind == "tcp" { passed += places.map { route(at: $0, name, kind, router) } }
+                    if kind == "tcp" {
+                        for place in try TraefikEntryPoints.places(of: router, hosts: places, labels) {
+                            let route = route(at: place, name, kind, router)
+                            // No other route would get the connections of this port, so it stays closed.
+                            if place.tcpPort != nil, let problem = route.problem {
+                                notes.append(problem)
+                            } else {
+                                passed.append(route)
+                            }
+                        }
+                    }
                 } catch {
                     notes.append("\(WarningStart.traefikRouter) \(name) is not served: \(error)")
                     if kind == "http", !protection(of: router).isEmpty { guardian = guardian ?? name }
@@ -167,6 +174,9 @@ struct TraefikRouters {
             }
             try TraefikMiddlewares(labels: labels, kind: kind).apply(router["middlewares"] ?? "", to: &route)
             if route.options.redirect == nil || route.tls != .off { try setService(of: router, kind, in: &route) }
+            guard place.tcpPort == nil || route.options.suitPassthrough else {
+                throw RouteMistake("it has settings that are only for HTTP")
+            }
         } catch {
             (route.options, route.problem) = (
                 RouteOptions(), "\(WarningStart.traefikRouter) \(name) is not served: \(error)"
@@ -178,8 +188,9 @@ struct TraefikRouters {
     private static func tls(
         of router: TraefikLabels.Settings, _ kind: String, at place: WebRoute
     ) throws(RouteMistake) -> WebRoute.TLS {
+        if place.tcpPort != nil { return .passthrough }
         let points = Set(RouteValue.list(router["entrypoints"] ?? "").map { $0.lowercased() })
-        if let unknown = points.subtracting(plainEntryPoints).subtracting(secureEntryPoints).min() {
+        if let unknown = points.subtracting(TraefikEntryPoints.plain).subtracting(TraefikEntryPoints.secure).min() {
             throw RouteMistake(
                 "its entry point \(RouteMistake.shown(unknown)) is not web, http, websecure or https"
                     + (kind == "tcp" ? ". For a further port, use martlet.route=PORT/tcp" : ""))
@@ -192,27 +203,21 @@ struct TraefikRouters {
             }
             return .passthrough
         }
-        let asksForTLS =
-            router["tls"].map { TraefikLabels.flag($0) != false } ?? router.keys.contains { $0.hasPrefix("tls.") }
         let (isPlain, isSecure) = (
-            !points.isDisjoint(with: plainEntryPoints), !points.isDisjoint(with: secureEntryPoints)
+            !points.isDisjoint(with: TraefikEntryPoints.plain), !points.isDisjoint(with: TraefikEntryPoints.secure)
         )
-        if asksForTLS || isSecure && !isPlain { return .required }
+        if TraefikLabels.asksForTLS(router) || isSecure && !isPlain { return .required }
         return isPlain && !isSecure ? .off : .optional
     }
 
     private func setService(of router: TraefikLabels.Settings, _ kind: String, in route: inout WebRoute)
         throws(RouteMistake)
     {
-        let services = labels.all("\(kind).services")
-        guard router["service"] != nil || services.count <= 1 else {
-            throw RouteMistake("it does not say which of several services it uses")
-        }
-        let named = try router["service"].map { name throws(RouteMistake) in try labels.object("\(kind).services", name)
-        }
-        for (key, value) in (named ?? services.first?.settings ?? [:]).sorted(by: { $0.key < $1.key }) {
+        for (key, value) in try labels.service(of: router, kind).sorted(by: { $0.key < $1.key }) {
             switch key.after(bytes: "loadbalancer.").map(String.init) ?? "" {
             case "server.port": route.port = try RouteValue.port(value)
+            case "proxyprotocol.version" where kind == "tcp":
+                route.options.proxyProtocol = try RouteValue.choice("v" + value) as RouteOptions.ProxyProtocol
             case "server.scheme":
                 let upstream: RouteOptions.Upstream = try RouteValue.choice(value)
                 route.options.upstream = upstream == .http ? nil : upstream

@@ -32,6 +32,7 @@ enum AppInstall: Command {
         try StackFileArguments.checkName(name)
         let application = try Application(template, await session.engine.settings(of: name), arguments, session)
         try await checkIsNew(application, session)
+        session.console.warn(of: application.project.warnings)
         try await application.withDefinition { definition in
             let deployment = try await application.deployment(
                 of: definition, reason: "install \(template.summary.id)", arguments, session)

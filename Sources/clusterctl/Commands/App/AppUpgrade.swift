@@ -27,6 +27,7 @@ enum AppUpgrade: Command {
         let step = versions[0] == versions[1] ? "" : ", from version \(versions[0]) to \(versions[1])"
         session.console.line(
             "The template \(template.summary.id) \(template == former.template ? "is the same" : "has changed" + step)")
+        session.console.warn(of: application.project.warnings.filter { !former.project.warnings.contains($0) })
         let agreed = try await former.withDefinition { former.requests(of: $0.stack) }
         let builds = try await StackUpgradeCommand.planIfKnown(of: former.name, session)?.builds ?? [:]
         try await application.withDefinition { definition in

@@ -216,4 +216,22 @@ struct InstalledTemplate {
         for command in refused { #expect(throws: (any Error).self) { try command.words(for: "s", isPlan: false) } }
         #expect(throws: (any Error).self) { try StackCommand(command: "stack stop").words(for: "s", isPlan: true) }
     }
+
+    @Test(arguments: [false, true]) func routerForTCPBecomesARouteToAgreeToUnlessItNeedsTLS(hasTLS: Bool) throws {
+        let installed = try InstalledTemplate(
+            "",
+            """
+            services:
+              web:
+                image: a
+                labels:
+                  - traefik.tcp.routers.a.rule=HostSNI(`*`)
+                  - traefik.tcp.routers.a.entrypoints=mqtt
+                  - traefik.tcp.routers.a.tls=\(hasTLS)
+                  - traefik.tcp.services.a.loadbalancer.server.port=1883
+            """)
+        let requests = TemplateReach.requests(of: try installed.stack(), chosen: installed.project.labels)
+        #expect(requests == (hasTLS ? [] : ["web has the label martlet.routes.tcp-1883=1883:1883/tcp"]))
+        #expect(installed.project.warnings.count == (hasTLS ? 1 : 0))
+    }
 }
