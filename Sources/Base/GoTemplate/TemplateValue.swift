@@ -15,7 +15,8 @@ package enum TemplateValue: Sendable, Hashable {
     /// The value of this key, which is no text.
     case binary(key: String)
     /// An object that `--format` prints, with the columns of its table row. A column hides the member of the same name.
-    indirect case row(TemplateValue, cells: [String: String])
+    /// The fields in `optional` have no value where the object lacks them.
+    indirect case row(TemplateValue, cells: [String: String], optional: Set<String>)
 
     /// Whether `if` takes it for true. Nothing, zero, and empty values are false.
     var isTrue: Bool {
@@ -53,7 +54,7 @@ package enum TemplateValue: Sendable, Hashable {
             }
             return "map[\(words.joined(separator: " "))]"
         case .binary(let key): throw TemplateProblem("the value of the key \(key) is not UTF-8")
-        case .row(let object, _): return try object.printed()
+        case .row(let object, _, _): return try object.printed()
         }
     }
 
@@ -81,17 +82,18 @@ package enum TemplateValue: Sendable, Hashable {
 
     /// The object of a row; any other value itself.
     var withoutColumns: TemplateValue {
-        if case .row(let object, _) = self { object } else { self }
+        if case .row(let object, _, _) = self { object } else { self }
     }
 
     /// - Parameter prefersMember: whether the member of a row's object hides the column of the same name instead.
     /// - Throws: `TemplateProblem` where it cannot have that field.
     func field(_ name: String, prefersMember: Bool = false) throws(TemplateProblem) -> TemplateValue {
         switch self {
-        case .row(let object, let cells):
+        case .row(let object, let cells, let optional):
             let members: [String: TemplateValue] = if case .map(let members) = object { members } else { [:] }
             if let cell = cells[name], !prefersMember || members[name] == nil { return .text(cell) }
             if let member = members[name] { return member }
+            if optional.contains(name) { return .null }
             let names = Set(cells.keys).union(members.keys).sorted()
             throw TemplateProblem("unknown field .\(name). Fields are \(names.joined(separator: " "))")
         case .map(let members): return members[name] ?? .null

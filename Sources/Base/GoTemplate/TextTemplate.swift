@@ -2,7 +2,7 @@ import Platform
 
 /// A template in Go's syntax, ready to be rendered as often as its data changes.
 package struct TextTemplate: Sendable {
-    private let nodes: [TemplateNode]
+    let nodes: [TemplateNode]
     private let dialect: TemplateDialect
 
     /// - Throws: `TemplateMistake`

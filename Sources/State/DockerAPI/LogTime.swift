@@ -1,3 +1,4 @@
+import Glibc
 public import Platform
 
 /// Instants as log requests say them: seconds since 1970 with a fraction, or RFC 3339.
@@ -18,6 +19,19 @@ public enum LogTime {
         var nanoseconds: Int32 = 0
         for place in 0..<9 { nanoseconds = nanoseconds * 10 + (place < digits.count ? Int32(digits[place] - 0x30) : 0) }
         return Timestamp(seconds: seconds, nanoseconds: nanoseconds)
+    }
+
+    /// RFC 3339 that may lack its zone, and its seconds, minutes or whole time. Without a zone it is the host's time, as in Docker.
+    public static func date(_ text: String) -> Timestamp? {
+        let length = 10 + text.dropFirst(10).prefix { !"Z+-".contains($0) }.count
+        let (start, zone) = (String(text.prefix(length)), String(text.dropFirst(length)))
+        let missing = [10: "T00:00:00", 13: ":00:00", 16: ":00"][length] ?? ""
+        guard let instant = Timestamp(start + missing + (zone.isEmpty ? "Z" : zone)) else { return nil }
+        guard zone.isEmpty else { return instant }
+        var (seconds, fields) = (time_t(instant.seconds), tm())
+        gmtime_r(&seconds, &fields)
+        fields.tm_isdst = -1
+        return Timestamp(seconds: Int64(mktime(&fields)), nanoseconds: instant.nanoseconds)
     }
 
     /// Whether the parameter says nothing.

@@ -1,4 +1,5 @@
 import APIClient
+import DockerAPI
 import Platform
 
 /// The options of everything that prints logs, and the query they make.
@@ -6,7 +7,7 @@ enum LogQuery {
     static let options: [Syntax.Option] = [
         .flag("follow", short: "f", "Keep printing new lines"),
         .value("tail", short: "n", "N", "Number of lines to show from the end of the log, or all (default all)"),
-        .value("since", "WHEN", "Show only lines since a time, such as 10m (ago) or 2026-11-23T18:00:00Z"),
+        .value("since", "WHEN", "Show only lines since a time, such as 10m (ago), 2026-11-23 or 2026-11-23T18:00"),
         .value("until", "WHEN", "Show only lines before a time"),
         .flag("timestamps", short: "t", "Show the time of each line"),
     ]
@@ -35,12 +36,12 @@ enum LogQuery {
         let instant: Timestamp
         if let nanoseconds = DurationText.parse(text), text != "0" {
             instant = now + .nanoseconds(-nanoseconds)
-        } else if let written = Timestamp(text) {
+        } else if let written = LogTime.parse(text) ?? LogTime.date(text) {
             instant = written
         } else if let seconds = Int64(text) {
             instant = Timestamp(seconds: seconds)
         } else {
-            throw arguments.invalid(option, text, "an age such as 10m or a time such as 2026-11-23T18:00:00Z")
+            throw arguments.invalid(option, text, "an age such as 10m, a date, or a time such as 2026-11-23T18:00")
         }
         let digits = String(instant.nanoseconds)
         return "\(instant.seconds).\(String(repeating: "0", count: 9 - digits.count))\(digits)"

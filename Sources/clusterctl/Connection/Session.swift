@@ -31,8 +31,7 @@ struct Session: Sendable {
     func show(_ objects: [JSONValue]) throws {
         switch format {
         case .table, .json: console.line(JSONValue.array(objects).pretty)
-        case .template(let template):
-            for object in objects { console.line(try template.line(cells: [:], object: object)) }
+        case .template: try show(Listing([:], rows: objects.map { .init(cells: [], object: $0, id: "") }))
         }
     }
 

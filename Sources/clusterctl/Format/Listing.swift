@@ -49,14 +49,7 @@ struct Listing {
             for row in rows { table.add([(row.cells.first ?? "") + row.mark] + row.cells.dropFirst()) }
             return table.render(width: width)
         case .json: return JSONValue.array(rows.map(\.object)).pretty + "\n"
-        case .template(let template):
-            var text = ""
-            for row in rows {
-                let cells = Dictionary(
-                    zip(columns.map(\.field), row.cells), uniquingKeysWith: { first, _ in first })
-                text += try template.line(cells: cells, object: row.object) + "\n"
-            }
-            return text
+        case .template(let template): return try template.text(of: self)
         }
     }
 

@@ -1,10 +1,8 @@
-import GoTemplate
-
 /// How results are printed.
 enum OutputFormat: Sendable {
     case table
     case json
-    case template(TextTemplate)
+    case template(OutputTemplate)
 
     /// - Throws: `UsageError` for a word that is no format and no template.
     init(_ text: String?) throws(UsageError) {
@@ -15,7 +13,7 @@ enum OutputFormat: Sendable {
             guard text.contains("{{") else {
                 throw UsageError("--format must be table, json or a template such as '{{.ID}}', not '\(text)'")
             }
-            self = .template(try TextTemplate(format: text))
+            self = .template(try OutputTemplate(text))
         }
     }
 }

@@ -23,7 +23,7 @@ extension TemplateValue {
         case .text(let text): .string(text)
         case .list(let values): .array(values.map(\.json))
         case .map(let members), .record(let members): .object(members.mapValues(\.json))
-        case .row(let object, _): object.json
+        case .row(let object, _, _): object.json
         }
     }
 }

@@ -1,5 +1,4 @@
 import FoundationEssentials
-import GoTemplate
 import Testing
 
 @testable import APIClient
@@ -52,8 +51,10 @@ import Testing
              "Labels": {"my-label": "a", "2nd/é": "b", "com.example": "c"}}
             """
         let object = try JSONDecoder().decode(JSONValue.self, from: Data(json.utf8))
-        let cells = ["Hostname": "host1", "Status": "Ready", "%CPU": "1.5"]
-        #expect(try TextTemplate(format: format).line(cells: cells, object: object) == line)
+        let listing = Listing(
+            titles: ["Hostname", "Status", "%CPU"],
+            rows: [.init(cells: ["host1", "Ready", "1.5"], object: object, id: "")])
+        #expect(try listing.text(OutputFormat(format)) == line + "\n")
     }
 
     @Test(arguments: ["{{.}}", "{{json .}}"]) func theWholeObjectHasNoColumns(_ format: String) throws {
@@ -64,5 +65,24 @@ import Testing
     func wrongFormatsAreRejected(_ format: String) {
         let error = #expect(throws: UsageError.self) { try text(format) }
         #expect(error?.message.hasPrefix("--format") == true)
+    }
+
+    @Test(arguments: [
+        ("{{.Rare.Part}}", "\nb\n"), ("{{json .UpdateStatus}}{{.ManagerStatus.Leader}}{{.NodeID}}", "null\nnull\n"),
+        ("{{if .Never}}{{.Never}}{{else}}-{{end}}", "-\n-\n"),
+        (#"table {{.Name}}\t{{.Rare.Part}}"#, "FULL NAME   PART\none\ntwo         b\n"),
+        (#"table {{if .Rare}}yes{{end}}\t{{toUpper .Name}}"#, "RARE   FULL NAME\n       ONE\nyes    TWO\n"),
+        ("tables {{.Name}}", "tables one\ntables two\n"),
+    ])
+    func templatesTakeTablesAndOptionalFields(_ format: String, _ text: String) throws {
+        var listing = Listing(["FULL NAME": "Name"], rows: [.init(cells: ["one"], object: .object([:]), id: "")])
+        listing.rows.append(.init(cells: ["two"], object: .object(["Rare": .object(["Part": .string("b")])]), id: ""))
+        #expect(try listing.text(OutputFormat(format)) == text)
+    }
+
+    @Test func aStreamHasItsHeadingsOnce() throws {
+        let template = try OutputTemplate(#"table {{.On}}\t{{.Later}}"#)
+        #expect(try template.line(streaming: Self.object) == "ON     LATER\ntrue")
+        #expect(try template.line(streaming: Self.object) == "true")
     }
 }

@@ -1,4 +1,3 @@
-import Glibc
 public import Platform
 
 /// Filters of a request to remove unused objects. It spares younger ones (`until`) and those with other labels.
@@ -30,7 +29,7 @@ public struct PruneFilters: Sendable {
 
     /// `10m` or `1h30m` before now, seconds since 1970, RFC 3339, or a shorter date.
     static func instant(_ text: String, now: Timestamp) -> Timestamp? {
-        if let instant = LogTime.parse(text) ?? date(text) { return instant }
+        if let instant = LogTime.parse(text) ?? LogTime.date(text) { return instant }
         var (seconds, number) = (0.0, "")
         for byte in text.utf8 {
             if let unit = units[byte], let count = Double(number) {
@@ -42,19 +41,6 @@ public struct PruneFilters: Sendable {
         }
         guard number.isEmpty, !text.isEmpty, seconds >= 0, seconds < 1e10 else { return nil }
         return Timestamp(seconds: now.seconds - Int64(seconds), nanoseconds: now.nanoseconds)
-    }
-
-    /// RFC 3339 that may lack its zone, and its seconds, minutes or whole time. Without a zone it is the host's time, as in Docker.
-    private static func date(_ text: String) -> Timestamp? {
-        let length = 10 + text.dropFirst(10).prefix { !"Z+-".contains($0) }.count
-        let (start, zone) = (String(text.prefix(length)), String(text.dropFirst(length)))
-        let missing = [10: "T00:00:00", 13: ":00:00", 16: ":00"][length] ?? ""
-        guard let instant = Timestamp(start + missing + (zone.isEmpty ? "Z" : zone)) else { return nil }
-        guard zone.isEmpty else { return instant }
-        var (seconds, fields) = (time_t(instant.seconds), tm())
-        gmtime_r(&seconds, &fields)
-        fields.tm_isdst = -1
-        return Timestamp(seconds: Int64(mktime(&fields)), nanoseconds: instant.nanoseconds)
     }
 
     /// Whether an object may go.

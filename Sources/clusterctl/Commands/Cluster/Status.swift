@@ -37,8 +37,8 @@ enum Status: Command {
                 "Info": info.raw, "Nodes": .array(nodes.map(\.raw)), "Services": .array(services.map(\.raw)),
                 "Alerts": .array(alerts?.map(\.raw) ?? []),
             ])
-            if case .template(let template) = session.format {
-                return session.console.line(try template.line(cells: [:], object: all))
+            if case .template = session.format {
+                return try session.show([all])
             }
             return session.console.line(all.pretty)
         }

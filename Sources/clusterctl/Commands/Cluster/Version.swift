@@ -23,7 +23,7 @@ enum Version: Command {
                 "clusterd    \(version.version)  (Engine API \(version.minAPIVersion) to \(version.apiVersion), "
                     + "\(version.os) \(version.kernelVersion) \(version.arch))")
         case .json: session.console.line(both.pretty)
-        case .template(let template): session.console.line(try template.line(cells: [:], object: both))
+        case .template: try session.show([both])
         }
     }
 }

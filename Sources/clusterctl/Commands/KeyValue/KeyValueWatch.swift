@@ -64,7 +64,7 @@ enum KeyValueWatch: Command {
                 session.console.line(text(event["Revision"]?.integer ?? 0, change))
             }
         case .json: session.console.line(event.compact)
-        case .template(let template): session.console.line(try template.line(cells: [:], object: event))
+        case .template(let template): session.console.line(try template.line(streaming: event))
         }
         left -= min(left, changes.count)
     }

@@ -16,7 +16,8 @@ enum LogSearchCommand: Command {
             .value("stack", "STACK", "Search only this stack"),
             .repeated("service", "SERVICE", "Search only these services, by name or ID"),
             .value("task", "ID", "Search only this task"),
-            .value("since", "WHEN", "Search only lines since a time, such as 12h (ago) or 2026-11-23T18:00:00Z"),
+            .value(
+                "since", "WHEN", "Search only lines since a time, such as 12h (ago), 2026-11-23 or 2026-11-23T18:00"),
             .value("until", "WHEN", "Search only lines before a time"),
             .flag("regex", short: "E", "TEXT is a regular expression in the syntax of Perl"),
             .flag("ignore-case", short: "i", "Match upper and lower case alike"),
@@ -53,7 +54,9 @@ enum LogSearchCommand: Command {
                 hasLines = true
                 switch session.format {
                 case .json: output += line + [UInt8(ascii: "\n")]
-                case .template: try session.show([HTTPJSON.decode(JSONValue.self, from: Array(line))])
+                case .template(let template):
+                    session.console.line(
+                        try template.line(streaming: HTTPJSON.decode(JSONValue.self, from: Array(line))))
                 case .table: output += (text(of: try JSON.decode(FoundLine.self, from: Array(line))) + "\n").utf8
                 }
             }

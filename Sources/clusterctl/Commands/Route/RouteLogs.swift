@@ -39,7 +39,7 @@ enum RouteLogs: Command {
         if let warning = object["Warning"]?.text { return session.console.warn(of: [warning]) }
         switch session.format {
         case .json: session.console.line(String(decoding: line, as: UTF8.self))
-        case .template: try session.show([object])
+        case .template(let template): session.console.line(try template.line(streaming: object))
         case .table: session.console.line(text(of: try HTTPJSON.decode(RequestRecord.self, from: line)))
         }
     }

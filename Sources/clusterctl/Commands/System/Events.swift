@@ -13,7 +13,8 @@ enum Events: Command {
         path: ["events"], summary: "Print what happens to containers, images, volumes and networks on this node",
         options: [
             .repeated("filter", short: "f", "KEY=VALUE", "Only events that match, such as type=container or event=die"),
-            .value("since", "WHEN", "Begin with events since a time, such as 10m (ago) or 2026-11-23T18:00:00Z"),
+            .value(
+                "since", "WHEN", "Begin with events since a time, such as 10m (ago), 2026-11-23 or 2026-11-23T18:00"),
             .value("until", "WHEN", "End at a time"),
         ])
 
@@ -37,7 +38,7 @@ enum Events: Command {
         switch session.format {
         case .table: session.console.line(text(event))
         case .json: session.console.line(event.compact)
-        case .template(let template): session.console.line(try template.line(cells: [:], object: event))
+        case .template(let template): session.console.line(try template.line(streaming: event))
         }
     }
 

@@ -10,7 +10,8 @@ enum TimelineCommand: Command {
     static let syntax = Syntax(
         path: ["timeline"], summary: "Show releases, restarts, moves, lost nodes, alerts and backups",
         options: [
-            .value("since", "WHEN", "Show only entries since a time, such as 24h (ago) or 2026-11-23T18:00:00Z"),
+            .value(
+                "since", "WHEN", "Show only entries since a time, such as 24h (ago), 2026-11-23 or 2026-11-23T18:00"),
             .value("until", "WHEN", "Show only entries up to a time"),
             .value("stack", "STACK", "Show only the entries of this stack, and those of nodes"),
             .value("service", "SERVICE", "Show only the entries of this service, its stack's releases, and nodes"),

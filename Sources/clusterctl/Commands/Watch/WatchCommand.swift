@@ -51,7 +51,7 @@ extension WatchCommand {
         }
         let value = try HTTPJSON.decode(JSONValue.self, from: json)
         for object in value.array ?? [value] {
-            session.console.line(Terminal.harmless(try template.line(cells: [:], object: object)))
+            session.console.line(try template.line(streaming: object, isHarmless: true))
         }
     }
 }
