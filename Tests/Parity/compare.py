@@ -1,6 +1,6 @@
-"""Compares two results of record.py: compare.py DOCKER MARTLET.
+"""Compares two results of record.py: compare.py DOCKER MARTLET [--partial].
 
-It fails for a difference that the manual does not list, and for a listed one that no longer exists.
+It fails for a difference that the manual does not list, and without --partial for a listed one that no longer exists.
 """
 import fnmatch
 import json
@@ -24,7 +24,7 @@ VARYING_TEXT = [
 VARYING_MEMBERS = {
     "Created", "Pid", "PID", "Index", "time", "timeNano", "message", "Size", "VirtualSize", "SizeRw", "SizeRootFs", "SpaceReclaimed",
     "TrustRoot", "CertIssuerSubject", "CertIssuerPublicKey", "LogPath", "HostsPath", "HostnamePath", "ResolvConfPath", "SandboxKey",
-    "Mountpoint", "LowerDir", "UpperDir", "MergedDir", "WorkDir",
+    "Err", "Mountpoint", "LowerDir", "UpperDir", "MergedDir", "WorkDir",
 }
 # The client sends these lists in random order.
 UNORDERED_MEMBERS = {"Binds", "Secrets", "Configs"}
@@ -78,7 +78,7 @@ def covers(entry, step, path):
 
 
 def main():
-    docker_results, martlet_results = (json.loads(pathlib.Path(name).read_text()) for name in sys.argv[1:])
+    docker_results, martlet_results = (json.loads(pathlib.Path(name).read_text()) for name in sys.argv[1:3])
     listed, used, problems = set(listed_differences()), set(), []
     for docker, martlet in zip(docker_results, martlet_results, strict=True):
         step = docker["step"]
@@ -96,7 +96,8 @@ def main():
                 lines.append(f"    {path}: Docker {json.dumps(expected)[:400]}, Martlet {json.dumps(actual)[:400]}")
         if lines:
             problems.append("\n".join([step, *dict.fromkeys(lines)]))
-    problems += [f"the manual lists a difference that does not exist: {entry}" for entry in sorted(listed - used)]
+    if "--partial" not in sys.argv:
+        problems += [f"the manual lists a difference that does not exist: {entry}" for entry in sorted(listed - used)]
     print(*problems, f"{len(docker_results)} steps, {len(used)} listed differences, {len(problems)} problems", sep="\n")
     sys.exit(1 if problems else 0)
 

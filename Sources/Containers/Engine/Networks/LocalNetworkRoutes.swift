@@ -44,6 +44,9 @@ public struct LocalNetworkRoutes: Sendable {
     /// Whether this node has a network of its own of that name or whole ID.
     public func has(_ name: String) async -> Bool { await networks.exact(name) != nil }
 
+    /// The ID of this node's network of that name.
+    public func id(of name: String) async -> String? { await networks.exact(name)?.id }
+
     /// Whether that is a network of the cluster, as far as this node knows.
     public func isOfCluster(_ name: String) async -> Bool {
         (try? NetworkWords.find(name, among: await all(), by: \.words))?.scope == "swarm"

@@ -13,13 +13,10 @@ struct ClusterRoutes: Sendable {
 
     static func register(in leader: inout LeaderRoutes) {
         leader.get("/swarm", .admin(.cluster, .all)) { api, _ in
-            var (cluster, secrets) = try Self.objects(api.snapshot)
-            cluster.spec.labels = cluster.spec.labels ?? [:]
-            cluster.spec.raft = api.operations.consensus.overlaid(by: cluster.spec.raft)
+            let (cluster, secrets) = try Self.objects(api.snapshot)
             return try .json(
                 ClusterDetail(
-                    cluster: cluster, tokens: secrets.joinTokens,
-                    trustRoots: RootRotation.Wanted(secrets).roots.joined(),
+                    cluster: cluster.shown(api.operations.consensus, secrets), tokens: secrets.joinTokens,
                     progress: try RotationProgress(secrets, api.snapshot)))
         }
         leader.post("/swarm/update", .admin(.cluster, .all)) { api, request in
@@ -88,6 +85,7 @@ struct ClusterRoutes: Sendable {
             let encryption = spec.encryptionConfig ?? cluster.spec.encryptionConfig
             (cluster.spec, cluster.specBase) = (spec, cluster.version)
             cluster.spec.raft = raft
+            cluster.spec.taskDefaults = nil
             cluster.spec.caConfig = try CertificatePolicy.checked(certificates)
             cluster.spec.encryptionConfig = encryption
             try transaction.put(cluster)
@@ -136,20 +134,17 @@ struct ClusterRoutes: Sendable {
 private struct ClusterDetail: Encodable {
     let cluster: Cluster
     let tokens: JoinTokens
-    let trustRoots: String
     let progress: RotationProgress?
 
     private enum Key: String, CodingKey {
         case joinTokens = "JoinTokens"
         case rotation = "RootRotation"
-        case tlsInfo = "TLSInfo"
     }
 
     func encode(to encoder: any Encoder) throws {
         try cluster.encode(to: encoder)
         var container = encoder.container(keyedBy: Key.self)
         try container.encode(tokens, forKey: .joinTokens)
-        try container.encode(["TrustRoot": trustRoots], forKey: .tlsInfo)
         try container.encodeIfPresent(progress, forKey: .rotation)
     }
 }

@@ -155,16 +155,20 @@ private struct NetworkDetail: Encodable {
         case containers = "Containers"
         case configFrom = "ConfigFrom"
         case configOnly = "ConfigOnly"
+        case enableIPv4 = "EnableIPv4"
         case peers = "Peers"
         case options = "Options"
     }
 
     func encode(to encoder: any Encoder) throws {
+        var network = network
+        network.ipam.options = network.ipam.options ?? [:]
         try network.encode(to: encoder)
         var container = encoder.container(keyedBy: Key.self)
         try container.encode([String: String](), forKey: .containers)
         try container.encode(["Network": ""], forKey: .configFrom)
         try container.encode(false, forKey: .configOnly)
+        try container.encode(true, forKey: .enableIPv4)
         var options = network.options
         if let vni = network.vni { options["com.docker.network.driver.overlay.vxlanid_list"] = "\(vni)" }
         try container.encode(options, forKey: .options)

@@ -33,6 +33,7 @@ package struct Admission: Sendable {
             worker: JoinToken(clusterDigest: digest, secret: Identifier.random()).description,
             manager: JoinToken(clusterDigest: digest, secret: Identifier.random()).description)
         var spec = request.spec ?? ClusterSpec()
+        spec.taskDefaults = nil
         spec.name = spec.name ?? "default"
         // `docker swarm init` sends the objects, and leaves out what its user did not set.
         if spec.orchestration?.taskHistoryRetentionLimit == nil {

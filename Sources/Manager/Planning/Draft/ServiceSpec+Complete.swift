@@ -72,9 +72,7 @@ extension Service {
         var service = self
         service.spec = spec.completed(insertsDefaults: insertsDefaults)
         service.previousSpec = previousSpec?.completed(insertsDefaults: insertsDefaults)
-        if endpoint.ports != nil || endpoint.virtualIPs != nil || endpoint.spec != nil {
-            service.endpoint.spec = (endpoint.spec ?? EndpointSpec()).completed
-        }
+        service.endpoint.spec = (endpoint.spec ?? EndpointSpec()).completed
         // Docker's clients wait until a job's tasks are complete, unless an update is. These tasks may begin tomorrow or never.
         if spec.isJob, !spec.runsWhenDeployed, updateStatus == nil {
             service.updateStatus = UpdateStatus(
@@ -96,6 +94,9 @@ extension ClusterTask {
     package var shown: ClusterTask {
         var task = self
         task.spec = spec.completed()
+        task.labels = labels ?? [:]
+        task.status.portStatus = status.portStatus ?? .init(ports: nil)
+        task.status.containerStatus?.pid = status.containerStatus?.pid ?? 0
         // Docker's clients count the tasks of a job that are to complete.
         if jobIteration != nil, desiredState == .running || status.state == .complete { task.desiredState = .complete }
         if status.state == .running, !hostPorts.isEmpty, status.portStatus?.ports?.isEmpty != false {

@@ -21,6 +21,8 @@ public struct Cluster: SpecifiedObject {
     public var hasDefaultNetwork: Bool?
     /// An extra field.
     public var specBase: ObjectVersion? = ObjectVersion()
+    /// The trusted root certificates (PEM), under the key `TrustRoot`. Only in the API, never in the state.
+    public var tlsInfo: [String: String]?
 
     public var name: String? { spec.name }
 
@@ -47,6 +49,7 @@ public struct Cluster: SpecifiedObject {
         case defaultAddressPool = "DefaultAddrPool"
         case subnetSize = "SubnetSize"
         case rootRotationInProgress = "RootRotationInProgress"
+        case tlsInfo = "TLSInfo"
         case specBase = "SpecBase"
         case networkPolicy = "NetworkPolicy"
         case autopilot = "Autopilot"
@@ -64,6 +67,8 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
     public var encryptionConfig: EncryptionConfig?
     /// The users' settings. They are kept and shown; managers run by their own `ConsensusSettings`.
     public var raft: ConsensusSettings?
+    /// Only in the API, never in the state.
+    public var taskDefaults: TaskDefaults?
 
     public init(
         name: String? = nil, labels: [String: String]? = nil, orchestration: Orchestration? = nil,
@@ -84,6 +89,12 @@ public struct ClusterSpec: Codable, Sendable, Equatable {
         case caConfig = "CAConfig"
         case encryptionConfig = "EncryptionConfig"
         case raft = "Raft"
+        case taskDefaults = "TaskDefaults"
+    }
+
+    /// Always empty: the default log driver is a setting of each daemon.
+    public struct TaskDefaults: Codable, Sendable, Equatable {
+        public init() {}
     }
 
     /// How managers keep their keys.

@@ -71,6 +71,7 @@ enum EngineAPIRoutes {
             }
         }
         FeatureCheck(node: node).intercept(in: &routes)
+        networks.interceptServices(in: &routes)
         return routes.all.map(ImageGuard(node: node).guarding)
     }
 

@@ -11,6 +11,8 @@ import Store
 struct NetworkRoutes: Sendable {
     private enum Limits {
         static let list = 64 << 20
+        /// The digits of an ID that lists show.
+        static let shortID = 12
     }
 
     let node: LocalNode
@@ -43,6 +45,37 @@ struct NetworkRoutes: Sendable {
         routes.intercept(.post, "/networks/prune") { try await prune($0) }
         routes.intercept(.get, "/networks/{id}") { try await answer($0, .read) }
         routes.intercept(.delete, "/networks/{id}") { try await answer($0, .write) }
+    }
+
+    /// Lets services name the networks `host` and `none` by the IDs that this node lists. The leader knows only their names.
+    func interceptServices(in routes: inout RouteList) {
+        for pattern in ["/services/create", "/services/{id}/update"] {
+            let handler = routes.route(.post, pattern).handler
+            routes.intercept(.post, pattern) { try await handler(namingPredefinedNetworks(in: $0)) }
+        }
+    }
+
+    private func namingPredefinedNetworks(in given: HTTPRequest) async throws -> HTTPRequest {
+        var body = try await given.body.collect(upTo: ServiceSpec.byteLimit)
+        for name in NetworkAttachmentConfig.predefined {
+            guard let id = await local.id(of: name),
+                String(decoding: body, as: UTF8.self).cut(bytes: String(id.prefix(Limits.shortID))).after != nil
+            else { continue }
+            let named = { (given: NetworkAttachmentConfig) in
+                var config = given
+                if config.target.utf8.count >= Limits.shortID, id.hasPrefix(bytes: config.target) {
+                    config.target = name
+                }
+                return config
+            }
+            var spec = try RequestJSON.decode(ServiceSpec.self, from: body)
+            spec.networks = spec.networks?.map(named)
+            spec.taskTemplate.networks = spec.taskTemplate.networks?.map(named)
+            body = try JSON.encode(spec)
+        }
+        var request = given
+        request.body = HTTPBody(body)
+        return request
     }
 
     private static let refusal = HTTPError(

@@ -1,3 +1,4 @@
+import ControlAPI
 import Dispatcher
 import DockerAPI
 import HTTP
@@ -74,8 +75,8 @@ extension ManagerRole {
         let snapshot = store.snapshot
         info.nodes = snapshot.all(Node.self).count
         info.managers = raft.status.configuration.voters.count
-        info.cluster = snapshot.all(Cluster.self).first
-        info.cluster?.spec.raft = members.consensus
+        info.cluster = snapshot.all(Cluster.self).first?.shown(
+            members.consensus, snapshot.all(ClusterSecrets.self).first)
         info.remoteManagers = members.endpoints().map { .init(nodeID: $0.nodeID, address: $0.address) }
         if let advice = CertificatePolicy.rootAdvice(in: snapshot, now: time.wall) { info.error = advice }
         if raft.status.leader == nil {

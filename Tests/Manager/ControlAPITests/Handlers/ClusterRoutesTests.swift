@@ -207,4 +207,17 @@ import Testing
             #expect(try await !api.get("/swarm").text.contains("PRIVATE KEY"))
         }
     }
+
+    @Test(arguments: ["{}", #"{"TaskDefaults":{}}"#]) func membersThatAnUpdateLeavesOutAreStillShown(body: String)
+        async throws
+    {
+        try await TestAPI.run { api in
+            try await found(api)
+            #expect(try await api.call(.post, "/swarm/update", query: [version(api)], body).status == 200)
+            let text = try await api.get("/swarm").text
+            for member in [#""TaskDefaults":{}"#, #""Name":"default""#, #""AutoLockManagers":false"#] {
+                #expect(text.contains(member))
+            }
+        }
+    }
 }
