@@ -1,0 +1,2 @@
+services:
+  app: {image: probe, restart: always, volumes: [/data]}

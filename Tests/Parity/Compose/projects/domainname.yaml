@@ -1,0 +1,2 @@
+services:
+  mail: {image: probe, hostname: mx, domainname: example.test}

@@ -1,0 +1,2 @@
+services:
+  base: {environment: {A: "3"}, cap_add: [SYS_NICE], command: second}

@@ -1,0 +1,2 @@
+services:
+  included: {image: probe, volumes: ["./part:/part"]}

@@ -1,0 +1,3 @@
+services:
+  gate: {image: probe, ports: ["8140:80"]}
+  app: {image: probe, network_mode: "service:gate", restart: always}

@@ -1,0 +1,3 @@
+x-probe: {again: {UNUSED: "1"}}
+services:
+  app: {image: probe, pull_policy: always}
