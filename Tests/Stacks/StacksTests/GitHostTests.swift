@@ -14,7 +14,7 @@ import Testing
     private func api(_ url: String, following repository: String = "git@git.test:team/shop.git") -> GitHostAPI? {
         var upstream = StackSettings.Upstream(url: repository, intervalSeconds: 60, token: "")
         upstream.apiURL = url
-        return GitHostAPI(upstream)
+        return GitHostAPI(upstream, client: GitHostClient(clock: HandClock()))
     }
 
     @Test(arguments: [

@@ -25,13 +25,9 @@ struct GitHostAPI: Sendable {
     private let client: GitHostClient
 
     /// Nil if the stack names no API, or one of an unknown kind.
-    init?(_ upstream: StackSettings.Upstream, client: GitHostClient = GitHostClient()) {
-        guard let url = upstream.apiURL, let address = WebAddress(url), let project = GitAddress(upstream.url)?.project
-        else {
-            return nil
-        }
-        let kinds: [String: Kind] = ["/api/v1": .gitea, "/api/v3": .github, "/api/v4": .gitlab]
-        guard let kind = address.host == "api.github.com" ? .github : kinds[String(url.suffix(7))] else { return nil }
+    init?(_ upstream: StackSettings.Upstream, client: GitHostClient) {
+        guard let url = upstream.apiURL, let kind = Self.kind(at: url), let project = GitAddress(upstream.url)?.project
+        else { return nil }
         self.kind = kind
         token = upstream.apiToken
         self.client = client
@@ -40,6 +36,12 @@ struct GitHostAPI: Sendable {
             kind == .gitlab
             ? "\(url)/projects/\(project.replacing("/", with: "%2F"))"
             : "\(url)/repos/\(project.split(byte: "/").suffix(2).joined(separator: "/"))"
+    }
+
+    /// The git host that has its API at this address; nil if it is unknown.
+    static func kind(at url: String) -> Kind? {
+        let kinds: [String: Kind] = ["/api/v1": .gitea, "/api/v3": .github, "/api/v4": .gitlab]
+        return WebAddress(url).flatMap { $0.host == "api.github.com" ? .github : kinds[String(url.suffix(7))] }
     }
 
     /// The last commit of each branch of this repository that has an open pull request. Those from forks are left out.

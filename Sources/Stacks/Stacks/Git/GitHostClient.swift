@@ -24,7 +24,7 @@ final class GitHostClient: Sendable {
     /// The ends of the pauses, by server and token.
     private let pauses = Mutex<[[String]: Duration]>([:])
 
-    init(proxyVariables: [String: String] = [:], clock: any TimeSource = SystemTime()) {
+    init(proxyVariables: [String: String] = [:], clock: any TimeSource) {
         self.proxyVariables = proxyVariables
         self.clock = clock
     }

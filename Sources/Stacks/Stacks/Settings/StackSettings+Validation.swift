@@ -84,7 +84,7 @@ extension StackSettings {
         guard upstream.tags.map({ isBranch($0.filter { !"*?[".contains($0) } + "x") }) ?? true else {
             throw Failure("the pattern of tags must be a name with * and ?, such as v*")
         }
-        guard upstream.apiURL == nil || GitHostAPI(upstream) != nil else {
+        guard upstream.apiURL == nil || upstream.apiURL.flatMap(GitHostAPI.kind(at:)) != nil else {
             throw Failure(
                 "the API of the git host must be https://api.github.com, or end in /api/v3 (GitHub), /api/v4 (GitLab) or /api/v1 (Gitea)"
             )
