@@ -28,6 +28,8 @@ extension StackDeployment {
         let reruns = release.reruns
         release.take(builds: builds)
         release.restartUnpinned(among: builds, in: state)
+        // The manager then pulls the image once for all nodes.
+        for name in builds.keys { release.images[name]?.needsLookup = true }
         let unpinned = unanswered.filter { $0.spec.pinnedImage.digest == nil }.map(\.name)
         let open = release.stack.services.filter { !$0.pullsAlways && unpinned.contains($0.name) }.map(\.name)
         release.unresolved = open.isEmpty ? nil : open.sorted()

@@ -100,8 +100,8 @@ struct ImageLook {
             }
             return
         }
-        guard !check.held.isEmpty else { return check.skip(.unknownOrigin, "no node that is up has the image") }
-        guard !isAskedFor else { return }
+        if check.held.isEmpty, !isAskedFor { return check.skip(.unknownOrigin, "no node that is up has the image") }
+        if isOfRegistry, isAskedFor { return }
         // Earlier versions lost the origin of copies, and a node does not pull an image that it has from another repository.
         do { _ = try await answers.digest(of: "\(image.repository)@\(digest)", check.login) } catch {
             try check.note(error)
