@@ -58,10 +58,20 @@ extension Snapshot {
             try spec(of: $0).stack.services.map(\.name)
         }
         let present = services(of: target.stack)
-        var rollback = try spec(of: target).restoring(number: target.number, after: Set(later), present: present)
+        var earlier = try spec(of: target)
+        earlier.completedServices = Set(present.filter { hasCompleted($0, in: target) }.compactMap(\.name))
+        var rollback = earlier.restoring(number: target.number, after: Set(later), present: present)
         if let failed { rollback = try rollback.undoing(failed) }
         rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
         return rollback
+    }
+
+    /// Whether a service was a one-time service in a release, and has not become a server since.
+    private func hasCompleted(_ service: Service, in release: StackRelease) -> Bool {
+        let tasks = tasks(ofService: service.id).sorted { $0.createdAt < $1.createdAt }
+        // The history of tasks is shorter than that of releases.
+        let task = tasks.last { $0.createdAt <= release.endedAt ?? release.updatedAt } ?? tasks.first
+        return task?.isFinal == true && tasks.last?.isFinal == true
     }
 
     /// The override of a stack, which its newest release has.

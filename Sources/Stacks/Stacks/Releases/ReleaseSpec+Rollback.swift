@@ -11,6 +11,7 @@ extension ReleaseSpec {
     package func restoring(number: Int, after later: Set<String>, present: [Service]) -> ReleaseSpec {
         var rollback = ReleaseSpec(stack, prunes: true)
         rollback.stack.rollsBack = false
+        rollback.completedServices = completedServices
         let known = later.union(stack.services.map(\.name))
         rollback.spared = oneTimeServices + present.compactMap(\.name).filter { !known.contains($0) }
         rollback.images = images.mapValues { Image(name: $0.name) }
@@ -56,7 +57,7 @@ extension ReleaseSpec {
         return stack.services.filter { service in
             // Members of a group run whenever the tasks of their main service start.
             service.spec.group == nil && !service.spec.waitsForTrigger
-                && (service.spec.isJob || awaited.contains(service.key))
+                && (service.spec.isJob || awaited.contains(service.key) || completedServices.contains(service.name))
         }.map(\.name)
     }
 }

@@ -106,6 +106,8 @@ package struct ReleaseSpec: Codable, Sendable {
     /// The definitions of the services to which it adds such changes or protections, by their names.
     var defined: [String: ServiceSpec]?
     package var automatic: AutomaticUpdate?
+    /// The names of the services that have turned out to run only once. It is not stored.
+    package var completedServices: Set<String> = []
     /// The services whose registry failed when it was asked for their digest; sorted. Needs `CommandLevel.imageChecks`.
     package var unresolved: [String]?
 
