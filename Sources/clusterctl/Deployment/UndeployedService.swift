@@ -1,5 +1,6 @@
 import APIClient
 import Compose
+import HTTP
 import Model
 import Platform
 import Stacks
@@ -27,13 +28,31 @@ enum UndeployedService {
         session.console.warn(of: Notice.summary(of: stack.notices.filter { $0.subject == "service \(key)" }))
         // The other services decide where a path of the project is.
         let files = try await ProjectFiles(in: &stack, ProjectFiles.Choice(arguments, session), session)
-        stack.services.removeAll { $0.key != key }
+        let sources = stack.buildSources(of: key)
+        stack.services.removeAll { !sources.contains($0.key) }
         let state = try await StackState.load(session.engine)
-        _ = try await StackBuilds.run(stack, state, all: false, session)
+        _ = try await StackBuilds.run(stack, state, all: arguments.flag("build"), session)
+        stack.services.removeAll { $0.key != key }
+        try await keepAtProject(&stack, beside: present, session)
         try await files.send(for: &stack, session)
         await StackFolders.create(for: stack, session)
         let rollout = StackRollout(ReleaseSpec(stack, prunes: false), session.engine, clock: SystemTime()) { _ in }
         return try await rollout.createObjects(of: StackChanges(stack, from: state), in: state).findingFiles(
             of: stack.services[0].spec)
+    }
+
+    /// Keeps the only service on this node if it mounts a path of the project here. On another node, its output would be in another folder.
+    private static func keepAtProject(_ stack: inout Stack, beside present: [Service], _ session: Session) async throws
+    {
+        let paths = { (spec: ServiceSpec) in (spec.taskTemplate.containerSpec?.mounts ?? []).compactMap(\.source) }
+        // The managers know where the folders of deployed services are.
+        let own = Set(paths(stack.services[0].spec)).subtracting(present.map(\.spec).flatMap(paths))
+        guard !session.endpoint.isRemote, let path = own.intersection(stack.relativeSources.keys).min(),
+            let node = try await session.engine.fetch(JSONValue.self, ["info"])["Swarm"]?["NodeID"]?.text
+        else { return }
+        session.console.line("The command runs on this node, which has \(path). '--files send' lets it run on others")
+        var placement = stack.services[0].spec.taskTemplate.placement ?? Placement()
+        placement.constraints = (placement.constraints ?? []) + ["node.id==\(node)"]
+        stack.services[0].spec.taskTemplate.placement = placement
     }
 }

@@ -28,6 +28,18 @@ extension Stack {
         }
         return ordered
     }
+
+    /// The keys of a service and of those whose images its build has as contexts, directly or not.
+    public func buildSources(of key: String) -> Set<String> {
+        var (found, next) = (Set<String>(), [key])
+        while let key = next.popLast() {
+            guard found.insert(key).inserted, let build = services.first(where: { $0.key == key })?.build else {
+                continue
+            }
+            next += build.contexts.values.compactMap { $0.after(bytes: StackBuild.servicePrefix).map(String.init) }
+        }
+        return found
+    }
 }
 
 extension StackBuild {

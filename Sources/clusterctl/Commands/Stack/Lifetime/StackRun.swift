@@ -22,6 +22,8 @@ enum StackRun: Command {
             .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
             .value("workdir", short: "w", "PATH", "Working directory in the container"),
             .value("timeout", "DURATION", "How long to wait for a node to prepare the container (default 5m)"),
+            .flag("build", "Build the image of a service that is not deployed, although it exists"),
+            ProjectFiles.option,
         ] + StackFileArguments.options, trailing: "COMMAND ARG...", passesOn: true,
         notes: [
             "The command runs in a new container, without the ports, routes, names and health check of the service. It reads standard "
