@@ -94,7 +94,11 @@ struct TaskContainers: Sendable {
 
     /// Returns once the task's container has ended. It may have been removed before anybody waited for that.
     nonisolated(nonsending) func end(of taskID: String) async -> ContainerExit {
-        do { return try await engine.wait(Worker.containerID(taskID)) } catch { return removal(error) }
+        do {
+            var exit = try await engine.wait(Worker.containerID(taskID))
+            if (try? await engine.record(Worker.containerID(taskID)))?.wasStopped == true { exit.isByUser = true }
+            return exit
+        } catch { return removal(error) }
     }
 
     /// The end of a container that is not there any more.

@@ -330,7 +330,10 @@ struct TaskStateMachine: Sendable, Equatable {
         }
         let isLost = exit.isLost ?? exit.error.map(ReleasedSentences.isLostContainer) ?? false
         if exit.code == 0 {
-            guard let error = exit.error else { return become(.complete, "finished", exit: exit, at: now) }
+            guard let error = exit.error else {
+                return become(
+                    .complete, "finished", reason: exit.isByUser == true ? .stopped : nil, exit: exit, at: now)
+            }
             return become(
                 .failed, "started", error: "task: \(error)", reason: isLost ? .lost : nil, exit: exit, at: now)
         }

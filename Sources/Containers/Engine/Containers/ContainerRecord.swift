@@ -40,6 +40,8 @@ public struct ContainerRecord: Sendable, Identifiable {
     public var isAlive: Bool { life.run != nil }
     /// Whether its restart policy is about to start it again.
     public var isRestarting: Bool { life.restartsAt != nil }
+    /// Whether a request has stopped it since its last start.
+    public var wasStopped: Bool { life.restarts.isSuspended }
     /// The first process, while it is alive.
     public var process: ProcessIdentity? { life.run?.process }
     /// How its last run ended; nil again from the next start.
@@ -71,6 +73,8 @@ public struct ContainerExit: Codable, Sendable, Equatable {
     public var error: String?
     /// True if it went down with its node. Records of earlier releases say so only in `error`.
     public var isLost: Bool?
+    /// True if a user has stopped the container of a task.
+    public var isByUser: Bool?
 
     public init(code: Int32, wasOutOfMemory: Bool, at: Timestamp, error: String? = nil) {
         self.code = code

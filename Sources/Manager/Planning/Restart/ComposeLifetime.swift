@@ -14,7 +14,8 @@ enum ComposeLifetime {
     /// Whether a task that has just ended has done the work of a one-time service, such as a migration.
     static func isFinal(_ task: ClusterTask, in service: Service, _ snapshot: Snapshot) -> Bool {
         let spec = service.spec
-        guard task.status.state == .complete, spec.taskTemplate.restartPolicy == nil, !spec.isJob, spec.group == nil,
+        guard task.status.state == .complete, task.status.reason != .stopped, spec.taskTemplate.restartPolicy == nil,
+            !spec.isJob, spec.group == nil,
             spec.endpointSpec?.ports?.isEmpty != false, !RouteSet.mayBeIn(spec),
             spec.taskTemplate.containerSpec?.healthcheck?.isActive != true,
             // Servers also end with status 0 when their host shuts down.

@@ -18,6 +18,8 @@ public struct TaskReason: RawRepresentable, Codable, Sendable, Hashable {
     public static let leftData = TaskReason(rawValue: "left-data")
     /// Its program ended with a status other than 0.
     public static let exited = TaskReason(rawValue: "exited")
+    /// Its program ended with status 0, because a user stopped its container.
+    public static let stopped = TaskReason(rawValue: "stopped")
     /// The kernel killed its program for lack of memory.
     public static let outOfMemory = TaskReason(rawValue: "out-of-memory")
     /// Its container went down with its node, so its program has not failed.
