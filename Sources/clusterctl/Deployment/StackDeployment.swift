@@ -123,6 +123,8 @@ struct StackDeployment {
             refreshesImages || outdated.contains(service.key) || builds[service.name] != nil
                 || unanswered.contains { $0.name == service.name }
         }
+        var state = state
+        state.failed.formUnion(release.dueReruns(in: state))
         let changes = try StackChanges(release.stackToWrite, from: state, built: built, resolvesImages: isRefreshed)
             .sparing(release.spared)
         release.note(changes, built: built, digests: digests, isRefreshed: isRefreshed)

@@ -20,7 +20,7 @@ package struct StackChanges {
 
         /// The reason for a change without differences.
         package var rerunText: String {
-            service.restartsWith == nil || existing?.serviceStatus?.runningTasks == 0
+            service.restartsWith == nil || existing?.isPaused == true || existing?.serviceStatus?.runningTasks == 0
                 ? "has failed and runs again" : "restarts with a service that it depends on"
         }
 

@@ -32,15 +32,23 @@ package struct StackState: Sendable {
     package static func load(_ engine: EngineClient, of stack: String) async throws -> StackState {
         var state = try await load(engine)
         state.releases = try await engine.releasesIfKept(of: stack)
-        let suspects = state.services(of: stack).filter(\.mayHaveGivenUp).map(\.id)
+        let suspects = state.services(of: stack).filter { $0.mayHaveGivenUp || $0.updateStatus?.state == "paused" }.map(
+            \.id)
         guard !suspects.isEmpty, let readings = try? await ServiceReading.load(suspects, of: stack, engine) else {
             return state
         }
         // Tasks that have completed must not run twice, so one of them prevents the repetition.
         state.failed = Set(
             suspects.filter { id in
-                let lines = readings[id]?.convergence().lines ?? []
-                return !lines.isEmpty && lines.allSatisfy(\.hasFailed)
+                guard let reading = readings[id] else { return false }
+                let lines = reading.convergence().lines
+                // No program has failed if tasks were only rejected, for example during the outage of a registry.
+                let ends = Set(reading.tasks.map(\.status.state).filter(\.isTerminal)).subtracting([.shutdown])
+                if reading.service.isPaused, reading.service.updateStatus?.awaitsPromotion != true, ends == [.rejected]
+                {
+                    return true
+                }
+                return reading.service.mayHaveGivenUp && !lines.isEmpty && lines.allSatisfy(\.hasFailed)
             })
         return state
     }

@@ -32,6 +32,11 @@ extension ReleaseSpec {
             }
             spared = (names.filter { known[$0] == nil && new[$0] == nil } + removed + untouched).sorted()
         }
+        // The restarts that an unfinished release has not made yet are still due.
+        for service in present where !isDone {
+            let count = service.spec.taskTemplate.forceUpdate ?? 0
+            if let name = service.name, former?.reruns[name] == count { reruns[name] = count }
+        }
         keepProtections(of: present, since: former)
     }
 

@@ -169,10 +169,7 @@ package struct ReleaseSpec: Codable, Sendable {
     package func changes(from state: StackState, written: Set<String> = []) throws -> StackChanges {
         let present = state.services.byName
         var state = state
-        state.failed = Set(
-            reruns.compactMap { name, count in
-                present[name].flatMap { $0.spec.taskTemplate.forceUpdate ?? 0 == count ? $0.id : nil }
-            })
+        state.failed = dueReruns(in: state)
         return try StackChanges(stackToWrite, from: state, restartsDependents: false) { service in
             guard let image = images[service.name], !written.contains(service.name) else { return false }
             guard let wanted = image.digest, let running = present[service.name]?.spec.pinnedImage.digest else {
@@ -180,6 +177,11 @@ package struct ReleaseSpec: Codable, Sendable {
             }
             return wanted != running
         }.sparing(spared)
+    }
+
+    /// The IDs of the services among `reruns` whose tasks have not been replaced yet.
+    package func dueReruns(in state: StackState) -> Set<String> {
+        Set(state.services.filter { reruns[$0.name ?? ""] == $0.spec.taskTemplate.forceUpdate ?? 0 }.map(\.id))
     }
 
     /// The stack without the services that are spared.

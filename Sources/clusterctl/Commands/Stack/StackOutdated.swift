@@ -38,19 +38,25 @@ enum StackOutdated: Command {
                 digest = try? newest[image.name]?.get()
                 if case .failure(let error)? = newest[image.name] { problem = "\(error)" }
             }
-            let state = state(of: image, newest: digest, versions: found?.tags ?? [], problem: problem)
+            // An update that has failed leaves tasks of the former image.
+            let tasks = (try? await session.runningTasks(of: service)) ?? []
+            let running =
+                tasks.map { PinnedImage($0.spec.containerSpec?.image ?? "") }.first {
+                    $0.digest != nil && $0.digest != image.digest
+                } ?? image
+            let state = state(of: running, newest: digest, versions: found?.tags ?? [], problem: problem)
             let tags = found?.tags.joined(separator: ", ") ?? ""
             let versions =
                 found?.wasAsked != true ? "not asked" : tags.isEmpty && found?.problem != nil ? "unknown" : tags
             let update = found?.obstacle ?? found?.update.map { "to \(PinnedImage($0).tag), pending" } ?? ""
             let object = [
-                "Service": name, "Image": image.name, "Running": image.digest ?? "", "Newest": digest ?? "",
+                "Service": name, "Image": image.name, "Running": running.digest ?? "", "Newest": digest ?? "",
                 "State": state, "Versions": versions, "Update": update,
             ]
             rows.append(
                 .init(
                     cells: [
-                        name, image.name, image.digest?.shortened ?? "", digest?.shortened ?? "", state, versions,
+                        name, image.name, running.digest?.shortened ?? "", digest?.shortened ?? "", state, versions,
                         update,
                     ].map(
                         Terminal.harmless),
