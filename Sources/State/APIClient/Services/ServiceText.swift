@@ -14,6 +14,7 @@ extension Service {
     package var replicasText: String {
         let desired = serviceStatus?.desiredTasks ?? spec.mode?.replicated?.replicas ?? 0
         let text = "\(serviceStatus?.runningTasks ?? 0)/\(desired)"
+        if !spec.isJob, desired > 0, serviceStatus?.runningTasks == 0, !lacksTasks { return text + " (completed)" }
         guard spec.isJob else { return text + (isSleeping ? " (asleep)" : "") }
         let completed = serviceStatus?.completedTasks ?? 0
         return text + " (\(completed)/\(spec.mode?.replicatedJob?.totalCompletions ?? completed + desired) completed)"
