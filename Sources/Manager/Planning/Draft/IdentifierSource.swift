@@ -9,5 +9,11 @@ public protocol IdentifierSource: Sendable {
 public struct RandomIdentifiers: IdentifierSource {
     public init() {}
 
-    public func next() -> String { Identifier.random() }
+    /// The host name of a task is the start of the digest of its ID. It needs a letter, because resolvers do not look up a number.
+    public func next() -> String {
+        while true {
+            let id = Identifier.random()
+            if Digest.sha256(Array(id.utf8)).prefix(6).contains(where: { $0 >> 4 > 9 || $0 & 15 > 9 }) { return id }
+        }
+    }
 }
