@@ -61,7 +61,7 @@ import Testing
         #expect(try text(format) == Self.object.compact + "\n")
     }
 
-    @Test(arguments: ["yaml", "{{.ID", "{{range .}}", "{{.Missing}}", "{{}}", "{{.ID.Deeper}}", #"{{key "a"}}"#])
+    @Test(arguments: ["yaml", "{{.ID", "{{range .}}", "{{.Misspelled}}", "{{}}", "{{.ID.Deeper}}", #"{{key "a"}}"#])
     func wrongFormatsAreRejected(_ format: String) {
         let error = #expect(throws: UsageError.self) { try text(format) }
         #expect(error?.message.hasPrefix("--format") == true)
