@@ -45,7 +45,9 @@ struct VolumePlacement {
             return group.hold(VolumeWait.text(for: group.tasks[0].slotName, at: records, snapshot))
         }
         let survey = survey(for: group.tasks[0])
-        if let (path, hostname) = survey?.awaited { return group.hold("asking \(hostname) whether it has \(path)") }
+        if let (path, hostname) = survey?.awaited {
+            return group.hold(TaskNote("asking \(hostname) whether it has \(path)", .awaitsFolderReport))
+        }
         guard group.tasks[0].nodeID == nil, let volumes = context.volumes(of: group.tasks[0]) else { return }
         let home = VolumeHome(volumes, snapshot)
         let operation = operations.first { operation in

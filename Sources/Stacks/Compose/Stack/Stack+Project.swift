@@ -103,9 +103,12 @@ extension Stack {
         for service in services {
             let own = Set((service.spec.taskTemplate.networks ?? []).map(\.target))
             for link in settings["services"]?.fields?[service.key]?["links"]?.list ?? [] {
-                guard case (let key, let alias?) = (link.text ?? "").cut(byte: ":"),
-                    let index = services.firstIndex(where: { $0.key == key })
-                else { continue }
+                let (key, alias) = (link.text ?? "").cut(byte: ":")
+                guard let index = services.firstIndex(where: { $0.key == key }) else { continue }
+                if services[index].spec.labels?[StackLabel.containerName] != nil {
+                    services[index].spec.labels?[StackLabel.linked] = "true"
+                }
+                guard let alias else { continue }
                 let networks = services[index].spec.taskTemplate.networks ?? []
                 for (place, network) in networks.enumerated()
                 where own.contains(network.target) && network.aliases?.contains(String(alias)) == false {

@@ -12,6 +12,8 @@ struct DependencyWait {
 
     /// How long the planners may take to create the first task of a service.
     private static let planning: Duration = .seconds(2)
+    /// How long a task may wait for its data, for example while the nodes are asked for a folder.
+    private static let findingData: Duration = .seconds(30)
 
     /// Waits until a container of the service has started, healthy or not. A service that cannot start holds up no other.
     func awaitStart(of name: String) async throws {
@@ -26,7 +28,10 @@ struct DependencyWait {
             former = former ?? Set(reading.tasks.filter { $0.desiredState > .running }.map(\.id))
             let statuses = reading.tasks.filter { former?.contains($0.id) == false }.map(\.status)
             if statuses.contains(where: { $0.state >= .running || $0.awaitsHealth }) { return }
-            if clock.monotonic - start >= Self.planning, statuses.allSatisfy({ $0.error != nil }) { return }
+            let patience =
+                statuses.contains { [.awaitsVolume, .awaitsFolderReport].contains($0.reason) }
+                ? Self.findingData : Self.planning
+            if clock.monotonic - start >= patience, statuses.allSatisfy({ $0.error != nil }) { return }
             try await clock.pause(for: intervals.next())
         }
     }

@@ -8,6 +8,8 @@ public struct TaskReason: RawRepresentable, Codable, Sendable, Hashable {
     public static let awaitsVolume = TaskReason(rawValue: "awaits-volume")
     /// It waits for a volume until a person acts.
     public static let volumeNeedsPerson = TaskReason(rawValue: "volume-needs-person")
+    /// It waits for a node to say whether it has a folder.
+    public static let awaitsFolderReport = TaskReason(rawValue: "awaits-folder-report")
     /// It waits for further services of its stack.
     public static let awaitsStack = TaskReason(rawValue: "awaits-stack")
     /// It waits until tasks of lower priority have stopped.

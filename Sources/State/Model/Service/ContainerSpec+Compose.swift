@@ -29,9 +29,10 @@ extension ClusterTask {
     /// Whether it belongs to a release, and so gets the defaults of Docker Compose instead of those of Swarm.
     package var followsCompose: Bool { startLimit != nil }
 
-    /// `shop-web-1`: the name of its container under Docker Compose, unless it has a `container_name`.
+    /// `shop-web-1`: the name of its container under Docker Compose, which a `container_name` replaces except for `links`.
     package var composeName: String? {
-        guard followsCompose, let slot, let stack = labels?[StackLabel.name], labels?[StackLabel.containerName] == nil
+        guard followsCompose, let slot, let stack = labels?[StackLabel.name],
+            labels?[StackLabel.containerName] == nil || labels?[StackLabel.linked] != nil
         else { return nil }
         return serviceName.after(bytes: stack + "_").map { "\(stack)-\($0)-\(slot)" }
     }

@@ -19,6 +19,8 @@ public enum StackLabel {
     public static let image = "com.docker.stack.image"
     /// On a replicated service: the number of replicas in its file. `docker stack deploy` does not set it.
     public static let replicas = "martlet.stack.replicas"
+    /// On a service with a `container_name`: set if another one names it under `links`.
+    public static let linked = "martlet.stack.linked"
     /// On a service: its `container_name`.
     public static let containerName = "martlet.stack.container-name"
 }

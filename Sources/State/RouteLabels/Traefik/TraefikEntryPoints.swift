@@ -3,7 +3,7 @@ import Platform
 
 /// The ports of Traefik's entry points. Traefik has them in its own configuration, so a service needs a label for each further one.
 package enum TraefikEntryPoints {
-    /// With the name of an entry point: its port, or `off`.
+    /// The prefix of the labels that give an entry point its port, or `off`.
     static let labelPrefix = "martlet.traefik.entrypoint."
     static let plain: Set = ["web", "http", "insecure", "web-insecure"]
     static let secure: Set = ["websecure", "web-secure", "https", "secure"]
