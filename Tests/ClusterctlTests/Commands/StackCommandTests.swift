@@ -10,7 +10,7 @@ import Testing
 @Suite(.timeLimit(.minutes(15))) struct StackCommandTests {
     private static let text = """
         services:
-          web: {image: "web:1", configs: [conf], domainname: x}
+          web: {image: "web:1", configs: [conf], isolation: hyperv}
           db: {image: "db:1"}
         configs: {conf: {content: one}}
         """
@@ -30,7 +30,7 @@ import Testing
         #expect(made.output.hasSuffix("created\nservice shop_web created\nservice shop_db created\n"))
         #expect(
             made.error
-                == "Warning: \(file):2: service web, domainname: not supported by clusters. Write the whole name as 'hostname'\n"
+                == "Warning: \(file):2: service web, isolation: not supported by clusters\n"
         )
         let again = await daemon.run("stack", "deploy", "-c", file, "shop")
         #expect(again.output == "shop is up to date\n")
