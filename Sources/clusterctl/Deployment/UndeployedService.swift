@@ -26,6 +26,7 @@ enum UndeployedService {
                 hint: "Deploy it first, with 'clusterctl stack deploy --profile'.")
         }
         session.console.warn(of: Notice.summary(of: stack.notices.filter { $0.subject == "service \(key)" }))
+        let projectPaths = Set(stack.relativeSources.keys)
         // The other services decide where a path of the project is.
         let files = try await ProjectFiles(in: &stack, ProjectFiles.Choice(arguments, session), session)
         let sources = stack.buildSources(of: key)
@@ -33,7 +34,7 @@ enum UndeployedService {
         let state = try await StackState.load(session.engine)
         _ = try await StackBuilds.run(stack, state, all: arguments.flag("build"), session)
         stack.services.removeAll { $0.key != key }
-        try await keepAtProject(&stack, beside: present, session)
+        try await keepAtProject(&stack, paths: projectPaths, beside: present, session)
         try await files.send(for: &stack, session)
         await StackFolders.create(for: stack, session)
         let rollout = StackRollout(ReleaseSpec(stack, prunes: false), session.engine, clock: SystemTime()) { _ in }
@@ -42,12 +43,13 @@ enum UndeployedService {
     }
 
     /// Keeps the only service on this node if it mounts a path of the project here. On another node, its output would be in another folder.
-    private static func keepAtProject(_ stack: inout Stack, beside present: [Service], _ session: Session) async throws
-    {
+    private static func keepAtProject(
+        _ stack: inout Stack, paths projectPaths: Set<String>, beside present: [Service], _ session: Session
+    ) async throws {
         let paths = { (spec: ServiceSpec) in (spec.taskTemplate.containerSpec?.mounts ?? []).compactMap(\.source) }
         // The managers know where the folders of deployed services are.
         let own = Set(paths(stack.services[0].spec)).subtracting(present.map(\.spec).flatMap(paths))
-        guard !session.endpoint.isRemote, let path = own.intersection(stack.relativeSources.keys).min(),
+        guard !session.endpoint.isRemote, let path = own.intersection(projectPaths).min(),
             let node = try await session.engine.fetch(JSONValue.self, ["info"])["Swarm"]?["NodeID"]?.text
         else { return }
         session.console.line("The command runs on this node, which has \(path). '--files send' lets it run on others")
