@@ -9,6 +9,7 @@ public struct Schema: Sendable {
     public let parts: [any StatePart.Type]
     /// The types of the tables' objects, in their order.
     private let types: [ObjectIdentifier]
+    private let positions: [String: Int]
     /// Kinds are few, and looked up for every command: by their bytes, in the order of names.
     private let spellings: [[UInt8]]
     private let spelledKinds: [any CommandKind]
@@ -16,16 +17,15 @@ public struct Schema: Sendable {
 
     /// Programmer error to give a table or a kind twice.
     public init(tables: [TableSchema], kinds: [any CommandKind] = [], parts: [any StatePart.Type] = []) {
-        let all: [any CommandKind] =
-            [ObjectsCommand.whole, ObjectsCommand.withProgress, ObjectsCommand.withAuthor] + kinds
+        let all: [any CommandKind] = ObjectsCommand.all + kinds
         self.tables = tables.sorted { $0.name < $1.name }
         types = self.tables.map(\.type)
+        positions = Dictionary(uniqueKeysWithValues: self.tables.enumerated().map { ($1.name, $0) })
         self.kinds = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
         self.parts = parts.sorted { $0.name < $1.name }
         partTypes = self.parts.map { ObjectIdentifier($0) }
         spelledKinds = all.sorted { $0.name < $1.name }
         spellings = spelledKinds.map { Array($0.name.utf8) }
-        precondition(Set(tables.map(\.name)).count == tables.count, "a table registered twice")
     }
 
     /// The cluster's own objects.
@@ -63,7 +63,7 @@ public struct Schema: Sendable {
                     let isLeaving = task.status.state == .running && task.desiredState > .running
                     return isLeaving ? [networkID, TaskIndex.leaving] : [networkID]
                 },
-            ], decode: TaskRows.decode, advance: TaskRows.advance),
+            ]),
         TableSchema(of: Network.self, wakes: .plannersOfRow),
         TableSchema(of: RemovedNode.self, wakes: .allAgents, uniqueNames: false),
         TableSchema(of: Secret.self, wakes: .allAgents, level: 2),
@@ -140,7 +140,7 @@ public struct Schema: Sendable {
 
     func partIndex(_ type: Any.Type) -> Int? { partTypes.firstIndex(of: ObjectIdentifier(type)) }
 
-    func tableIndex(_ name: String) -> Int? { tables.firstIndex { $0.name == name } }
+    func tableIndex(_ name: String) -> Int? { positions[name] }
 
     func tableIndex(_ type: Any.Type) -> Int? { types.firstIndex(of: ObjectIdentifier(type)) }
 }

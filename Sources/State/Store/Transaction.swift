@@ -50,6 +50,14 @@ public struct Transaction: Sendable {
     /// state that it is in.
     public mutating func putLast(_ task: ClusterTask) { _ = record(task, in: snapshot.position(of: ClusterTask.self)) }
 
+    /// Writes tasks again that are stored as JSON, unchanged, so that they become records.
+    public mutating func rewriteJSONTasks(limit: Int) {
+        let table = snapshot.position(of: ClusterTask.self)
+        for entry in snapshot.tables[table].rows where entry.row.taskRecord == nil && count < limit {
+            record(Key(table: table, id: entry.key), entry.row)
+        }
+    }
+
     /// Changes an object in `snapshot` alone, for readers of this transaction; nil removes it. Nothing is written.
     public mutating func assume<Object: ClusterObject>(_ object: Object?, for id: String) {
         let index = snapshot.position(of: Object.self)
@@ -115,14 +123,14 @@ public struct Transaction: Sendable {
     /// The transaction as commands, in the order of its writes. Each has at most `limit` writes, and stays below `bytes`
     /// unless a single object is larger.
     ///
-    /// - Parameter knowsProgress: whether all managers know `CommandLevel.taskProgress`.
+    /// - Parameter knowsRecords: whether all managers know `CommandLevel.taskRecords`.
     public func commands(
-        limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsProgress: Bool = true
+        limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsRecords: Bool = true
     ) throws -> [Command] {
         var commands: [Command] = []
         var position = 0
         while let command = try nextCommand(
-            from: &position, limit: limit, bytes: bytes, knowsProgress: knowsProgress)
+            from: &position, limit: limit, bytes: bytes, knowsRecords: knowsRecords)
         {
             commands.append(command)
         }
@@ -131,35 +139,39 @@ public struct Transaction: Sendable {
 
     /// The command that begins with the write at `position`, which moves on to the next one; nil at the end.
     func nextCommand(
-        from position: inout Int, limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsProgress: Bool
+        from position: inout Int, limit: Int = Command.writesLimit, bytes: Int = Command.bytesLimit, knowsRecords: Bool
     ) throws -> Command? {
         var writes: [ObjectsCommand.Write] = []
         var size = 0
+        var records: TaskRecord.Encoder?
         while position < order.count, writes.count < limit {
-            let write = try write(of: order[position], knowsProgress: knowsProgress)
+            if knowsRecords, records == nil, base.tables[order[position].table].schema.holdsTasks {
+                records = TaskRecord.Encoder()
+            }
+            let write = try write(of: order[position], &records)
             let length = (write.progress ?? write.object)?.count ?? 0
             if !writes.isEmpty, size + length > bytes { break }
             writes.append(write)
             size += length
             position += 1
         }
-        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author)
+        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author, hasRecords: records != nil)
     }
 
-    private func write(of key: Key, knowsProgress: Bool) throws -> ObjectsCommand.Write {
+    /// - Parameter records: nil if tasks are written as JSON.
+    private func write(of key: Key, _ records: inout TaskRecord.Encoder?) throws -> ObjectsCommand.Write {
         let table = base.tables[key.table].schema.name
         let former = base.tables[key.table].row(key.id)
         var write = ObjectsCommand.Write(table: table, id: key.id, expected: former?.version ?? 0)
         guard case .some(let row) = pending[key] else {
             preconditionFailure("a write of \(table) \(key.id) without content")
         }
-        if knowsProgress, table == ClusterTask.table, let former, let row,
-            let progress = TaskProgress(
-                from: TableSchema.typed(former, ClusterTask.self).object,
-                to: TableSchema.typed(row, ClusterTask.self).object)
-        {
-            write.progress = try ObjectCoding.encode(progress)
-        } else if let row {
+        guard let row else { return write }
+        if records != nil, table == ClusterTask.table {
+            let task = TableSchema.typed(row, ClusterTask.self).object
+            write.progress = try former?.taskRecord?.progress(to: task)
+            if write.progress == nil { write.object = try records?.encode(task) }
+        } else {
             write.object = try ObjectCoding.encode(row.anyObject)
         }
         return write

@@ -98,13 +98,14 @@ actor SimulatedAgent {
         registration.statuses = tasks.statuses
         applyNetworkChanges()
         registration.endpoints = networks.endpointDigests
-        try await channel.send(json: AgentMessage.register(registration))
+        let messenger = AgentMessenger(channel)
+        try await messenger.send(.register(registration))
         var beats: Task<Void, Never>?
         defer {
             if beats != nil { board.disconnect(number) }
             beats?.cancel()
         }
-        while let message = try await channel.receive(json: ManagerMessage.self) {
+        while let message = try await messenger.receive() {
             // Of a host that is lost nothing is heard, but its connection stays.
             if isSilent { continue }
             standbys.note(message, on: channel)
@@ -113,7 +114,7 @@ actor SimulatedAgent {
                 onRegistered()
                 heartbeat = .nanoseconds(session.heartbeatPeriodNanoseconds)
                 board.register(number)
-                beats = Task(executorPreference: loop) { await self.beat(session.id, channel) }
+                beats = Task(executorPreference: loop) { await self.beat(session.id, messenger) }
                 take(session.managers)
             case .redirect(let endpoints):
                 take(endpoints)
@@ -122,11 +123,11 @@ actor SimulatedAgent {
             case .managers(let endpoints): take(endpoints)
             case .assignments(let set):
                 networks = set.completed(from: networks).networkState
-                try await report(tasks.replace(set, at: WallClock.now()), channel)
+                try await report(tasks.replace(set, at: WallClock.now()), messenger)
             case .assignmentChanges(let changes):
                 if let news = changes.unpacked.networkChanges { networkChanges.append(news) }
                 try await report(
-                    tasks.update(changes.updatedTasks, removing: changes.removedTasks, at: WallClock.now()), channel)
+                    tasks.update(changes.updatedTasks, removing: changes.removedTasks, at: WallClock.now()), messenger)
             default: break
             }
         }
@@ -139,19 +140,19 @@ actor SimulatedAgent {
 
     private func take(_ endpoints: [ManagerEndpoint]) { if !endpoints.isEmpty { managers = endpoints } }
 
-    private func report(_ outcome: SimulatedTasks.Outcome, _ channel: Channel) async throws {
+    private func report(_ outcome: SimulatedTasks.Outcome, _ messenger: AgentMessenger) async throws {
         for service in outcome.began { board.count(1, of: service) }
         for service in outcome.ended { board.count(-1, of: service) }
         guard !outcome.reports.isEmpty else { return }
-        try await channel.send(json: AgentMessage.taskStatuses(outcome.reports))
+        try await messenger.send(.taskStatuses(outcome.reports))
     }
 
-    private func beat(_ session: String, _ channel: Channel) async {
+    private func beat(_ session: String, _ messenger: AgentMessenger) async {
         while !Task.isCancelled {
             // By the loop's own timer: thousands of others would take a thread each time.
             try? await loop.sleep(for: heartbeat * Double.random(in: 1...1.1))
             guard !isSilent, !Task.isCancelled else { return }
-            try? await channel.send(json: AgentMessage.heartbeat(sessionID: session, clock: WallClock.now()))
+            try? await messenger.send(.heartbeat(sessionID: session, clock: WallClock.now()))
         }
     }
 

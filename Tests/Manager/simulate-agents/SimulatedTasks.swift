@@ -4,8 +4,10 @@ import Platform
 /// The tasks of a node that runs none: each is at once what the managers want it to be. Pure.
 struct SimulatedTasks {
     private struct Held {
-        let service: String
+        let task: ClusterTask
         var status: TaskStatus
+
+        var service: String { task.serviceName }
     }
 
     private var tasks: [String: Held] = [:]
@@ -37,7 +39,7 @@ struct SimulatedTasks {
             var status = TaskStatus(timestamp: now, state: next, message: "simulated")
             // As long as a real one's.
             status.containerStatus = .init(containerID: String(repeating: task.id, count: 3), pid: 4_711)
-            tasks[task.id] = Held(service: task.serviceName, status: status)
+            tasks[task.id] = Held(task: task, status: status)
             outcome.reports.append(TaskStatusUpdate(taskID: task.id, status: status))
             if next == .running { outcome.began.append(task.serviceName) }
             if state == .running { outcome.ended.append(task.serviceName) }

@@ -50,10 +50,8 @@ public enum JSON {
     /// member or element.
     ///
     /// - Throws: `DecodingError` with the path of what is wrong.
-    public static func decode<Value: Decodable>(
-        _ type: Value.Type, from bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable] = [:]
-    ) throws -> Value {
-        let source = try JSONSource(bytes, userInfo: userInfo)
+    public static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
+        let source = try JSONSource(bytes)
         return try JSONValue(source: source, index: 0).decode(type)
     }
 
@@ -64,6 +62,6 @@ public enum JSON {
     ///
     /// - Throws: `DecodingError` with the path of what is wrong.
     public static func decodeLeniently<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
-        try JSONValue(source: try JSONSource(bytes, userInfo: [:], isLenient: true), index: 0).decode(type)
+        try JSONValue(source: try JSONSource(bytes, isLenient: true), index: 0).decode(type)
     }
 }

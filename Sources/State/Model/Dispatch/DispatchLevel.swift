@@ -38,6 +38,8 @@ public enum DispatchLevel {
     public static let copies = 2
     /// A manager's node keeps the sources of stacks.
     public static let stackSources = 2
+    /// Both ends take heartbeats, assignments and statuses in binary form.
+    public static let records = 2
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -1,6 +1,7 @@
 public import Platform
 
-/// A message from an agent to its manager over a dispatch channel. One JSON object a frame, named by its only key.
+/// A message from an agent to its manager over a dispatch channel. A frame has one JSON object, named by its only key, or the
+/// binary form of a frequent message.
 ///
 /// Large cases are indirect: a manager has room for several messages on the stack of each of its thousands of sessions.
 public enum AgentMessage: Codable, Sendable, Equatable {

@@ -4,9 +4,6 @@ public import Platform
 ///
 /// It is coded as the value alone.
 @propertyWrapper public struct Shared<Value: Codable & Equatable & Sendable>: Codable, Equatable, Sendable {
-    /// Where a decoder finds the value if that is known already: `Shared` of the same type. What is coded there is not looked at.
-    public static var known: CodingUserInfoKey? { CodingUserInfoKey(rawValue: "martlet.shared") }
-
     @usableFromInline var box: JSONMemo<Value>
 
     public init(wrappedValue: Value) { box = JSONMemo(wrappedValue) }
@@ -22,13 +19,7 @@ public import Platform
         set { self = newValue }
     }
 
-    public init(from decoder: any Decoder) throws {
-        if let key = Self.known, let known = decoder.userInfo[key] as? Shared {
-            self = known
-        } else {
-            self.init(wrappedValue: try Value(from: decoder))
-        }
-    }
+    public init(from decoder: any Decoder) throws { self.init(wrappedValue: try Value(from: decoder)) }
 
     public func encode(to encoder: any Encoder) throws { try box.encode(to: encoder) }
 

@@ -85,13 +85,15 @@ extension ClusterTask {
     @usableFromInline final class Storage: @unchecked Sendable {
         // Each access reads or writes one member, and calls no other code meanwhile.
         @usableFromInline @exclusivity(unchecked) var fields: Fields
+        /// The texts of the record that the task was read from. They spare the encoder its work if they still fit.
+        @exclusivity(unchecked) var texts: TaskRecord.Texts?
 
-        init(_ fields: Fields) { self.fields = fields }
+        init(_ fields: Fields, texts: TaskRecord.Texts? = nil) { (self.fields, self.texts) = (fields, texts) }
     }
 
     /// Returns storage that no other task shares, and copies it first if one does.
     @usableFromInline mutating func ownStorage() -> Storage {
-        if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.fields) }
+        if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.fields, texts: storage.texts) }
         return storage
     }
 

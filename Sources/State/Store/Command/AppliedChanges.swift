@@ -1,3 +1,5 @@
+internal import Model
+
 /// The state while commands are applied to it one after the other, and what the present one changed so far.
 public struct AppliedChanges {
     public private(set) var snapshot: Snapshot
@@ -17,12 +19,14 @@ public struct AppliedChanges {
     /// Decodes the object by its table and puts it in place.
     ///
     /// - Parameter expected: the version it has now; 0 means that it must not exist; nil that it does not matter.
-    public mutating func put(table name: String, id: String, expected: UInt64?, object: [UInt8]) throws {
+    mutating func put(
+        table name: String, id: String, expected: UInt64?, object: [UInt8], _ records: inout TaskRecord.Decoder
+    ) throws {
         let index = try tableIndex(name)
         let old = snapshot.tables[index].row(id)
         try check(old, table: name, id: id, expected: expected)
         let schema = snapshot.tables[index].schema
-        let row = try schema.decode(object, revision)
+        let row = try schema.decode(object, revision, &records)
         guard row.id == id else { throw StoreError(.malformed, "\(name) \(id) holds the object \(row.id)") }
         if let title = schema.displayName(row), snapshot.tables[index].holder(ofName: title, besides: id) != nil {
             throw Conflict(.nameTaken, table: name, id: id, name: title)
@@ -31,15 +35,15 @@ public struct AppliedChanges {
         changes.append(Change(table: name, id: id, old: old, new: row))
     }
 
-    /// Has the object go on from its version `expected`, by what its table understands.
+    /// Changes the status or the desired state of a task that has the version `expected`.
     mutating func advance(table name: String, id: String, expected: UInt64, progress: [UInt8]) throws {
         let index = try tableIndex(name)
         let old = snapshot.tables[index].row(id)
         try check(old, table: name, id: id, expected: expected)
-        guard let old, let advance = snapshot.tables[index].schema.advance else {
+        guard let old, snapshot.tables[index].schema.holdsTasks else {
             throw StoreError(.malformed, "\(name) \(id) is written as a whole only")
         }
-        let row = try advance(old, progress, revision)
+        let row = try TableSchema.typed(old, ClusterTask.self).advanced(by: progress, version: revision)
         snapshot.tables[index].put(row)
         changes.append(Change(table: name, id: id, old: old, new: row))
     }

@@ -78,7 +78,7 @@ public struct LevelledProposer: Proposer {
     private func needed(by command: [UInt8]) -> Int {
         guard let kind = try? Command.kind(of: command) else { return CommandLevel.first }
         let level = newer[kind] ?? CommandLevel.first
-        let writesObjects = kind == ObjectsCommand.whole.name || kind == ObjectsCommand.withProgress.name
+        let writesObjects = ObjectsCommand.all.contains { $0.name == kind }
         guard writesObjects, !newerTables.isEmpty else { return level }
         let tables = (try? ObjectsCommand.tables(Command(decoding: command).payload)) ?? []
         return tables.compactMap { newerTables[$0] }.reduce(level, max)

@@ -1,14 +1,18 @@
+internal import Model
 internal import Platform
 
 /// Writes of objects, each naming the version it saw; all are applied or none. The kind `objects` has whole objects only; `objects-2`
-/// also has the progress of tasks, and `objects-3` the name of the author as a string after the last write.
+/// also has the progress of tasks, and `objects-3` the name of the author as a string after the last write. In `objects-4`, tasks and
+/// their progress are binary (`TaskRecord`), and the author may be empty.
 ///
 /// `count u32`, then for each: `operation u8 (1 put, 2 delete, 3 progress), table string, id string, expected version u64
-/// (0: must not exist)`, then for a put the object's bytes, and for progress those of a `TaskProgress`.
+/// (0: must not exist)`, then for a put the object's bytes, and for progress those of the change.
 struct ObjectsCommand: CommandKind {
     static let whole = ObjectsCommand(name: "objects", level: CommandLevel.first)
     static let withProgress = ObjectsCommand(name: "objects-2", level: CommandLevel.taskProgress)
     static let withAuthor = ObjectsCommand(name: "objects-3", level: CommandLevel.users)
+    static let withRecords = ObjectsCommand(name: "objects-4", level: CommandLevel.taskRecords)
+    static let all = [whole, withProgress, withAuthor, withRecords]
 
     let name: String
     let level: Int
@@ -23,7 +27,7 @@ struct ObjectsCommand: CommandKind {
         var progress: [UInt8]?
     }
 
-    static func command(_ writes: [Write], by author: String? = nil) -> Command {
+    static func command(_ writes: [Write], by author: String? = nil, hasRecords: Bool = false) -> Command {
         var writer = ByteWriter()
         writer.integer(UInt32(writes.count))
         for write in writes {
@@ -33,27 +37,30 @@ struct ObjectsCommand: CommandKind {
             writer.integer(write.expected)
             if let content = write.progress ?? write.object { writer.data(content) }
         }
-        if let author { writer.string(author) }
-        let kind = author != nil ? withAuthor : writes.contains { $0.progress != nil } ? withProgress : whole
+        if hasRecords || author != nil { writer.string(author ?? "") }
+        let kind = hasRecords ? withRecords : author != nil ? withAuthor : whole
         return Command(kind: kind.name, payload: writer.bytes)
     }
 
     func apply(_ payload: ArraySlice<UInt8>, to state: inout AppliedChanges) throws -> [UInt8] {
         var reader = ByteReader(payload)
+        var records = TaskRecord.Decoder()
         for _ in 0..<(try reader.integer(UInt32.self)) {
             let operation = try reader.integer(UInt8.self)
             let table = try reader.string()
             let id = try reader.string()
             let expected = try reader.integer(UInt64.self)
             switch operation {
-            case 1: try state.put(table: table, id: id, expected: expected, object: try reader.data())
+            case 1: try state.put(table: table, id: id, expected: expected, object: try reader.data(), &records)
             case 2: try state.delete(table: table, id: id, expected: expected)
             case 3 where level >= CommandLevel.taskProgress:
                 try state.advance(table: table, id: id, expected: expected, progress: try reader.data())
             default: throw StoreError(.malformed, "an unknown operation \(operation) on \(table) \(id)")
             }
         }
-        if level >= CommandLevel.users { state.attribute(to: try reader.string()) }
+        if level >= CommandLevel.users, case let author = try reader.string(), !author.isEmpty {
+            state.attribute(to: author)
+        }
         guard reader.isAtEnd else { throw StoreError(.malformed, "bytes after the last write") }
         return []
     }

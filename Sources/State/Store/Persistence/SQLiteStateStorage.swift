@@ -8,8 +8,8 @@ public import Platform
 /// the thread that opens it).
 final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
     /// The layout of the tables; an unknown one is refused.
-    static let format = 5
-    /// The same without blocks: its rows stay where they are until they go.
+    static let format = 6
+    /// Format 5 has no records of tasks, and this one no blocks either. Their rows stay as they are until they change.
     private static let formatBeforeBlocks = 4
 
     private var database: SQLiteDatabase?
@@ -40,7 +40,7 @@ final class SQLiteStateStorage: StateStorage, @unchecked Sendable {
             let found = try Files.exists(path) ? SQLiteDatabase(path).userVersion() : 0
             if PlainDatabase.formats.contains(found) {
                 try PlainDatabase.seal(path, keys)
-            } else if found != 0, found != format, found != formatBeforeBlocks {
+            } else if found != 0, !(formatBeforeBlocks...format).contains(found) {
                 throw StoreError(
                     .database,
                     "\(path) has format \(found), which this version does not support. Use the version that wrote it")

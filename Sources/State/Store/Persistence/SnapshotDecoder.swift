@@ -1,9 +1,11 @@
+internal import Model
 internal import Platform
 
 /// Puts a state together from its logical form.
 struct SnapshotDecoder {
     private(set) var snapshot: Snapshot
     private(set) var rows: UInt64 = 0
+    private var records = TaskRecord.Decoder()
 
     init(schema: Schema) { snapshot = Snapshot(schema: schema) }
 
@@ -16,7 +18,7 @@ struct SnapshotDecoder {
             throw StoreError(.malformed, "not a snapshot of the state")
         }
         let version = try reader.integer(UInt32.self)
-        guard version == SnapshotFormat.version || version == SnapshotFormat.versionBeforeParts else {
+        guard (SnapshotFormat.versionBeforeParts...SnapshotFormat.version).contains(version) else {
             throw StoreError(.unknownKind, "snapshot version \(version) is not known to this version")
         }
         snapshot.revision = try reader.integer()
@@ -47,7 +49,7 @@ struct SnapshotDecoder {
     mutating func readRow(of table: Int, from reader: inout PieceReader) throws {
         let id = try reader.string()
         let version: UInt64 = try reader.integer()
-        let row = try snapshot.tables[table].schema.decode(try reader.data(), version)
+        let row = try snapshot.tables[table].schema.decode(try reader.data(), version, &records)
         guard row.id == id, version <= snapshot.revision else {
             throw StoreError(
                 .malformed,

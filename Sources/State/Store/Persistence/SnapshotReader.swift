@@ -1,3 +1,4 @@
+internal import Model
 internal import Platform
 
 /// Gives out a state that holds still in its logical form, piece by piece: no more than a piece of it is in memory twice.
@@ -18,6 +19,7 @@ public struct SnapshotReader: Sendable {
     private let tables: [Table]
     private let parts: [any StatePart]
     private var place = Place.head
+    private var records = TaskRecord.Encoder()
     private var checksum: UInt32 = 0
 
     init(_ snapshot: Snapshot, at position: LogPosition) {
@@ -48,7 +50,8 @@ public struct SnapshotReader: Sendable {
 
     private mutating func writeHead(_ writer: inout ByteWriter) {
         writer.raw(SnapshotFormat.magic)
-        writer.integer(SnapshotFormat.version)
+        let hasRecords = tables.contains { $0.schema.holdsTasks && $0.rows.contains { $0.row.taskRecord != nil } }
+        writer.integer(hasRecords ? SnapshotFormat.version : SnapshotFormat.versionBeforeRecords)
         writer.integer(snapshot.revision)
         writer.integer(position.index)
         writer.integer(position.term)
@@ -70,7 +73,7 @@ public struct SnapshotReader: Sendable {
         for entry in table.rows.values(from: last ?? "") where entry.key != last {
             writer.string(entry.key)
             writer.integer(entry.row.version)
-            writer.data(entry.row.encoded)
+            writer.data(entry.row.taskRecord.map { records.encode($0) } ?? entry.row.encoded)
             guard writer.bytes.count < limit else {
                 place = .table(index, after: entry.key)
                 return

@@ -5,8 +5,10 @@ public protocol AnyRow: AnyObject, Sendable {
     var id: String { get }
     /// The revision of the last change.
     var version: UInt64 { get }
-    /// The object as it came in the command: JSON with sorted keys, its `Version` not yet set.
+    /// The object as it came in the command: JSON with sorted keys, its `Version` not yet set, or a `TaskRecord` with its texts.
     var encoded: [UInt8] { get }
+    /// Nil unless it is a task that came as a record.
+    var taskRecord: TaskRecord? { get }
     /// `RowHash.of` the row as it was made.
     var hash: UInt64 { get }
     /// The object as table code sees it, for callers that do not know its type.
@@ -15,51 +17,63 @@ public protocol AnyRow: AnyObject, Sendable {
 
 /// A row of one table.
 public final class Row<Object: ClusterObject>: AnyRow {
-    private enum Text {
-        case whole([UInt8])
-        /// With the version that the text names.
-        case patterned(any RowPattern<Object>, ObjectVersion)
+    /// What the row keeps to give back its bytes.
+    enum Form {
+        case json([UInt8])
+        case taskJSON(TaskJSON)
+        case taskRecord(TaskRecord)
+
+        var bytes: [UInt8] {
+            switch self {
+            case .json(let bytes): bytes
+            case .taskJSON(let text): text.bytes
+            case .taskRecord(let record): record.encoded
+            }
+        }
     }
 
     public let object: Object
     public let hash: UInt64
-    private let text: Text
+    let form: Form
 
     /// Stamps the object with the revision.
     public convenience init(_ object: Object, version: UInt64, encoded: [UInt8]) {
-        self.init(object, version: version, encoded: encoded, pattern: nil)
+        self.init(object, version: version, form: .json(encoded))
     }
 
-    /// - Parameter pattern: writes the same bytes for the object, so that the row need not keep them.
-    init(_ object: consuming Object, version: UInt64, encoded: [UInt8], pattern: (any RowPattern<Object>)?) {
-        let written = object.version
-        hash = RowHash.of(encoded, id: object.id, version: version, in: Object.table)
-        text = pattern.map { .patterned($0, written) } ?? .whole(encoded)
-        if written.index != version { object.version = ObjectVersion(index: version) }
+    init(_ object: consuming Object, version: UInt64, form: Form) {
+        hash = RowHash.of(form.bytes, id: object.id, version: version, in: Object.table)
+        self.form = form
+        if object.version.index != version { object.version = ObjectVersion(index: version) }
         self.object = object
     }
 
     public var id: String { object.id }
     public var version: UInt64 { object.version.index }
-    public var encoded: [UInt8] {
-        switch text {
-        case .whole(let bytes): bytes
-        case .patterned(let pattern, let version): pattern.text(of: object, version: version)
-        }
-    }
+    public var encoded: [UInt8] { form.bytes }
     public var anyObject: any ClusterObject { object }
-
-    /// Nil where the row keeps its bytes.
-    var pattern: (text: any RowPattern<Object>, version: ObjectVersion)? {
-        if case .patterned(let pattern, let version) = text { return (pattern, version) }
-        return nil
-    }
+    public var taskRecord: TaskRecord? { if case .taskRecord(let record) = form { record } else { nil } }
 }
 
-/// The text that many rows have in common, with gaps for the values of each object.
-protocol RowPattern<Object>: AnyObject, Sendable {
-    associatedtype Object
+/// The row of a task has the form of the command that wrote it last, so all managers have the same bytes.
+extension Row<ClusterTask> {
+    /// Reads a record or a JSON text.
+    static func decode(_ bytes: [UInt8], version: UInt64, _ records: inout TaskRecord.Decoder) throws -> Row {
+        guard bytes.first == TaskRecord.format else { return try TaskJSON.row(bytes, version: version) }
+        return try row { try records.decode(bytes, version: version) }
+    }
 
-    /// - Parameter version: the one that the text names. That of the object is the revision that wrote it.
-    func text(of object: Object, version: ObjectVersion) -> [UInt8]
+    /// The row after a change of the task's status or desired state. It is the same as after a write of the whole task.
+    func advanced(by progress: [UInt8], version: UInt64) throws -> Row {
+        switch form {
+        case .taskRecord(let record): try Self.row { try record.advanced(by: progress, version: version) }
+        case .taskJSON(let text): try TaskJSON.row(text.advanced(by: progress), version: version)
+        case .json: throw StoreError(.malformed, "task \(id) is written as a whole only")
+        }
+    }
+
+    private static func row(_ decode: () throws -> TaskRecord) throws -> Row {
+        let record = try ObjectCoding.decoding(decode)
+        return Row(record.task, version: record.task.version.index, form: .taskRecord(record))
+    }
 }

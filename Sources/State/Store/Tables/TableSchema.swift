@@ -12,12 +12,8 @@ public struct TableSchema: Sendable {
     let type: ObjectIdentifier
     /// Sorted by name.
     let indexes: [Index]
-    let decode: @Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow
-    let advance: Advance?
     let displayName: @Sendable (any AnyRow) -> String?
-
-    /// Makes a row from the one before it and from what changed, for objects that are not always written as a whole.
-    typealias Advance = @Sendable (_ former: any AnyRow, _ progress: [UInt8], _ version: UInt64) throws -> any AnyRow
+    private let decodeJSON: @Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow
 
     /// A way to find rows: under each of the keys that it gives for a row.
     public struct Index: Sendable {
@@ -26,22 +22,9 @@ public struct TableSchema: Sendable {
     }
 
     /// A table of `Object`, found also by the keys of each index, which the closures compute.
-    ///
-    /// - Parameter decode: makes its rows, where that is done in a way of their own.
     public init<Object: ClusterObject>(
         of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true, level: Int = CommandLevel.first,
-        indexes: [String: @Sendable (Object) -> [String]] = [:],
-        decode: (@Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow)? = nil
-    ) {
-        self.init(
-            of: type, wakes: wakes, uniqueNames: uniqueNames, level: level, indexes: indexes, decode: decode,
-            advance: nil)
-    }
-
-    init<Object: ClusterObject>(
-        of type: Object.Type, wakes: TableWakes, uniqueNames: Bool = true, level: Int = CommandLevel.first,
-        indexes: [String: @Sendable (Object) -> [String]],
-        decode: (@Sendable (_ object: [UInt8], _ version: UInt64) throws -> any AnyRow)?, advance: Advance?
+        indexes: [String: @Sendable (Object) -> [String]] = [:]
     ) {
         self.name = Object.table
         self.type = ObjectIdentifier(type)
@@ -52,12 +35,21 @@ public struct TableSchema: Sendable {
             let keys = index.value
             return Index(name: index.key) { row in keys(Self.typed(row, Object.self).object) }
         }
-        self.decode =
-            decode ?? { bytes, version in
-                Row(try ObjectCoding.decode(Object.self, from: bytes), version: version, encoded: bytes)
-            }
-        self.advance = advance
+        self.decodeJSON = { Row(try ObjectCoding.decode(Object.self, from: $0), version: $1, encoded: $0) }
         self.displayName = { Self.typed($0, Object.self).object.name }
+    }
+
+    var holdsTasks: Bool { type == ObjectIdentifier(ClusterTask.self) }
+
+    /// Makes a row from `AnyRow.encoded`.
+    func decode(_ object: [UInt8], _ version: UInt64) throws -> any AnyRow {
+        var records = TaskRecord.Decoder()
+        return try decode(object, version, &records)
+    }
+
+    /// Makes the next row of a command or a snapshot, whose records name the texts of earlier ones.
+    func decode(_ object: [UInt8], _ version: UInt64, _ records: inout TaskRecord.Decoder) throws -> any AnyRow {
+        try holdsTasks ? Row.decode(object, version: version, &records) : decodeJSON(object, version)
     }
 
     /// Rows of a table are only made by that table's schema and by `Transaction`, which both know the type. Only debug builds check it:

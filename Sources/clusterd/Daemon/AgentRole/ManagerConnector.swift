@@ -56,7 +56,7 @@ struct ManagerConnector: DispatcherConnector {
     private func link(over answer: Answer, isInvited: Bool) -> AgentLink {
         search?.end()
         return AgentLink(
-            channel: answer.channel, address: answer.address, isInvited: isInvited, links: links,
+            messenger: AgentMessenger(answer.channel), address: answer.address, isInvited: isInvited, links: links,
             containers: containers, standbys: standbys)
     }
 
@@ -166,7 +166,7 @@ struct NoManager: Error, CustomStringConvertible {
 
 /// The agent's end of a dispatch channel.
 private struct AgentLink: DispatcherConnection {
-    let channel: Channel
+    let messenger: AgentMessenger
     /// Where the manager answered.
     let address: String
     let isInvited: Bool
@@ -174,12 +174,11 @@ private struct AgentLink: DispatcherConnection {
     let containers: HTTPServer?
     let standbys: StandbyChannels?
 
-    func send(_ message: AgentMessage) async throws {
-        if case .logBatch(let batch) = message { return try await channel.sendWhole(bytes: batch.encoded) }
-        try await channel.sendWhole(json: message)
-    }
+    private var channel: Channel { messenger.channel }
+
+    func send(_ message: AgentMessage) async throws { try await messenger.send(message) }
     func receive() async throws -> ManagerMessage? {
-        let message = try await channel.receive(json: ManagerMessage.self)
+        let message = try await messenger.receive()
         if let message { standbys?.note(message, on: channel) }
         return message
     }

@@ -50,14 +50,9 @@ extension Channel {
 
     /// Sends a message whole, also where the task is cancelled meanwhile: half a message ends the channel, and with it what others say
     /// over it.
-    func sendWhole(json message: some Encodable & Sendable) async throws {
-        try await sendWhole(Frame(type: FrameType.json, payload: JSON.encode(message)))
-    }
-
-    /// See `sendWhole(json:)`.
-    func sendWhole(bytes: [UInt8]) async throws { try await sendWhole(Frame(type: FrameType.bytes, payload: bytes)) }
-
-    private func sendWhole(_ frame: Frame) async throws {
+    func sendWhole(_ bytes: [UInt8]?, orJSON message: some Encodable & Sendable) async throws {
+        let frame = try Frame(
+            type: bytes == nil ? FrameType.json : FrameType.bytes, payload: bytes ?? JSON.encode(message))
         // Mostly there is room, and a task of its own would cost more than the message.
         if trySend(frame) { return }
         // Ends with the message, or with the channel.

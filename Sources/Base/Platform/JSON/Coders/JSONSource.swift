@@ -25,14 +25,12 @@ final class JSONSource: Sendable {
 
     let bytes: [UInt8]
     let tokens: [Token]
-    let userInfo: [CodingUserInfoKey: any Sendable]
     /// Whether the rules of `JSON.decodeLeniently` apply.
     let isLenient: Bool
 
     /// - Throws: `DecodingError` on what is not one JSON value.
-    init(_ bytes: [UInt8], userInfo: [CodingUserInfoKey: any Sendable], isLenient: Bool = false) throws {
+    init(_ bytes: [UInt8], isLenient: Bool = false) throws {
         self.bytes = bytes
-        self.userInfo = userInfo
         self.isLenient = isLenient
         var scanner = JSONScanner(allowsLastComma: !isLenient)
         do throws(JSONScanner.Failure) {

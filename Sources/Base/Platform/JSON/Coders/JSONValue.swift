@@ -6,7 +6,7 @@ struct JSONValue: Decoder, SingleValueDecodingContainer {
     let index: Int
 
     var codingPath: [any CodingKey] { source.path(to: index) }
-    var userInfo: [CodingUserInfoKey: Any] { source.userInfo }
+    var userInfo: [CodingUserInfoKey: Any] { [:] }
 
     fileprivate var token: JSONSource.Token { source.tokens[index] }
     fileprivate var isNull: Bool { source.isNull(token) }

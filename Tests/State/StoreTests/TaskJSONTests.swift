@@ -5,9 +5,10 @@ import Testing
 
 @testable import Store
 
-@Suite struct TaskRowsTests {
+/// Tasks as earlier managers write them.
+@Suite struct TaskJSONTests {
     private func row(_ bytes: [UInt8]) throws -> Row<ClusterTask> {
-        TableSchema.typed(try TaskRows.decode(bytes, version: 5), ClusterTask.self)
+        try TaskJSON.row(bytes, version: 5)
     }
 
     /// Names that look like the member, quotes and brackets in strings, and members of that name further down.
@@ -54,14 +55,6 @@ import Testing
         return task
     }
 
-    @Test func tasksOfOneServiceShareTheirText() throws {
-        let texts = try [1, 12, 200].map { try ObjectCoding.encode(running($0)) }
-        let rows = try texts.map(row)
-        #expect(rows.map(\.encoded) == texts)
-        let pattern = try #require(rows[0].pattern?.text)
-        #expect(rows.allSatisfy { $0.pattern?.text === pattern })
-    }
-
     /// The digests of managers agree only if each keeps the bytes that the leader wrote, whichever version that was.
     @Test(arguments: [
         (#""Slot":1,"#, #""Later":{"ID":"task1","Slot":12},"Slot":1.0,"#), (#""ID":"task1""#, #""ID": "\u0074ask1""#),
@@ -74,55 +67,37 @@ import Testing
         #expect(made.encoded == bytes && made.object.id == "task1")
     }
 
-    /// Makes the rows of two tasks, so that their pattern is a template as long as the caller keeps them.
-    private func template(image: String, _ change: (inout ClusterTask) -> Void = { _ in }) throws -> (
-        rows: [Row<ClusterTask>], next: ClusterTask
-    ) {
-        let tasks = [1, 2, 345].map { number in
-            var task = running(number)
-            task.spec.containerSpec?.image = image
-            change(&task)
-            return task
+    /// The command `objects-2` of an earlier leader, with names of members in strings, quotes and brackets.
+    @Test(arguments: ["web", #""Status":{"#, "Status", #""UpdatedAt":"#, #"\"}],{["#, "\\", "ä", ""])
+    func progressGivesTheTextOfTheWholeTask(text: String) throws {
+        let store = Store()
+        func apply(_ kind: String, _ write: ObjectsCommand.Write) throws {
+            let command = Command(kind: kind, payload: Array(ObjectsCommand.command([write]).payload))
+            _ = try store.apply(index: store.applied.index + 1, term: 1, command: command.encoded)
         }
-        return (try tasks.prefix(2).map { try row(ObjectCoding.encode($0)) }, tasks[2])
+        var task = running(1)
+        (task.labels, task.status.message) = ([text: text], text)
+        task.spec.containerSpec?.env = [text]
+        try apply("objects", .init(table: "task", id: task.id, expected: 0, object: ObjectCoding.encode(task)))
+        (task.desiredState, task.status.error, task.updatedAt) = (.shutdown, text, start + .seconds(9))
+        let status = String(decoding: try ObjectCoding.encode(task.status), as: UTF8.self)
+        let progress = Array(
+            #"{"DesiredState":"shutdown","Status":\#(status),"UpdatedAt":"\#(task.updatedAt)","Version":{"Index":1}}"#
+                .utf8)
+        var write = ObjectsCommand.Write(table: "task", id: task.id, expected: 1)
+        for length in 0..<progress.count {
+            write.progress = Array(progress[..<length])
+            #expect(throws: StoreError.self) { try apply("objects-2", write) }
+        }
+        write.progress = progress
+        #expect(throws: StoreError.self) { try apply("objects", write) }
+        try apply("objects-2", write)
+        #expect(try store.snapshot.row(.init(table: "task", id: task.id))?.encoded == ObjectCoding.encode(task))
+        #expect(store.snapshot.get(ClusterTask.self, task.id)?.status == task.status && store.isSound())
     }
 
-    private func templateReads(_ task: ClusterTask, like row: Row<ClusterTask>) throws -> ClusterTask? {
-        let common = try #require(row.pattern?.text as? TaskPattern).common
-        let bytes = try ObjectCoding.encode(task)
-        let spec = try #require(TaskRows.range(ofSpecIn: bytes))
-        let rest = Array(bytes[..<spec.lowerBound] + [UInt8(ascii: "0")] + bytes[spec.upperBound...])
-        return common.templates.read(SplitText(rest: rest, position: spec.lowerBound, common: common))?.task
-    }
-
-    @Test func aTemplateReadsTheThirdTaskOfAService() throws {
-        let (rows, next) = try template(image: "third:1")
-        #expect(try templateReads(next, like: rows[0]) == next)
-        var other = next
-        other.status.state = .failed
-        #expect(try templateReads(other, like: rows[0]) == nil)
-    }
-
-    /// The leader orders new tasks by their nodes, so those of many services come in turns.
-    @Test func servicesWithTheSameSpecificationKeepTheirTemplates() throws {
-        let services = try (1...20).map { number in try template(image: "same:1") { $0.serviceID = "s\(number)" } }
-        for (rows, next) in services { #expect(try templateReads(next, like: rows[0]) == next) }
-    }
-
-    /// The first `"NodeID":"node1"` of the text is a label, so the gap is cut there.
-    @Test func aPatternWithAGapInALabelIsNoTemplate() throws {
-        let (rows, _) = try template(image: "label:1") { ($0.nodeID, $0.labels) = ("node1", ["NodeID": "node1"]) }
-        var task = rows[0].object
-        task.labels = ["NodeID": "other"]
-        #expect(try templateReads(task, like: rows[0]) == nil)
-        let made = try row(ObjectCoding.encode(task)).object
-        #expect(made.nodeID == "node1" && made.labels == ["NodeID": "other"])
-    }
-
-    /// Managers have different templates at the same entry, so their states agree only if templates change no result.
     @Test func damagedTextIsReadAsTheDecoderReadsIt() throws {
-        let (rows, next) = try template(image: "damaged:1")
-        let whole = try ObjectCoding.encode(next)
+        let whole = try ObjectCoding.encode(running(345))
         let replacements = Array(#"0019azZT.-+:"\,} ä"#.utf8)
         var random = Seeded(60)
         var accepted = 0
@@ -142,7 +117,7 @@ import Testing
             #expect(made == nil || made?.encoded == bytes)
             if made != nil { accepted += 1 }
         }
-        #expect(accepted > 200 && rows.count == 2)
+        #expect(accepted > 200)
     }
 
     @Test func changingACopyOfATaskLeavesTheRowAsItIs() throws {
