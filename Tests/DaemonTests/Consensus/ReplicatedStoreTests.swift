@@ -58,6 +58,16 @@ import Testing
         }
     }
 
+    @Test func theDatabaseReachesASnapshotBeforeTheLogIsCut() async throws {
+        let folder = try TemporaryDirectory()
+        let store = try Store(path: folder.file("state.db"), keys: DataKeys(.first()))
+        try await write(["x"], to: store)
+        let snapshot = try ReplicatedStore(store).snapshot()
+        while try !snapshot.source.read(upTo: 100).isEmpty {}
+        #expect(snapshot.index > 0 && store.durable.index == snapshot.index)
+        try store.close()
+    }
+
     @Test(.timeLimit(.minutes(15)))
     func aNewMemberTakesTheSnapshotAndWhatFollows() async throws {
         let folder = try TemporaryDirectory()

@@ -3,6 +3,12 @@ import Testing
 @testable import Store
 
 @Suite struct UnwrittenChangesTests {
+    @Test func aBusyManagerWritesRarely() {
+        #expect(FlushLimits.pause(after: .milliseconds(1), rows: 5) < FlushLimits.delay)
+        #expect(FlushLimits.pause(after: .milliseconds(1), rows: 1_000) == .seconds(10))
+        #expect(FlushLimits.pause(after: .seconds(60), rows: 1) == .seconds(10))
+    }
+
     /// Each write of a key stayed in memory for as long as the database could not be written.
     @Test func changesThatCannotBeWrittenForLongGiveWayToTheWholeState() {
         let write = RowWrite(part: "kv", id: [1], row: [1])

@@ -8,14 +8,21 @@ enum FlushLimits {
     static let delay: Duration = .milliseconds(100)
     /// The delay is at least so many times as long as the last write took: objects that change again meanwhile are written once.
     static let share = 19
-    /// And no longer than this for that reason. The log has what is not written yet.
+    /// And this long for each row of the last write, so that a busy manager writes rarely whatever its disk.
+    static let delayPerRow: Duration = .milliseconds(10)
+    /// And no longer than this for those reasons. The log has what is not written yet.
     static let longestDelay: Duration = .seconds(10)
     /// From another state to its commit: a member that was given one has something else to do first, which is to catch up.
     static let installDelay: Duration = .seconds(3)
     /// So many rows of parts do not wait that long.
-    static let rows = 50_000
+    static let rows = 120_000
     /// So many are kept for a database that cannot be written.
     static let mostRows = 200_000
+
+    /// The delay that follows a write.
+    static func pause(after time: Duration, rows: Int) -> Duration {
+        min(max(time * share, delayPerRow * rows), longestDelay)
+    }
 }
 
 /// The database behind the state, which trails it.
@@ -74,7 +81,8 @@ extension Store {
         guard let changes else { return }
         let begin = clock.monotonic
         defer {
-            let pause = min((clock.monotonic - begin) * FlushLimits.share, FlushLimits.longestDelay)
+            let pause = FlushLimits.pause(
+                after: clock.monotonic - begin, rows: taken.rows.count + taken.rowWrites.count)
             guarded.withLock { $0.flushPause = pause }
         }
         do {

@@ -28,7 +28,7 @@ final class ReplicatedStore: StateMachine, Sendable {
 
     func snapshot() throws -> StateSnapshot {
         let reader = store.snapshotReader()
-        return StateSnapshot(index: reader.position.index, source: ReaderSource(reader))
+        return StateSnapshot(index: reader.position.index, source: ReaderSource(reader, of: store))
     }
 
     func read(from source: any ByteSource, index: LogIndex) throws -> () -> Void {
@@ -45,13 +45,17 @@ final class ReplicatedStore: StateMachine, Sendable {
 
     private final class ReaderSource: ByteSource {
         private var reader: SnapshotReader
+        private let store: Store
         /// Bytes beyond the limit of the last read: a row may be longer.
         private var rest: ArraySlice<UInt8> = []
 
-        init(_ reader: SnapshotReader) { self.reader = reader }
+        init(_ reader: SnapshotReader, of store: Store) { (self.reader, self.store) = (reader, store) }
 
         func read(upTo limit: Int) -> [UInt8] {
             if rest.isEmpty { rest = reader.next(upTo: limit)[...] }
+            // The log is cut next. A database that the rest of the log continues can replace a damaged snapshot. If the write fails, the
+            // snapshot must still free the log's space, and the next write reports the error.
+            if rest.isEmpty, store.durable.index < reader.position.index { try? store.flush() }
             let piece = rest.prefix(limit)
             rest = rest.dropFirst(limit)
             return Array(piece)
