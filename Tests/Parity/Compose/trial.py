@@ -228,7 +228,11 @@ class Trial:
             yield f"extra-host {host}", address != "unknown" if wanted == "host-gateway" else address
         for name in others:
             service = self.services[name]
-            hosts = {f"{self.project.name}-{name}-1": "generated-name", service.get("hostname"): "hostname",
+            linking = {key for key, other in self.services.items()
+                       if name in (link.split(":")[0] for link in other.get("links", []))}
+            is_foreign = service.get("container_name") and linking and process.service not in linking
+            generated = "name-of-foreign-link" if is_foreign else "generated-name"
+            hosts = {f"{self.project.name}-{name}-1": generated, service.get("hostname"): "hostname",
                      service.get("container_name"): "container-name"}
             for network in filter(None, service.get("networks", {}).values()):
                 hosts.update(dict.fromkeys(network.get("aliases", []), "alias"))
