@@ -45,6 +45,20 @@ import Testing
         #expect(plan.output.hasPrefix("! service \(text)") && !plan.output.contains("up to date"), "\(plan)")
     }
 
+    @Test func outdatedJudgesTheImageOfTheRunningTasks() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        _ = try await deploy("services: {web: {image: \"web:1\"}}", folder, daemon)
+        try change("shop_web", daemon) { $0.spec.taskTemplate.containerSpec?.image = "web:1@sha256:new" }
+        daemon.state.withLock { $0.tasks[0].spec.containerSpec?.image = "web:1@sha256:old" }
+        let command = ["stack", "outdated", "shop", "--format", "{{.State}} {{.Running}}"]
+        let known = await daemon.run(command)
+        #expect(known.output == "outdated sha256:old\n", "\(known)")
+        daemon.state.withLock { $0.leaderlessAnswers = 1 }
+        let unknown = await daemon.run(command)
+        #expect(unknown.output.hasPrefix("unknown: the tasks cannot be listed"), "\(unknown)")
+    }
+
     @Test(arguments: [["--detach"], []]) func waitingCanariesAreNamedOnce(options: [String]) async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")

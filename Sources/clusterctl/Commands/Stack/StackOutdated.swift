@@ -26,6 +26,10 @@ enum StackOutdated: Command {
         var newest: [String: Result<String, any Error>] = [:]
         let (findings, isFresh) = try await findings(of: arguments.positionals[0], session)
         var rows: [Listing.Row] = []
+        var images: [String: [PinnedImage]]?
+        do { images = try await runningImages(of: arguments.positionals[0], session) } catch let error as EngineError {
+            session.console.warn(of: ["the tasks cannot be listed: \(error.plainMessage)"])
+        }
         for service in services {
             let image = service.spec.pinnedImage
             let name = service.name ?? service.id
@@ -39,24 +43,22 @@ enum StackOutdated: Command {
                 if case .failure(let error)? = newest[image.name] { problem = "\(error)" }
             }
             // An update that has failed leaves tasks of the former image.
-            let tasks = (try? await session.runningTasks(of: service)) ?? []
-            let running =
-                tasks.map { PinnedImage($0.spec.containerSpec?.image ?? "") }.first {
-                    $0.digest != nil && $0.digest != image.digest
-                } ?? image
+            let running = images.map { images in
+                images[service.id]?.first { $0.digest != nil && $0.digest != image.digest } ?? image
+            }
             let state = state(of: running, newest: digest, versions: found?.tags ?? [], problem: problem)
             let tags = found?.tags.joined(separator: ", ") ?? ""
             let versions =
                 found?.wasAsked != true ? "not asked" : tags.isEmpty && found?.problem != nil ? "unknown" : tags
             let update = found?.obstacle ?? found?.update.map { "to \(PinnedImage($0).tag), pending" } ?? ""
             let object = [
-                "Service": name, "Image": image.name, "Running": running.digest ?? "", "Newest": digest ?? "",
+                "Service": name, "Image": image.name, "Running": running?.digest ?? "", "Newest": digest ?? "",
                 "State": state, "Versions": versions, "Update": update,
             ]
             rows.append(
                 .init(
                     cells: [
-                        name, image.name, running.digest?.shortened ?? "", digest?.shortened ?? "", state, versions,
+                        name, image.name, running?.digest?.shortened ?? "", digest?.shortened ?? "", state, versions,
                         update,
                     ].map(
                         Terminal.harmless),
@@ -71,7 +73,19 @@ enum StackOutdated: Command {
                 rows: rows))
     }
 
-    private static func state(of image: PinnedImage, newest: String?, versions: [String], problem: String?) -> String {
+    /// The images of the stack's running tasks, by the IDs of their services.
+    private static func runningImages(of stack: String, _ session: Session) async throws -> [String: [PinnedImage]] {
+        let filters = EngineClient.filters(["label": ["\(StackLabel.name)=\(stack)"], "desired-state": ["running"]])
+        var images: [String: [PinnedImage]] = [:]
+        for task in try await session.engine.fetch([ClusterTask].self, ["tasks"], query: [filters])
+        where task.status.state == .running {
+            images[task.serviceID, default: []].append(PinnedImage(task.spec.containerSpec?.image ?? ""))
+        }
+        return images
+    }
+
+    private static func state(of image: PinnedImage?, newest: String?, versions: [String], problem: String?) -> String {
+        guard let image else { return "unknown: the tasks cannot be listed" }
         guard image.digest != nil else { return "unknown: the service has no digest" }
         guard let newest else { return "unknown: \(problem ?? "")" }
         guard newest == image.digest else { return "outdated" }
