@@ -10,11 +10,19 @@ public struct Registries: Sendable {
     let time: any TimeSource
     private let transfers = TransferPool()
     private let silentMirrors: SilentMirrors
+    private var retryTime: Duration?
 
     public init(_ settings: RegistrySettings = RegistrySettings(), time: any TimeSource) {
         self.settings = settings
         self.time = time
         silentMirrors = SilentMirrors(time: time)
+    }
+
+    /// A copy for a caller with a time limit. Retries end at half of it, so that an answer such as 429 is not reported as a timeout.
+    public func answering(within limit: Duration) -> Registries {
+        var copy = self
+        copy.retryTime = limit / 2
+        return copy
     }
 
     /// The registry of an image, as a source for `ImagePull`.
@@ -92,7 +100,8 @@ public struct Registries: Sendable {
         _ endpoint: RegistryEndpoint, _ credentials: RegistryCredentials?,
         _ notice: @escaping @Sendable (String) -> Void
     ) -> RegistryClient {
-        RegistryClient(endpoint, credentials, settings, transfers: transfers, time: time, notice: notice)
+        RegistryClient(
+            endpoint, credentials, settings, transfers: transfers, time: time, retryTime: retryTime, notice: notice)
     }
 }
 

@@ -29,6 +29,8 @@ actor RegistryClient {
     nonisolated let settings: RegistrySettings
     nonisolated let time: any TimeSource
     private let transfers: TransferPool
+    /// For how long one request may be repeated; nil leaves that to `RetrySchedule`.
+    private let retryTime: Duration?
     /// Is told what the user waits for.
     private let notice: @Sendable (String) -> Void
     /// The one of the registry's addresses that answers.
@@ -42,13 +44,15 @@ actor RegistryClient {
 
     init(
         _ endpoint: RegistryEndpoint, _ credentials: RegistryCredentials?, _ settings: RegistrySettings,
-        transfers: TransferPool, time: any TimeSource, notice: @escaping @Sendable (String) -> Void
+        transfers: TransferPool, time: any TimeSource, retryTime: Duration?,
+        notice: @escaping @Sendable (String) -> Void
     ) {
         self.endpoint = endpoint
         self.credentials = credentials
         self.settings = settings
         self.transfers = transfers
         self.time = time
+        self.retryTime = retryTime
         self.notice = notice
     }
 
@@ -93,6 +97,7 @@ actor RegistryClient {
         _ request: TransferRequest, _ authorization: String?, for owner: WebAddress
     ) async throws -> TransferResponse {
         var schedule = RetrySchedule()
+        let start = time.monotonic
         while true {
             let reason: String
             var requested: Duration?
@@ -118,6 +123,7 @@ actor RegistryClient {
                 last = .failure(failure(error, at: request.address))
             }
             guard let wait = schedule.wait(atLeast: requested) else { return try last.get() }
+            if let retryTime, time.monotonic - start + wait > retryTime { return try last.get() }
             try await pause(wait, because: reason)
         }
     }

@@ -24,7 +24,7 @@ extension ClusterNames: PeerImages {
         do {
             let late = ImageError(.unavailable, "\(reference.domain) does not answer")
             _ = try await withTimeLimit(Self.registryLimit, on: time, orThrow: late) {
-                try await engine.registries.describe(reference, credentials)
+                try await engine.registries.answering(within: Self.registryLimit).describe(reference, credentials)
             }
             return nil
         } catch let error as ImageError {

@@ -129,7 +129,7 @@ package struct ServiceImageNames: Sendable {
                 let hasBuild = choice.buildAfterRegistry != nil
                 let limit = hasBuild ? Limits.registry : Limits.onlyRegistry
                 return try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
-                    try await images.registries.describe(reference, credentials)
+                    try await images.registries.answering(within: limit).describe(reference, credentials)
                 }
             } catch {
                 guard let digest = choice.buildAfterRegistry else {
@@ -193,7 +193,7 @@ package struct ServiceImageNames: Sendable {
                 let limit = choice.hasFallback ? Limits.registry : Limits.onlyRegistry
                 let hasBuild = choice.buildAfterRegistry != nil
                 let digest = try await silent.ask(reference.domain, within: limit, maySkip: hasBuild) { [images] in
-                    try await images.registries.digest(of: reference, credentials)
+                    try await images.registries.answering(within: limit).digest(of: reference, credentials)
                 }
                 outcome = choice.registryHas(digest.description)
                 if fetches, outcome?.digest == digest.description {

@@ -15,6 +15,9 @@ public struct RegistryQuestions: Sendable {
         }
     }
 
+    /// How long a look for newer images waits for one answer.
+    public static let timeLimit: Duration = .seconds(60)
+
     package let digest: @Sendable (_ image: String, RegistryCredentials?) async throws -> String
     package var tags: @Sendable (_ image: String, RegistryCredentials?) async throws -> [String]
     /// The digests of an image's manifests for those of the architectures that it has; nil for an image with a single manifest.

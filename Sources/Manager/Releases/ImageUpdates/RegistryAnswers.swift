@@ -18,7 +18,7 @@ final class RegistryAnswers {
     private var silent: [String: Problem] = [:]
 
     /// - Parameter patience: the time limit of each question.
-    init(_ registries: RegistryQuestions, clock: any TimeSource, patience: Duration = .seconds(60)) {
+    init(_ registries: RegistryQuestions, clock: any TimeSource, patience: Duration = RegistryQuestions.timeLimit) {
         self.registries = registries
         self.clock = clock
         self.patience = patience

@@ -6,11 +6,12 @@ import Registry
 extension RegistryQuestions {
     /// Asks with this node's settings for registries.
     init(_ images: ClusterImages) {
-        let registries = images.registries
+        let registries = images.registries.answering(within: Self.timeLimit)
         self.init { image, login in
             try await Self.ask(image) { try await registries.digest(of: $0, login?.meant(for: $0)).description }
         } tags: { image, login in
-            try await Self.ask(image) { try await registries.tagsAsPulled(of: $0, login?.meant(for: $0)) }
+            // Lists are read in the background, and have more time.
+            try await Self.ask(image) { try await images.registries.tagsAsPulled(of: $0, login?.meant(for: $0)) }
         } variants: { image, architectures, login in
             try await Self.ask(image) {
                 try await registries.variants(of: $0, for: architectures, login?.meant(for: $0))

@@ -212,6 +212,19 @@ struct ImagePullTests {
         }
     }
 
+    @Test func lookupWithATimeLimitReportsTheRateLimitInTime() async throws {
+        registry.intercept { request in
+            guard request.path.contains("/manifests/") else { return nil }
+            return MockRegistry.error(.tooManyRequests, "TOOMANYREQUESTS", "slow down, please", ["Retry-After": "1"])
+        }
+        let reference = try ImageReference("\(registry.host)/web:1")
+        let error = await #expect(throws: ImageError.self) {
+            try await registries.answering(within: .seconds(10)).digest(of: reference)
+        }
+        #expect(error?.message.contains("HTTP status 429") == true)
+        #expect(time.sleeps == [.seconds(1), .seconds(2)])
+    }
+
     @Test func missingImageIsNamed() async throws {
         try await withStore { store, _ in
             let message = await failure { try await pull("web:9", into: store) }
