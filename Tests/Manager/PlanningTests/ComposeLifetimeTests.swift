@@ -56,6 +56,26 @@ struct ComposeLifetimeTests {
         #expect(states(world).count > 3)
     }
 
+    @Test func taskThatAUserHasStoppedIsNotFinal() throws {
+        let snapshot = try world().snapshot
+        let service = try #require(snapshot.get(Service.self, "migrate"))
+        var task = try #require(snapshot.tasks(ofService: "migrate").first)
+        #expect(ComposeLifetime.isFinal(task, in: service, snapshot))
+        task.status.reason = .stopped
+        #expect(!ComposeLifetime.isFinal(task, in: service, snapshot))
+    }
+
+    @Test func copyForADrillGetsTheTimeLimitOfItsOriginal() throws {
+        let world = try world(with: "timeout")
+        var draft = Draft(world.snapshot, now: world.now, monotonic: .zero, identifiers: RandomIdentifiers())
+        let limits = ["shop_migrate", "shop_migrate", "shop_gone"].map { name -> Int64? in
+            let task = TaskSpec(containerSpec: ContainerSpec(image: "app:1"))
+            let spec = ServiceSpec(name: "copy", labels: [StackLabel.copyOf: name], taskTemplate: task)
+            return draft.startLimit(of: Service(id: name, createdAt: World.start, spec: spec))
+        }
+        #expect(limits == [900_000_000_000, 900_000_000_000, nil])
+    }
+
     @Test(arguments: ["policy", "port", "route", "check", "docker", "old manager", "ended release"])
     func otherServicesAreRestarted(trait: String) throws { #expect(states(try world(with: trait)).count > 1) }
 

@@ -9,9 +9,6 @@ package import Store
 
 /// Turns the settings of a service into those of its isolated copy. `StackCopy` supplies the mounts, networks and files. Pure.
 package struct ServiceCopy {
-    /// On the copy: the name of the service that it stands for.
-    static let originalLabel = ServiceSpec.stackNotePrefix + "copy-of"
-
     private static let keptLabels = Set(
         Isolation.labelNames + PolicyLabels.names + [
             PinnedImage.builtLabel, GroupLabels.orderLabel, GroupLabels.onceLabel,
@@ -45,7 +42,7 @@ package struct ServiceCopy {
             task.containerSpec?.useOwnResolver()
         }
         for label in PolicyDirection.allCases.map(\.label) { labels[label] = labels[label].map(rules) }
-        labels[Self.originalLabel] = name
+        labels[StackLabel.copyOf] = name
         labels[BackupLabel.include] = "false"
         labels[PlacementLabels.priority] = "0"
         if drill.keptName == nil {

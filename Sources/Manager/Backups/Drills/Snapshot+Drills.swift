@@ -44,7 +44,7 @@ extension Drill {
 
     /// The name of the stack's service that a service of the copy stands for.
     func originalName(of service: Service) -> String {
-        service.spec.labels?[ServiceCopy.originalLabel] ?? service.name ?? service.id
+        service.spec.labels?[StackLabel.copyOf] ?? service.name ?? service.id
     }
 
     /// Decides the result. A second stack stays once its services were started, so that the user can look at it.

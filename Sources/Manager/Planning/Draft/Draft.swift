@@ -20,6 +20,7 @@ package struct Draft {
     var labelsLogs = true
     var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource
+    private var lastStartLimit: (serviceID: String, specVersion: ObjectVersion, value: Int64?)?
     /// When a service is to be looked at again though nothing changed; by service id.
     package private(set) var deadlines: [String: Timestamp] = [:]
     /// The IDs of the services whose tasks this round has told to stop.
@@ -82,6 +83,16 @@ package struct Draft {
 
     mutating func delete(service: Service) {
         do { try transaction.remove(service) } catch { preconditionFailure("a planner renamed a network: \(error)") }
+    }
+
+    /// The `ClusterTask.startLimit` of a service's new tasks. Its release is looked up once for all of them.
+    mutating func startLimit(of service: Service) -> Int64? {
+        if let last = lastStartLimit, last.serviceID == service.id, last.specVersion == service.specVersion {
+            return last.value
+        }
+        let value = ComposeLifetime.startLimit(of: service, snapshot)
+        lastStartLimit = (service.id, service.specVersion, value)
+        return value
     }
 
     /// Notes that addresses are given up.

@@ -23,7 +23,7 @@ package enum TaskFactory {
         task.labels = model.map(\.labels) ?? service.spec.labels
         task.routing = model?.routing.map { TaskRouting(networkID: $0.networkID, ports: $0.ports) }
         task.volumeLimit = model?.volumeLimit ?? service.volumeLimit
-        task.startLimit = ComposeLifetime.startLimit(of: service, draft.snapshot)
+        task.startLimit = draft.startLimit(of: service)
         task.isForWaking = service.sleepPhase == .awake ? nil : true
         // The node of a running task reads its ports. One that is moved or lost during its sleep passes them on.
         if task.isForWaking == true, let previous, previous.isForWaking == true, previous.status.state != .running,

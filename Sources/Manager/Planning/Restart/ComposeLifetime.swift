@@ -8,7 +8,9 @@ import Store
 enum ComposeLifetime {
     /// The `ClusterTask.startLimit` of a service's new tasks. Compose kills no container for its health, so few files have a `start_period`.
     static func startLimit(of service: Service, _ snapshot: Snapshot) -> Int64? {
-        release(of: service, snapshot).map { $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds }
+        // The copy for a drill has no release of its own.
+        let original = service.spec.labels?[StackLabel.copyOf].flatMap { snapshot.named(Service.self, $0).first }
+        return release(of: original ?? service, snapshot).map { $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds }
     }
 
     /// Whether a task that has just ended has done the work of a one-time service, such as a migration.

@@ -23,6 +23,8 @@ public enum StackLabel {
     public static let linked = "martlet.stack.linked"
     /// On a service: its `container_name`.
     public static let containerName = "martlet.stack.container-name"
+    /// On a service that a drill has made: the name of the service that it is a copy of.
+    public static let copyOf = "martlet.stack.copy-of"
 }
 
 extension Node {
