@@ -95,6 +95,7 @@ struct ImageUpdate {
         }
         guard !steps.isEmpty else { throw Failure("its image is not that of release \(base.number)") }
         spec.reason = String("update to \(steps.sorted().joined(separator: ", "))".prefix(200))
+        spec.restartDependents(ofNewImagesAmong: services)
         let planned = spec
         spec.changed = try await StackCheck.passed(by: planned, engine) { try planned.changes(from: $0) }
             .changes.services.map(\.service.name)
@@ -117,8 +118,10 @@ extension Transaction {
     ///
     /// - Returns: whether one has.
     mutating func close(update release: StackRelease, _ spec: ReleaseSpec, because reason: String) throws -> Bool {
-        let services = snapshot.all(Service.self) { spec.changed.contains($0.name ?? "") }
-        let images = Set(spec.changed.compactMap { spec.images[$0]?.name })
+        // Services that only restart with a dependency keep their images.
+        let updated = spec.changed.filter { spec.reruns[$0] == nil }
+        let services = snapshot.all(Service.self) { updated.contains($0.name ?? "") }
+        let images = Set(updated.compactMap { spec.images[$0]?.name })
         let digests = Set(images.map { PinnedImage($0).digest })
         let hasRun = services.contains { service in
             snapshot.taskSet(ofService: service.id).contains { task in

@@ -105,6 +105,11 @@ struct ReleaseLoop: Sendable {
         (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
         // A service that had rolled itself back is already as a rollback wants it.
         watch.isRollback = release.origin != release.number
+        watch.tolerates = { service, failure in
+            guard spec.toleratesFailure(of: service) else { return false }
+            report(.init("the optional service \(failure.message.lines.first ?? "")", isWarning: true))
+            return true
+        }
         let failures = try await watch.run(awaited)
         guard failures.isEmpty else {
             // The hints are for a stack that stays as it is.

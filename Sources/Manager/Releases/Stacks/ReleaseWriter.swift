@@ -119,6 +119,7 @@ struct ReleaseWriter: Sendable {
         let snapshot = api.snapshot
         guard let former = try snapshot.releases(of: stack).last.map(snapshot.spec) else { return }
         spec.keepProtections(of: snapshot.services(of: stack), since: former)
+        spec.restartDependents(ofNewImagesAmong: snapshot.services(of: stack))
         guard spec.keepsChanges == true else { return }
         spec.logins.merge(former.logins) { own, _ in own }
         spec.compose = former.compose

@@ -1,5 +1,5 @@
 import HTTP
-import Model
+package import Model
 package import Platform
 
 /// Watches services until the tasks of each run, or until it is clear that they will not.
@@ -54,6 +54,8 @@ package struct ConvergenceWatch: Sendable {
     package var isScaling = false
     /// Whether the first failure ends the wait for all services.
     package var endsAtFailure = false
+    /// Returns true for a failure that does not count.
+    package var tolerates: @Sendable (Service, Failure) -> Bool = { _, _ in false }
 
     package init(_ engine: EngineClient, clock: any TimeSource, timeout: Duration?) {
         self.engine = engine
@@ -104,9 +106,10 @@ package struct ConvergenceWatch: Sendable {
                     await observe(reading, event)
                     if case .converged = event { settled.append(subject) }
                 case .failed(let what):
-                    failures.append(
-                        await ConvergenceFailure.make(
-                            reading.service, convergence, what, isRollback: isRollback, engine))
+                    let failure = await ConvergenceFailure.make(
+                        reading.service, convergence, what, isRollback: isRollback, engine)
+                    if tolerates(reading.service, failure) { continue }
+                    failures.append(failure)
                     if endsAtFailure { return failures }
                 }
             }
