@@ -17,42 +17,30 @@ struct DependencyWait {
 
     /// Waits until a container of the service has started, healthy or not. A service that cannot start holds up no other.
     func awaitStart(of name: String) async throws {
-        guard let id = try? await engine.fetch(Service.self, ["services", name]).id else { return }
-        let start = clock.monotonic
-        var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(200))
         var former: Set<String>?
-        while clock.monotonic - start < timeout, let reading = try? await ServiceReading.load([id], engine)[id],
-            reading.service.reasonToWait == nil, reading.service.spec.mode?.replicated?.replicas != 0
-        {
-            // Earlier tasks may have had the same settings.
-            former = former ?? Set(reading.tasks.filter { $0.desiredState > .running }.map(\.id))
-            let statuses = reading.tasks.filter { former?.contains($0.id) == false }.map(\.status)
-            if statuses.contains(where: { $0.state >= .running || $0.awaitsHealth }) { return }
-            let patience =
-                statuses.contains { [.awaitsVolume, .awaitsFolderReport].contains($0.reason) }
-                ? Self.findingData : Self.planning
-            if clock.monotonic - start >= patience, statuses.allSatisfy({ $0.error != nil }) { return }
-            try await clock.pause(for: intervals.next())
-        }
+        do {
+            try await poll(name) { reading, elapsed in
+                guard elapsed < timeout, let reading, reading.service.reasonToWait == nil,
+                    reading.service.spec.mode?.replicated?.replicas != 0
+                else { return true }
+                // Earlier tasks may have had the same settings.
+                former = former ?? Set(reading.tasks.filter { $0.desiredState > .running }.map(\.id))
+                let statuses = reading.tasks.filter { former?.contains($0.id) == false }.map(\.status)
+                if statuses.contains(where: { $0.state >= .running || $0.awaitsHealth }) { return true }
+                let patience =
+                    statuses.contains { [.awaitsVolume, .awaitsFolderReport].contains($0.reason) }
+                    ? Self.findingData : Self.planning
+                return elapsed >= patience && statuses.allSatisfy { $0.error != nil }
+            }
+        } catch is EngineError {}
     }
 
     /// - Parameter isUpdated: whether this deployment has updated the service.
     /// - Throws: `Failure` if the service does not come to meet the condition.
     func run(for name: String, _ condition: StackService.Condition, isUpdated: Bool, dependent: String) async throws {
-        let id = try await engine.fetch(Service.self, ["services", name]).id
-        let start = clock.monotonic
-        var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(200))
         var former: Set<String>?
-        while true {
-            let isOver = clock.monotonic - start >= timeout
-            let readings: [String: ServiceReading]
-            do {
-                readings = try await ServiceReading.load([id], engine)
-            } catch let error as EngineError where error.isWithoutLeader && !isOver {
-                try await clock.pause(for: intervals.pauses.upperBound)
-                continue
-            }
-            guard let reading = readings[id] else { throw Failure("the service \(name) was removed in the meantime") }
+        try await poll(name) { reading, elapsed in
+            guard let reading else { throw Failure("the service \(name) was removed in the meantime") }
             let isFirstReading = former == nil
             // What failed before is no news.
             former = former ?? Convergence.ended(reading.tasks)
@@ -60,11 +48,11 @@ struct DependencyWait {
             var problem: String?
             if Self.isMet(condition, convergence) {
                 // What runs then is not what the dependent service needs.
-                guard isUpdated, reading.service.updateStatus?.state == "rollback_completed" else { return }
+                guard isUpdated, reading.service.updateStatus?.state == "rollback_completed" else { return true }
                 problem = "it was rolled back, because new tasks failed"
             }
             if case .stuck(let why) = convergence.verdict { problem = why }
-            if problem == nil, isOver {
+            if problem == nil, elapsed >= timeout {
                 problem = "it is not \(Self.word(condition)) after \(DurationText.human(timeout).firstLowercased)"
             }
             if let problem {
@@ -76,6 +64,22 @@ struct DependencyWait {
             if isFirstReading {
                 report(.init("\(dependent) waits for \(name) to be \(Self.word(condition))", isProgress: true))
             }
+            return false
+        }
+    }
+
+    /// Reads a service until `isDone` returns true, also through an election. The reading is nil once the service is removed.
+    private func poll(_ name: String, until isDone: (ServiceReading?, _ elapsed: Duration) async throws -> Bool)
+        async throws
+    {
+        let id = try await engine.fetch(Service.self, ["services", name]).id
+        let start = clock.monotonic
+        var intervals = Backoff(from: .milliseconds(20), to: .milliseconds(200))
+        while true {
+            let elapsed = clock.monotonic - start
+            do {
+                if try await isDone(ServiceReading.load([id], engine)[id], elapsed) { return }
+            } catch let error as EngineError where error.isWithoutLeader && elapsed < timeout {}
             try await clock.pause(for: intervals.next())
         }
     }
