@@ -116,7 +116,7 @@ struct RunStep: Sendable {
     private func specification(_ image: Image) async throws -> ContainerSpecification {
         let taken = Set(await engine.list().map(\.name))
         var result = ContainerSpecification(
-            id: Identifier.randomHex(bytes: 32), name: RandomName.make { !taken.contains($0) },
+            id: ContainerIdentifier.random(), name: RandomName.make { !taken.contains($0) },
             image: image.id.description,
             network: ContainerNetwork(namespacePath: nil, hosts: "", resolverConfiguration: "", isIsolated: true))
         result.standalone = StandaloneOptions()

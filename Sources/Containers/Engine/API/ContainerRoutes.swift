@@ -75,7 +75,7 @@ public struct ContainerRoutes: Sendable {
         var name = request.query["name"] ?? ""
         if name.hasPrefix("/") { name.removeFirst() }
         if name.isEmpty { name = RandomName.make { !taken.contains($0) } } else { try ContainerName.check(name) }
-        var specification = try body.specification(id: Identifier.randomHex(bytes: 32), name: name)
+        var specification = try body.specification(id: ContainerIdentifier.random(), name: name)
         if !Self.isVersion(request.captures["version"], atLeast: 44) { specification.keepSubmountsWritable() }
         if let name = specification.standalone?.joinedContainer, let other = try? await engine.find(name) {
             // Whoever reads the list of containers looks for the ID.
