@@ -183,6 +183,21 @@ struct WorkerTests {
         await node.close()
     }
 
+    @Test func taskThatAUserStopsHasTheReasonStopped() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (worker, _) = try await openWorker(node)
+        let server = makeTask("trap 'exit 0' TERM; echo up; while true; do sleep 0.1; done")
+        let work = makeTask("true")
+        await worker.apply(AssignmentSet(sequence: 1, tasks: [server, work], networkState: NetworkState(revision: 1)))
+        try await eventually { await taskState(worker, server.id) == .running }
+        try await eventually { try await node.output(Worker.containerID(server.id)) == ["stdout: up"] }
+        _ = try await node.engine.stop(Worker.containerID(server.id), grace: .seconds(600))
+        for task in [server, work] { try await eventually { await taskState(worker, task.id) == .complete } }
+        let stopped = await worker.tasks().filter { $0.status.reason == .stopped }.map(\.id)
+        #expect(stopped == [server.id])
+        await node.close()
+    }
+
     @Test("a new worker goes on where the last one was, without managers")
     func restart() async throws {
         let node = try await TestNode.open(try TestFolder())

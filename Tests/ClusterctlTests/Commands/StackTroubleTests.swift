@@ -45,6 +45,18 @@ import Testing
         #expect(plan.output.hasPrefix("! service \(text)") && !plan.output.contains("up to date"), "\(plan)")
     }
 
+    @Test(arguments: [TaskState.rejected, .failed])
+    func pausedUpdateIsRetriedOnlyIfItsTasksWereRejected(end: TaskState) async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        let file = try await deploy("services: {web: {image: \"web:1\"}}", folder, daemon)
+        try change("shop_web", daemon) { $0.updateStatus = UpdateStatus(state: "paused") }
+        daemon.state.withLock { $0.tasks[0].status.state = end }
+        let result = await daemon.run("stack", "deploy", "-c", file, "--detach", "shop")
+        let retries = try daemon.service("shop_web").spec.taskTemplate.forceUpdate ?? 0
+        #expect(retries == (end == .rejected ? 1 : 0), "\(result)")
+    }
+
     @Test func outdatedJudgesTheImageOfTheRunningTasks() async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")
