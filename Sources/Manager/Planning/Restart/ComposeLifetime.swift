@@ -10,7 +10,9 @@ enum ComposeLifetime {
     static func startLimit(of service: Service, _ snapshot: Snapshot) -> Int64? {
         // The copy for a drill has no release of its own.
         let original = service.spec.labels?[StackLabel.copyOf].flatMap { snapshot.named(Service.self, $0).first }
-        return release(of: original ?? service, snapshot).map { $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds }
+        return release(of: original ?? service, snapshot).map {
+            $0.timeout ?? StackRelease.defaultTimeout.inNanoseconds
+        }
     }
 
     /// Whether a task that has just ended has done the work of a one-time service, such as a migration.
