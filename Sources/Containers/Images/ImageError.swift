@@ -29,6 +29,8 @@ public struct ImageError: Error, Sendable, CustomStringConvertible {
     public let message: String
     /// The underlying error's text, if there is one.
     public let cause: String?
+    /// True if a registry has answered that it limits the requests or is out of order.
+    public var isRegistryBusy = false
 
     public init(_ code: Code, _ message: String, cause: (any Error)? = nil) {
         self.code = code

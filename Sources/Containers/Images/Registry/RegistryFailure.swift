@@ -14,6 +14,9 @@ extension TransferResponse {
         var error: String?
     }
 
+    /// Whether the server limits the requests or is out of order.
+    var isBusy: Bool { status == 408 || status == 429 || status >= 500 }
+
     /// The error message in an answer: the registry's own words, or its status (distribution spec, error codes).
     var failureText: String {
         let failure = try? JSON.decodeLeniently(Failure.self, from: body)
@@ -74,7 +77,10 @@ extension RegistryClient {
                 ? "To show who you are, \(endpoint.loginAdvice)" : "Check what this user may do there"
             return ImageError(.denied, "\(text). \(advice)")
         case 404: return ImageError(.notFound, text)
-        default: return ImageError(.unavailable, text)
+        default:
+            var error = ImageError(.unavailable, text)
+            error.isRegistryBusy = response.isBusy
+            return error
         }
     }
 }

@@ -111,8 +111,10 @@ struct ImageChoice {
     func registryFails(_ error: any Error) -> Outcome {
         if let build = buildAfterRegistry {
             var outcome = outcome(build, isBuild: true)
-            // A refusal or a missing network is normal for a build. A slow registry may well have the name.
-            if error is SilentRegistries.Timeout, outcome.warning == nil {
+            // A refusal or a missing network is normal for a build. A slow or busy registry may well have the name.
+            if error is SilentRegistries.Timeout || (error as? ImageError)?.isRegistryBusy == true,
+                outcome.warning == nil
+            {
                 outcome.warning = "\(error), so the \(name) that was built or loaded on a node is used"
             }
             return outcome

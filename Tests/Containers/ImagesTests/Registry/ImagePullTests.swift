@@ -221,7 +221,7 @@ struct ImagePullTests {
         let error = await #expect(throws: ImageError.self) {
             try await registries.answering(within: .seconds(10)).digest(of: reference)
         }
-        #expect(error?.message.contains("HTTP status 429") == true)
+        #expect(error?.message.contains("HTTP status 429") == true && error?.isRegistryBusy == true)
         #expect(time.sleeps == [.seconds(1), .seconds(2)])
     }
 

@@ -97,6 +97,9 @@ import Testing
         #expect(choice.registryFails(ImageError(.unavailable, "no network")) == .init(digest: "ours"))
         let late = choice.registryFails(SilentRegistries.Timeout(domain: "docker.io", limit: .seconds(4)))
         #expect(late.digest == "ours" && late.warning?.hasPrefix("docker.io does not answer") == true)
+        var busy = ImageError(.unavailable, "HTTP status 429")
+        busy.isRegistryBusy = true
+        #expect(choice.registryFails(busy).warning?.hasPrefix("HTTP status 429, so") == true)
     }
 
     @Test(arguments: [true, false])

@@ -67,12 +67,14 @@ extension RegistryClient {
         let response = try await exchange(request, authorization, for: realm)
         guard response.isSuccess else {
             let isRefused = [400, 401, 403].contains(response.status)
-            throw ImageError(
+            var error = ImageError(
                 isRefused ? .denied : .unavailable,
                 isRefused && credentials != nil
                     ? "\(endpoint.name) does not accept the user name or password: \(response.failureText)"
                     : "\(realm.authority) gives no token for \(endpoint.name): \(response.failureText)"
                         + (isRefused ? ". If it needs a login, \(endpoint.loginAdvice)" : ""))
+            error.isRegistryBusy = response.isBusy
+            throw error
         }
         guard let token = RegistryToken(response.body, now: time.monotonic) else {
             throw ImageError(.unavailable, "\(realm.authority) sent no token for \(endpoint.name)")
