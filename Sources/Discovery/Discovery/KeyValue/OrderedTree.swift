@@ -91,6 +91,28 @@ struct OrderedTree<Element: TreeElement>: Sendable {
         return replaced
     }
 
+    /// Changes the element of that key in place, so that a collection inside it is not copied. `body` must keep its key.
+    ///
+    /// - Returns: false if there is no such element.
+    @discardableResult
+    mutating func modify(_ key: Key, _ body: (inout Element) -> Void) -> Bool {
+        if !isKnownUniquelyReferenced(&root) { root = root?.copy() }
+        guard var node = root else { return false }
+        while !node.children.isEmpty {
+            let position = Self.childIndex(of: key, in: node)
+            if !isKnownUniquelyReferenced(&node.children[position]) {
+                node.children[position] = node.children[position].copy()
+            }
+            node = node.children[position]
+        }
+        let position = Self.position(of: key, in: node.elements)
+        guard position < node.elements.count, !Element.precedes(key, node.elements[position].treeKey) else {
+            return false
+        }
+        body(&node.elements[position])
+        return true
+    }
+
     /// Takes out the element of that key.
     mutating func remove(_ key: Key) {
         guard var node = root else { return }

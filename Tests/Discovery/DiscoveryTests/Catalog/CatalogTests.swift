@@ -43,7 +43,10 @@ import Testing
                 changes.append(.put(.check(check)))
             }
             // Copies on other nodes get only the changes that had an effect.
-            follower.apply(catalog.touched(by: changes, at: revision).changes, at: revision)
+            let formerContent = former.allChanges
+            let touched = catalog.touched(by: changes, at: revision)
+            follower.apply(touched.changes, at: revision)
+            #expect(former.allChanges == formerContent)
             #expect(follower.allChanges == catalog.allChanges)
             for change in changes { model.apply(change) }
             Self.check(catalog, model)
@@ -52,6 +55,7 @@ import Testing
                 #expect(after >= before && after >= 1, "\(topic)")
                 if Self.content(topic, former) != Self.content(topic, catalog) {
                     #expect(after == revision, "seed \(seed), revision \(revision): \(topic) changed unseen")
+                    #expect(touched.topics.contains(topic.folded))
                 }
             }
         }
@@ -67,6 +71,7 @@ import Testing
 
     private static func check(_ catalog: Catalog, _ model: PlainCatalog) {
         #expect(catalog.nodes == model.nodes.sorted { $0.key < $1.key }.map(\.value))
+        #expect(catalog.instanceCount == model.services.count)
         for name in ["a", "B", "c"] {
             let node = name.lowercased()
             #expect(catalog.node(named: name) == model.nodes[node])

@@ -39,8 +39,19 @@ import Testing
         #expect(all(tree) == Array(4_000..<10_000))
     }
 
+    @Test func modifyingInPlaceLeavesCopiesUnchanged() {
+        var tree = OrderedTree<Number>()
+        for key in 0..<3_000 { tree.put(Number(treeKey: key * 2)) }
+        let copy = tree
+        let found = [0, 1, 98, 98, 5_998, 6_000].map { key in tree.modify(key) { $0.value += 1 } }
+        #expect(found == [true, false, true, true, true, false])
+        #expect(tree.map { $0.value }.filter { $0 > 0 } == [1, 2, 1])
+        #expect(copy.map { $0.value }.allSatisfy { $0 == 0 })
+    }
+
     private struct Number: TreeElement {
         let treeKey: Int
+        var value = 0
         static func precedes(_ left: Int, _ right: Int) -> Bool { left < right }
     }
 

@@ -17,7 +17,7 @@ extension Catalog {
     func nodeRecord(named name: String) -> NodeRecord? { nodeTree.find(CatalogName(name))?.record }
 
     /// Whether it has more than that many entries.
-    func hasMore(than entries: Int) -> Bool { nodeTree.count + placed.count > entries }
+    func hasMore(than entries: Int) -> Bool { nodeTree.count + instanceCount > entries }
 }
 
 extension NodeRecord {

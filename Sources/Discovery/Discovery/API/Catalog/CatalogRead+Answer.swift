@@ -7,7 +7,7 @@ extension CatalogRead {
         switch subject {
         case .datacenters, .nothing: false
         case .serviceNodes(let name), .health(let name), .serviceChecks(let name), .targets(let name?):
-            (catalog.serviceTree.find(CatalogName(name))?.count ?? 0) > LargeReads.entries
+            (catalog.serviceTree.find(CatalogName(name))?.instances.count ?? 0) > LargeReads.entries
         case .node(let name), .nodeServices(let name), .nodeChecks(let name):
             catalog.instances(onNode: name).count > LargeReads.entries
         case .nodes, .services, .checks, .targets(nil): catalog.hasMore(than: LargeReads.entries)

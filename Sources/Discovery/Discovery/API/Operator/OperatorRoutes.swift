@@ -126,10 +126,10 @@ struct OperatorRoutes {
                 json.object { json in
                     json.member("Nodes", catalog.nodeTree.count)
                     json.member("Services", catalog.serviceTree.count)
-                    json.member("ServiceInstances", catalog.placed.count)
+                    json.member("ServiceInstances", catalog.instanceCount)
                     json.member(
                         "BillableServiceInstances",
-                        catalog.placed.count - catalog.instances(of: CatalogService.managers).count)
+                        catalog.instanceCount - catalog.instances(of: CatalogService.managers).count)
                     json.name("ConnectServiceInstances")
                     json.object { _ in }
                 }

@@ -75,7 +75,7 @@ extension CatalogAPI {
             return Self.answer(result, limit, catalog, CatalogJSON(datacenter: datacenter), within: rights)
         }
         let service = CatalogName(known.query.selection.service)
-        let isLarge = (catalog.serviceTree.find(service)?.count ?? 0) > LargeReads.entries
+        let isLarge = (catalog.serviceTree.find(service)?.instances.count ?? 0) > LargeReads.entries
         return isLarge ? try await LargeReads.run(execute) : try execute()
     }
 

@@ -41,7 +41,7 @@ extension Catalog {
     /// The record that the catalog has for an entry of the node.
     func record(of entry: CatalogEntry, node: String) -> CatalogRecord? {
         let node = CatalogName(node)
-        let instance = placed.find(CatalogPlace(first: node, second: entry.service))?.record
+        let instance = find(instance: entry.service, on: node)?.instance
         guard let id = entry.check else { return instance.map { .service($0.service) } }
         let checks = entry.service == LocalRegistry.node ? nodeTree.find(node)?.record.checks : instance?.checks
         return checks?.first { CatalogName(exactly: $0.id) == id }.map { .check($0) }
@@ -50,8 +50,7 @@ extension Catalog {
     /// Whether the cluster itself keeps the entry.
     func isDerived(_ entry: CatalogEntry, node: String) -> Bool {
         if entry.service == LocalRegistry.node { return entry.check?.text == CatalogCheck.nodeHealth }
-        let place = CatalogPlace(first: CatalogName(node), second: entry.service)
-        return placed.find(place)?.record.service.taskID != nil
+        return find(instance: entry.service, on: CatalogName(node))?.instance?.service.taskID != nil
     }
 
     /// All that it has of the node, without what the cluster itself keeps.
@@ -60,7 +59,7 @@ extension Catalog {
         var entries = (nodeTree.find(node)?.record.checks ?? []).map {
             CatalogEntry(service: LocalRegistry.node, check: CatalogName(exactly: $0.id))
         }
-        for instance in placed.all(below: node) where !instance.record.service.isManager {
+        for instance in instances(onNode: node.text) where !instance.record.service.isManager {
             entries.append(CatalogEntry(service: instance.record.id))
             entries += instance.record.checks.map {
                 CatalogEntry(service: instance.record.id, check: CatalogName(exactly: $0.id))

@@ -4,12 +4,12 @@ extension Catalog {
         _ = touched(by: changes, at: revision)
     }
 
-    /// The same.
+    /// Makes the changes as `apply` does.
     ///
-    /// - Returns: the changes that were some, and the topics that they concern; names in them are folded.
+    /// - Returns: the changes that had an effect, and the topics whose indexes have risen; names in them are folded.
     mutating func touched(
         by changes: [CatalogChange], at revision: UInt64
-    ) -> (changes: [CatalogChange], topics: Set<CatalogTopic>) {
+    ) -> (changes: [CatalogChange], topics: [CatalogTopic]) {
         var touched = Touched(revision: max(revision, self.revision))
         var effective: [CatalogChange] = []
         var isTaken = false
@@ -35,13 +35,13 @@ extension Catalog {
             case .put(.check(let check)): put(check, &touched)
             case .removeNode(let name): removeNode(CatalogName(name), &touched)
             case .removeService(let node, let id):
-                let place = CatalogPlace(first: CatalogName(node), second: CatalogName(exactly: id))
-                if let record = placed.find(place)?.record { remove(record, &touched) }
+                let found = find(instance: CatalogName(exactly: id), on: CatalogName(node))
+                if let record = found?.instance { remove(record, &touched) }
             case .removeCheck(let node, let id):
                 detach(CatalogName(exactly: id), on: CatalogName(node), &touched)
             }
         }
-        note(touched)
+        if !effective.isEmpty { touched.mark(.all, &self.revision) }
         return (effective, touched.topics)
     }
 
@@ -49,46 +49,16 @@ extension Catalog {
     private struct Touched {
         /// Of the changes.
         let revision: UInt64
-        private(set) var topics: Set<CatalogTopic> = []
+        private(set) var topics: [CatalogTopic] = []
         /// Whether the present one changed anything.
         var isChange = false
 
-        mutating func insert(_ topic: CatalogTopic) {
+        /// Raises the index of a topic. The index tells whether the topic is listed already.
+        mutating func mark(_ topic: CatalogTopic, _ index: inout UInt64) {
             isChange = true
-            topics.insert(topic)
-        }
-
-        mutating func add(_ record: InstanceRecord) {
-            isChange = true
-            topics.insert(.service(record.name.text))
-            topics.insert(.node(record.node.key.text))
-        }
-    }
-
-    private mutating func note(_ touched: Touched) {
-        guard !touched.topics.isEmpty else { return }
-        let revision = touched.revision
-        self.revision = revision
-        for topic in touched.topics {
-            switch topic {
-            // Queries are no entries.
-            case .all, .queries: break
-            case .nodes: indexes.nodes = revision
-            case .services: indexes.services = revision
-            case .checks: indexes.checks = revision
-            case .service(let name):
-                serviceTree.change(CatalogName(exactly: name)) { service in
-                    var service = service
-                    service?.index = revision
-                    return service
-                }
-            case .node(let name):
-                nodeTree.change(CatalogName(exactly: name)) { node in
-                    var node = node
-                    node?.index = revision
-                    return node
-                }
-            }
+            guard index != revision else { return }
+            index = revision
+            topics.append(topic)
         }
     }
 
@@ -100,36 +70,38 @@ extension Catalog {
         let new = NodeRecord(
             node, checks: old?.checks ?? [], createIndex: old?.createIndex ?? touched.revision,
             modifyIndex: touched.revision)
-        touched.insert(.nodes)
+        touched.mark(.nodes, &indexes.nodes)
         replace(old, by: new, &touched)
     }
 
     /// All that is on it moves along.
     private mutating func replace(_ old: NodeRecord?, by new: NodeRecord, _ touched: inout Touched) {
-        touched.insert(.all)
-        touched.insert(.node(new.key.text))
-        nodeTree.put(CatalogTrees.Node(record: new, index: touched.revision))
+        var entry = nodeTree.find(new.key) ?? CatalogTrees.Node(treeKey: new.key, record: new)
+        entry.record = new
+        touched.mark(.node(new.key.text), &entry.index)
+        for moved in entry.instances.map({ InstanceRecord($0.record, movedTo: new) }) {
+            entry.instances.put(CatalogTrees.Placed(record: moved))
+            serviceTree.modify(moved.name) { service in
+                service.instances.put(CatalogTrees.Served(record: moved))
+                touched.mark(.service(moved.name.text), &service.index)
+            }
+        }
+        nodeTree.put(entry)
         if old?.node.address != new.node.address {
             if let old { addresses.remove(Self.address(of: old)) }
             addresses.put(CatalogTrees.Address(treeKey: Self.address(of: new)))
         }
-        guard old != nil else { return }
-        for instance in placed.all(below: new.key) {
-            let moved = InstanceRecord(instance.record, movedTo: new)
-            placed.put(CatalogTrees.Placed(record: moved))
-            served.put(CatalogTrees.Served(record: moved))
-            touched.insert(.service(moved.name.text))
-        }
     }
 
     private mutating func removeNode(_ key: CatalogName, _ touched: inout Touched) {
-        guard let record = nodeTree.find(key)?.record else { return }
-        for instance in placed.all(below: key) { remove(instance.record, &touched) }
-        if !record.checks.isEmpty { touched.insert(.checks) }
-        addresses.remove(Self.address(of: record))
+        guard var entry = nodeTree.find(key) else { return }
         nodeTree.remove(key)
+        for record in entry.instances.map({ $0.record }) { remove(record, &touched) }
+        if !entry.record.checks.isEmpty { touched.mark(.checks, &indexes.checks) }
+        addresses.remove(Self.address(of: entry.record))
         indexes.goneNode = touched.revision
-        for topic in [CatalogTopic.all, .nodes, .node(key.text)] { touched.insert(topic) }
+        touched.mark(.node(key.text), &entry.index)
+        touched.mark(.nodes, &indexes.nodes)
     }
 
     private static func address(of node: NodeRecord) -> CatalogPlace {
@@ -139,16 +111,14 @@ extension Catalog {
     // MARK: Instances
 
     private mutating func put(_ service: CatalogService, _ touched: inout Touched) {
-        guard let node = nodeTree.find(CatalogName(service.node))?.record else { return }
-        let old = placed.find(CatalogPlace(first: node.key, second: CatalogName(exactly: service.id)))?.record
-        guard old?.service != service else { return }
-        // What is alike is in memory once.
-        let twin = old ?? serviceTree.find(CatalogName(service.name))?.latest
+        guard let (node, old) = find(instance: CatalogName(exactly: service.id), on: CatalogName(service.node)),
+            old?.service != service
+        else { return }
         let new = InstanceRecord(
-            twin.map { service.sharing(with: $0.service) } ?? service, on: node, checks: old?.checks ?? [],
+            sharingMemory(service, with: old), on: node, checks: old?.checks ?? [],
             createIndex: old?.createIndex ?? touched.revision, modifyIndex: touched.revision)
         if !new.checks.isEmpty, old?.service.name != service.name || old?.service.tags != service.tags {
-            touched.insert(.checks)
+            touched.mark(.checks, &indexes.checks)
         }
         replace(old, by: new, &touched)
     }
@@ -161,78 +131,95 @@ extension Catalog {
     ) -> (service: Bool, check: Bool)? {
         let (id, checkID) = (CatalogName(exactly: service.id), CatalogName(exactly: check.id))
         guard CatalogName(exactly: check.serviceID) == id, !service.id.isEmpty, check.node == service.node,
-            let node = nodeTree.find(CatalogName(service.node))?.record
+            let (node, old) = find(instance: id, on: CatalogName(service.node))
         else { return nil }
-        let old = placed.find(CatalogPlace(first: node.key, second: id))?.record
-        let oldChecks = old?.checks ?? []
-        if oldChecks.isEmpty {
+        if let old, old.hasChecks {
+            guard old.hasOnlyCheck(like: check) else { return nil }
+        } else if check.hasUsualID {
+            // If another instance had a check with this ID, it would be in the tree.
+            guard !node.checks.contains(where: { CatalogName(exactly: $0.id) == checkID }),
+                checkTree.find(CatalogPlace(first: node.key, second: checkID)) == nil
+            else { return nil }
+        } else {
             guard find(check: checkID, on: node) == nil else { return nil }
             index(check, on: node)
-        } else if oldChecks.count > 1 || CatalogName(exactly: oldChecks[0].id) != checkID {
-            return nil
         }
-        let same = old?.service == service ? old : nil
-        let twin = old ?? serviceTree.find(CatalogName(service.name))?.latest
+        let same = old.flatMap { $0.service == service ? $0 : nil }
         let new = InstanceRecord(
-            same?.service ?? twin.map { service.sharing(with: $0.service) } ?? service, on: node, checks: [check],
+            same?.service ?? sharingMemory(service, with: old), on: node, checks: [check],
             createIndex: old?.createIndex ?? touched.revision, modifyIndex: same?.modifyIndex ?? touched.revision)
-        let hasOtherCheck = oldChecks.isEmpty || new.checks != oldChecks
+        let hasOtherCheck = old?.hasSameChecks(as: new) != true
         if same == nil || hasOtherCheck { replace(old, by: new, &touched) }
-        if hasOtherCheck { touched.insert(.checks) }
+        if hasOtherCheck { touched.mark(.checks, &indexes.checks) }
         return (same == nil, hasOtherCheck)
     }
 
+    /// The instance with the tags and metadata of its former version or of its service's latest instance, where these are equal.
+    private func sharingMemory(_ service: CatalogService, with old: InstanceRecord?) -> CatalogService {
+        guard !service.tags.isEmpty || !service.meta.isEmpty,
+            let twin = old ?? serviceTree.find(CatalogName(service.name))?.latest
+        else { return service }
+        return service.sharing(with: twin.service)
+    }
+
     private mutating func replace(_ old: InstanceRecord?, by new: InstanceRecord, _ touched: inout Touched) {
-        touched.insert(.all)
-        touched.add(new)
-        placed.put(CatalogTrees.Placed(record: new))
+        if old == nil { instanceCount += 1 }
+        nodeTree.modify(new.node.key) { node in
+            node.instances.put(CatalogTrees.Placed(record: new))
+            touched.mark(.node(new.node.key.text), &node.index)
+        }
         if old?.service.address != new.service.address {
             if let address = old.flatMap(Self.address) { addresses.remove(address) }
             if let address = Self.address(of: new) { addresses.put(CatalogTrees.Address(treeKey: address)) }
         }
-        if old?.name != new.name || old?.service.tags != new.service.tags {
-            // In this order, so that a name that stays is never gone.
-            count(new, by: 1, &touched)
-            if let old { count(old, by: -1, &touched) }
-        }
-        if let old, old.name != new.name {
-            served.remove(CatalogTrees.Served(record: old).treeKey)
-            touched.add(old)
-        }
-        served.put(CatalogTrees.Served(record: new))
+        addToService(new, &touched)
+        if let old, old.name != new.name { removeFromService(old, &touched) }
     }
 
     private mutating func remove(_ record: InstanceRecord, _ touched: inout Touched) {
-        touched.insert(.all)
-        touched.add(record)
+        instanceCount -= 1
         for check in record.checks {
             checkTree.remove(CatalogPlace(first: record.node.key, second: CatalogName(exactly: check.id)))
-            touched.insert(.checks)
+            touched.mark(.checks, &indexes.checks)
         }
         if let address = Self.address(of: record) { addresses.remove(address) }
-        placed.remove(CatalogTrees.Placed(record: record).treeKey)
-        served.remove(CatalogTrees.Served(record: record).treeKey)
-        count(record, by: -1, &touched)
+        nodeTree.modify(record.node.key) { node in
+            node.instances.remove(record.id)
+            touched.mark(.node(record.node.key.text), &node.index)
+        }
+        removeFromService(record, &touched)
     }
 
-    /// Counts the instance in or out of its service's name and tags.
-    private mutating func count(_ record: InstanceRecord, by change: Int, _ touched: inout Touched) {
-        var isNews = false
+    /// Lists the instance under its service's name, in the place of its former version.
+    private mutating func addToService(_ record: InstanceRecord, _ touched: inout Touched) {
+        var hasOtherTags = false
+        let isKnown = serviceTree.modify(record.name) { service in
+            hasOtherTags = service.put(record)
+            touched.mark(.service(record.name.text), &service.index)
+        }
+        if !isKnown {
+            var service = CatalogTrees.Service(treeKey: record.name, name: record.service.name)
+            _ = service.put(record)
+            touched.mark(.service(record.name.text), &service.index)
+            serviceTree.put(service)
+        }
+        if hasOtherTags || !isKnown { touched.mark(.services, &indexes.services) }
+    }
+
+    private mutating func removeFromService(_ record: InstanceRecord, _ touched: inout Touched) {
+        var hasOtherTags = false
         var isGone = false
-        serviceTree.change(record.name) { service in
-            var changed =
-                service
-                ?? CatalogTrees.Service(treeKey: record.name, name: record.service.name, index: touched.revision)
-            isNews = changed.count(record.service.tags, by: change) || service == nil
-            isGone = changed.count == 0
-            if change > 0 { changed.latest = record }
-            return changed
+        serviceTree.modify(record.name) { service in
+            service.instances.remove(CatalogTrees.Served(record: record).treeKey)
+            hasOtherTags = service.count(record.service.tags, by: -1)
+            isGone = service.instances.count == 0
+            touched.mark(.service(record.name.text), &service.index)
         }
         if isGone {
             serviceTree.remove(record.name)
             indexes.goneService = touched.revision
         }
-        if isNews || isGone { touched.insert(.services) }
+        if hasOtherTags || isGone { touched.mark(.services, &indexes.services) }
     }
 
     /// Nil if it has none of its own.
@@ -246,15 +233,20 @@ extension Catalog {
 
     private mutating func put(_ check: CatalogCheck, _ touched: inout Touched) {
         let id = CatalogName(exactly: check.id)
-        let instance = CatalogPlace(first: CatalogName(check.node), second: CatalogName(exactly: check.serviceID))
-        guard check.serviceID.isEmpty || placed.find(instance) != nil else { return }
-        if let node = nodeTree.find(instance.first)?.record, let known = find(check: id, on: node)?.check,
-            CatalogName(exactly: known.serviceID) != instance.second
-        {
-            detach(id, on: instance.first, &touched)
+        let (name, serviceID) = (CatalogName(check.node), CatalogName(exactly: check.serviceID))
+        guard let found = find(instance: serviceID, on: name), check.serviceID.isEmpty || found.instance != nil else {
+            return
         }
-        guard let node = nodeTree.find(instance.first)?.record else { return }
-        let record = check.serviceID.isEmpty ? nil : placed.find(instance)?.record
+        var node = found.node
+        var record = check.serviceID.isEmpty ? nil : found.instance
+        if record?.hasOnlyCheck(like: check) != true, let known = find(check: id, on: node)?.check,
+            CatalogName(exactly: known.serviceID) != serviceID
+        {
+            detach(id, on: name, &touched)
+            guard let changed = find(instance: serviceID, on: name) else { return }
+            node = changed.node
+            if record != nil { record = changed.instance }
+        }
         let old = record?.checks ?? node.checks
         var new = old
         let position = new.firstIndex { CatalogName(exactly: $0.id) >= id } ?? new.count
@@ -290,7 +282,7 @@ extension Catalog {
             let changed = InstanceRecord(
                 record.service, on: record.node, checks: new, createIndex: record.createIndex,
                 modifyIndex: record.modifyIndex)
-            guard changed.checks != old else { return }
+            guard !changed.hasSameChecks(as: record) else { return }
             replace(record, by: changed, &touched)
         } else {
             guard new != old else { return }
@@ -299,7 +291,7 @@ extension Catalog {
                 by: NodeRecord(
                     node.node, checks: new, createIndex: node.createIndex, modifyIndex: node.modifyIndex), &touched)
         }
-        touched.insert(.checks)
+        touched.mark(.checks, &indexes.checks)
     }
 }
 
@@ -311,10 +303,9 @@ extension Catalog {
             if other.nodeTree.find(node.treeKey) == nil { changes.append(.removeNode(node.record.node.name)) }
             return true
         }
-        placed.visit { instance in
-            let (place, service) = (instance.treeKey, instance.record.service)
-            if other.placed.find(place) == nil { changes.append(.removeService(node: service.node, id: service.id)) }
-            return true
+        eachInstance { record in
+            guard other.find(instance: record.id, on: record.node.key)?.instance == nil else { return }
+            changes.append(.removeService(node: record.service.node, id: record.service.id))
         }
         for check in checks(in: nil) where other.check(onNode: check.node, id: check.id) == nil {
             changes.append(.removeCheck(node: check.node, id: check.id))

@@ -7,8 +7,7 @@ public struct Catalog: Sendable {
     public internal(set) var revision: UInt64 = 0
     var nodeTree = OrderedTree<CatalogTrees.Node>()
     var serviceTree = OrderedTree<CatalogTrees.Service>()
-    var placed = OrderedTree<CatalogTrees.Placed>()
-    var served = OrderedTree<CatalogTrees.Served>()
+    var instanceCount = 0
     var checkTree = OrderedTree<CatalogTrees.Check>()
     var addresses = OrderedTree<CatalogTrees.Address>()
     /// The prepared queries, which find instances in it.
@@ -31,15 +30,7 @@ public struct Catalog: Sendable {
     // MARK: Nodes
 
     /// In the order of their names.
-    public var nodes: [CatalogNode] {
-        var nodes: [CatalogNode] = []
-        nodes.reserveCapacity(nodeTree.count)
-        nodeTree.visit {
-            nodes.append($0.record.node)
-            return true
-        }
-        return nodes
-    }
+    public var nodes: [CatalogNode] { nodeTree.map { $0.record.node } }
 
     /// The node of that name.
     public func node(named name: String) -> CatalogNode? { nodeTree.find(CatalogName(name))?.record.node }
@@ -66,53 +57,58 @@ public struct Catalog: Sendable {
     // MARK: Services
 
     /// Each with the tags of all its instances, sorted.
-    public var services: [(name: String, tags: [String])] {
-        var services: [(name: String, tags: [String])] = []
-        services.reserveCapacity(serviceTree.count)
-        serviceTree.visit {
-            services.append(($0.name, $0.tags.keys.sorted()))
+    public var services: [(name: String, tags: [String])] { serviceTree.map { ($0.name, $0.tags.keys.sorted()) } }
+
+    /// Calls `body` with each instance, in the order of nodes and IDs.
+    func eachInstance(_ body: (InstanceRecord) -> Void) {
+        nodeTree.visit { node in
+            node.instances.visit {
+                body($0.record)
+                return true
+            }
             return true
         }
-        return services
+    }
+
+    /// A node, with its instance of that ID if it has one.
+    func find(instance id: CatalogName, on name: CatalogName) -> (node: NodeRecord, instance: InstanceRecord?)? {
+        nodeTree.find(name).map { ($0.record, $0.instances.find(id)?.record) }
     }
 
     /// In the order of nodes and IDs.
     public func instances(of service: String) -> [CatalogInstance] {
-        served.all(below: CatalogName(service)).map { CatalogInstance($0.record) }
+        serviceTree.find(CatalogName(service))?.instances.map { CatalogInstance($0.record) } ?? []
     }
 
     /// In the order of their IDs.
     public func instances(onNode name: String) -> [CatalogInstance] {
-        placed.all(below: CatalogName(name)).map { CatalogInstance($0.record) }
+        nodeTree.find(CatalogName(name))?.instances.map { CatalogInstance($0.record) } ?? []
     }
 
     /// Instances that have the address for themselves, and not from their node.
     public func instances(at address: String) -> [CatalogInstance] {
         addresses.all(below: CatalogName(address: address)).compactMap { entry in
             guard !entry.treeKey.third.text.isEmpty else { return nil }
-            return placed.find(CatalogPlace(first: entry.treeKey.second, second: entry.treeKey.third))
-                .map { CatalogInstance($0.record) }
+            return find(instance: entry.treeKey.third, on: entry.treeKey.second)?.instance.map { CatalogInstance($0) }
         }
     }
 
     /// The instance of that ID on that node.
     public func instance(onNode name: String, id: String) -> CatalogInstance? {
-        placed.find(CatalogPlace(first: CatalogName(name), second: CatalogName(exactly: id)))
-            .map { CatalogInstance($0.record) }
+        find(instance: CatalogName(exactly: id), on: CatalogName(name))?.instance.map { CatalogInstance($0) }
     }
 
     // MARK: Checks
 
     /// The node's own first, then those of its instances.
     public func checks(ofNode name: String) -> [CatalogCheck] {
-        let key = CatalogName(name)
-        guard let node = nodeTree.find(key)?.record else { return [] }
-        return placed.all(below: key).reduce(into: node.checks) { $0 += $1.record.checks }
+        guard let node = nodeTree.find(CatalogName(name)) else { return [] }
+        return node.record.checks + node.instances.map { $0.record.checks }.joined()
     }
 
     /// Checks of the service's instances, not those of their nodes.
     public func checks(ofService name: String) -> [CatalogCheck] {
-        served.all(below: CatalogName(name)).flatMap(\.record.checks)
+        instances(of: name).flatMap(\.record.checks)
     }
 
     /// The check of that ID on that node, whatever it is about.
@@ -127,7 +123,7 @@ public struct Catalog: Sendable {
         if let check = node.checks.first(where: isWanted) { return (check, nil) }
         let indexed = checkTree.find(CatalogPlace(first: node.key, second: id))?.serviceID
         guard let serviceID = indexed ?? id.text.after(bytes: CatalogCheck.usualPrefix).map(String.init),
-            let record = placed.find(CatalogPlace(first: node.key, second: CatalogName(exactly: serviceID)))?.record
+            let record = find(instance: CatalogName(exactly: serviceID), on: node.key)?.instance
         else { return nil }
         return record.checks.first(where: isWanted).map { ($0, record) }
     }
@@ -142,10 +138,7 @@ public struct Catalog: Sendable {
             add($0.record.checks)
             return true
         }
-        placed.visit {
-            add($0.record.checks)
-            return true
-        }
+        eachInstance { add($0.checks) }
         return found
     }
 
@@ -181,16 +174,15 @@ public struct Catalog: Sendable {
     /// The changes that turn an empty catalog into this one, but for its queries.
     public var allChanges: [CatalogChange] {
         var changes: [CatalogChange] = []
-        changes.reserveCapacity((nodeTree.count + placed.count) * 2)
+        changes.reserveCapacity((nodeTree.count + instanceCount) * 2)
         nodeTree.visit { node in
             changes.append(.put(.node(node.record.node)))
             changes += node.record.checks.map { .put(.check($0)) }
             return true
         }
-        placed.visit { instance in
-            changes.append(.put(.service(instance.record.service)))
-            changes += instance.record.checks.map { .put(.check($0)) }
-            return true
+        eachInstance { instance in
+            changes.append(.put(.service(instance.service)))
+            changes += instance.checks.map { .put(.check($0)) }
         }
         return changes
     }

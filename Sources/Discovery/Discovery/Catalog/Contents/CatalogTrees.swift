@@ -1,11 +1,12 @@
-/// The trees of a `Catalog`.
+/// The trees of a `Catalog`. Nodes and services hold their instances, so that a change searches and copies few others.
 enum CatalogTrees {
     struct Node: TreeElement {
+        let treeKey: CatalogName
         var record: NodeRecord
         /// Of the last change of the node, its services or its checks.
-        var index: UInt64
+        var index: UInt64 = 0
+        var instances = OrderedTree<Placed>()
 
-        var treeKey: CatalogName { record.key }
         static func precedes(_ left: CatalogName, _ right: CatalogName) -> Bool { left < right }
     }
 
@@ -15,8 +16,8 @@ enum CatalogTrees {
         /// As it was spelled first.
         let name: String
         /// Of the last change of any instance.
-        var index: UInt64
-        var count = 0
+        var index: UInt64 = 0
+        var instances = OrderedTree<Served>()
         /// How many instances have each tag.
         var tags: [String: Int] = [:]
         /// The instance that came last: others are mostly like it, and share what it has.
@@ -24,9 +25,19 @@ enum CatalogTrees {
 
         static func precedes(_ left: CatalogName, _ right: CatalogName) -> Bool { left < right }
 
+        /// Adds or replaces an instance, and returns whether the service's tags have changed.
+        mutating func put(_ record: InstanceRecord) -> Bool {
+            let former = instances.put(Served(record: record))?.record.service.tags
+            guard former != record.service.tags else { return false }
+            latest = record
+            // In this order, so that a tag that stays is never gone.
+            let hasNewTags = count(record.service.tags, by: 1)
+            return count(former ?? [], by: -1) || hasNewTags
+        }
+
         /// - Returns: whether its tags are others than before.
         mutating func count(_ tags: [String], by change: Int) -> Bool {
-            count += change
+            guard !tags.isEmpty else { return false }
             var isNews = false
             for tag in Set(tags) {
                 let number = (self.tags[tag] ?? 0) + change
@@ -37,8 +48,16 @@ enum CatalogTrees {
         }
     }
 
-    /// An instance by its node and ID.
-    struct Placed: CatalogPlaced {
+    /// An instance of one node, by its ID.
+    struct Placed: TreeElement {
+        let record: InstanceRecord
+
+        var treeKey: CatalogName { record.id }
+        static func precedes(_ left: CatalogName, _ right: CatalogName) -> Bool { left < right }
+    }
+
+    /// An instance of one service, by its node and ID.
+    struct Served: CatalogPlaced {
         let record: InstanceRecord
 
         var treeKey: CatalogPlace { CatalogPlace(first: record.node.key, second: record.id) }
@@ -46,20 +65,6 @@ enum CatalogTrees {
             let order = record.node.key.order(to: place.first)
             return order == 0 ? record.id.order(to: place.second) : order
         }
-        func isBelow(_ first: CatalogName) -> Bool { record.node.key == first }
-    }
-
-    /// An instance by its service, node and ID.
-    struct Served: CatalogPlaced {
-        let record: InstanceRecord
-
-        var treeKey: CatalogPlace { CatalogPlace(first: record.name, second: record.node.key, third: record.id) }
-        func order(to place: CatalogPlace) -> Int {
-            var order = record.name.order(to: place.first)
-            if order == 0 { order = record.node.key.order(to: place.second) }
-            return order == 0 ? record.id.order(to: place.third) : order
-        }
-        func isBelow(_ first: CatalogName) -> Bool { record.name == first }
     }
 
     /// A check of an instance by its node and ID, unless that is the usual one.
@@ -80,15 +85,25 @@ enum CatalogTrees {
 protocol CatalogPlaced: TreeElement where TreeKey == CatalogPlace {
     /// Below zero if it comes before the place.
     func order(to place: CatalogPlace) -> Int
-    /// Whether its place begins so.
-    func isBelow(_ first: CatalogName) -> Bool
 }
 
 extension CatalogPlaced {
     static func precedes(_ left: CatalogPlace, _ right: CatalogPlace) -> Bool { left < right }
     static func precedes(_ element: Self, key: CatalogPlace) -> Bool { element.order(to: key) < 0 }
     func order(to place: CatalogPlace) -> Int { treeKey.order(to: place) }
-    func isBelow(_ first: CatalogName) -> Bool { treeKey.first == first }
+}
+
+extension OrderedTree {
+    /// Transforms all elements, in order.
+    func map<Value>(_ transform: (Element) -> Value) -> [Value] {
+        var values: [Value] = []
+        values.reserveCapacity(count)
+        visit {
+            values.append(transform($0))
+            return true
+        }
+        return values
+    }
 }
 
 extension OrderedTree where Element: CatalogPlaced {
@@ -96,7 +111,7 @@ extension OrderedTree where Element: CatalogPlaced {
     func all(below first: CatalogName) -> [Element] {
         var found: [Element] = []
         visit(from: CatalogPlace(first: first)) { element in
-            guard element.isBelow(first) else { return false }
+            guard element.treeKey.first == first else { return false }
             found.append(element)
             return true
         }

@@ -118,11 +118,11 @@ public final class CatalogKeeper: Sendable {
         var catalog = current
         let touched = catalog.touched(by: changes, at: revision)
         let hasNewQueries = queries.map { catalog.replace(queries: $0, at: revision) } ?? false
-        let topics = hasNewQueries ? touched.topics.union([.queries, .all]) : touched.topics
+        let topics = hasNewQueries ? touched.topics + [.queries, .all] : touched.topics
 
         let woken = state.withLock { state -> [Waiter] in
             state.reached = max(state.reached, revision)
-            guard !topics.isEmpty else { return state.takeArrivals() }
+            guard hasNewQueries || !touched.changes.isEmpty else { return state.takeArrivals() }
             state.catalog = catalog
             state.renewEdition()
             state.history.append(touched.changes, at: catalog.revision)

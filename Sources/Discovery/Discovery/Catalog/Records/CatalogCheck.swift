@@ -85,6 +85,10 @@ public struct CatalogCheck: Codable, Sendable, Hashable {
 
     /// Whether its ID names the instance that it is about, so that it is found without an index.
     var hasUsualID: Bool {
-        !serviceID.isEmpty && CatalogName(exactly: id) == CatalogName(exactly: Self.usualPrefix + serviceID)
+        guard !serviceID.isEmpty, id.utf8.starts(with: Self.usualPrefix.utf8) else { return false }
+        var whole = id
+        var end = serviceID
+        return whole.withUTF8 { bytes in end.withUTF8 { bytes.dropFirst(Self.usualPrefix.utf8.count).elementsEqual($0) }
+        }
     }
 }

@@ -56,7 +56,7 @@ final class NodeRecord: Sendable {
 
 /// An instance as a catalog holds it. Never changed: another takes its place.
 final class InstanceRecord: Sendable {
-    private enum Checks {
+    private enum Checks: Equatable {
         /// One with the usual ID, without notes and type. Every task has such a check, and there may be 100,000.
         case usual(name: String, CatalogCheck.Status, output: String)
         case others([CatalogCheck])
@@ -105,6 +105,21 @@ final class InstanceRecord: Sendable {
                     output: output, serviceID: service.id, serviceName: service.name, serviceTags: service.tags)
             ]
         }
+    }
+
+    var hasChecks: Bool { if case .others(let checks) = kept { !checks.isEmpty } else { true } }
+
+    /// Whether it has exactly one check, with the ID of the given one, which is about this instance.
+    func hasOnlyCheck(like check: CatalogCheck) -> Bool {
+        guard case .others(let checks) = kept else { return check.hasUsualID }
+        return checks.count == 1 && CatalogName(exactly: checks[0].id) == CatalogName(exactly: check.id)
+    }
+
+    /// Whether another version of the instance has equal `checks`. It does not build the usual ones.
+    func hasSameChecks(as other: InstanceRecord) -> Bool {
+        guard case .usual = kept, case .usual = other.kept else { return checks == other.checks }
+        return kept == other.kept && service.node == other.service.node && service.name == other.service.name
+            && service.tags == other.service.tags
     }
 
     private static func keep(_ checks: [CatalogCheck], of service: CatalogService) -> Checks {

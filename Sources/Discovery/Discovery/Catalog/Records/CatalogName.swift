@@ -15,7 +15,7 @@ struct CatalogName: Hashable, Comparable, Sendable {
 
     /// An IP address in its one spelling, or a host name.
     init(address: String) {
-        self.init(IPv6Address(address)?.description ?? address)
+        self.init(address.contains(byte: ":") ? IPv6Address(address)?.description ?? address : address)
     }
 
     private static func lower(_ byte: UInt8) -> UInt8 {
