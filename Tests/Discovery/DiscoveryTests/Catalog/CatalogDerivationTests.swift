@@ -93,6 +93,69 @@ import Testing
         }
     }
 
+    /// For each write: the objects that are read again, the changes that are derived, and the topics that are woken.
+    @Test(arguments: [3, 30]) func workOfAWriteDoesNotGrowWithTheCluster(size: Int) async throws {
+        let member = try LoneMember()
+        var service = makeService("s1", "web1")
+        try await member.store.update(through: member, at: .init(seconds: 2)) { [service] transaction in
+            for number in 1...size {
+                try transaction.put(makeNode("id\(number)", "host\(number)"))
+                try transaction.put(makeService("s\(number)", "web\(number)"))
+                try transaction.put(makeTask("t\(number)", of: service, slot: number, on: "id1"))
+            }
+        }
+        let notes = Notes()
+        member.store.observe(notes)
+        let whole = ClusterCatalog.all(of: member.store.snapshot)
+        var derived = whole.0
+        var catalog = Catalog()
+        catalog.apply(whole.1, at: member.store.revision)
+        func check(_ object: some ClusterObject, costs expected: [Int]) async throws {
+            try await member.put(object)
+            let dirty = notes.take()
+            let changes = derived.changes(dirty, in: member.store.snapshot)
+            let touched = catalog.touched(by: changes, at: member.store.revision)
+            #expect([dirty.count, changes.count, touched.topics.count] == expected, "\(changes)")
+            #expect(PlainCatalog(catalog) == Self.scratch(member.store))
+        }
+        try await check(makeNode("id99", "joined", .unknown), costs: [1, 3, 4])
+        var node = makeNode("id99", "joined")
+        try await check(node, costs: [0, 0, 0])
+        node.spec.labels = ["rack": "1"]
+        try await check(node, costs: [1, 3, 3])
+        service.spec.taskTemplate.containerSpec?.image = "newer"
+        try await check(service, costs: [0, 0, 0])
+        var task = makeTask("new", of: service, slot: 99, on: "id1")
+        for state in [.pending, .assigned, .preparing, .starting, .running] as [TaskState] {
+            task.status.state = state
+            try await check(task, costs: state == .assigned || state == .running ? [1, 2, 4] : [0, 0, 0])
+        }
+        task.status.isUnhealthy = true
+        try await check(task, costs: [1, 2, 4])
+        task.desiredState = .shutdown
+        try await check(task, costs: [1, 1, 4])
+        task.status.state = .shutdown
+        try await check(task, costs: [0, 0, 0])
+    }
+
+    @Test func tasksOfOneServiceKeepTheirOwnSettings() async throws {
+        let member = try LoneMember()
+        let service = makeService("s", "web")
+        try await member.put(makeNode("id1", "host1"))
+        try await member.put(service)
+        var derived = ClusterCatalog.all(of: member.store.snapshot).0
+        var tags: [String] = []
+        for (slot, tag) in zip(1..., ["old", "old", "new", "{{.Task.Slot}}", "{{.Task.Slot}}"]) {
+            try await member.put(makeTask("t\(slot)", of: service, slot: slot, on: "id1", env: ["SERVICE_TAGS=" + tag]))
+            var dirty = ClusterCatalog.Dirty()
+            dirty.tasks = ["t\(slot)"]
+            for case .put(.service(let instance)) in derived.changes(dirty, in: member.store.snapshot) {
+                tags += instance.tags
+            }
+        }
+        #expect(tags == ["old", "old", "new", "4", "5"])
+    }
+
     @Test func aNodesCatalogFollowsItsStore() async throws {
         let member = try LoneMember()
         let loop = try EventLoop(name: "derivation", time: HandClock())

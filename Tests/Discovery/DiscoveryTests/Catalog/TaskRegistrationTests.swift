@@ -7,10 +7,13 @@ import Testing
     private func instances(
         _ service: Service, env: [String]? = nil, _ state: TaskState = .running
     ) -> [TaskRegistration.Instance] {
-        let task = makeTask("t1", of: service, on: "id1", state, env: env)
+        instances(of: makeTask("t1", of: service, on: "id1", state, env: env), service)
+    }
+
+    private func instances(of task: ClusterTask, _ service: Service) -> [TaskRegistration.Instance] {
         let node = makeNode("id1", "host1")
-        return TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: node.description)
-            .instances
+        let registration = TaskRegistration(like: task, service: .init(service), node: node.description)
+        return TaskRegistration.Health(task).map { registration.instances(of: task, $0, on: "host1") } ?? []
     }
 
     private static let http = PortConfig(targetPort: 80, publishedPort: 8_080)
@@ -37,8 +40,7 @@ import Testing
             let service = makeService("s", "backup", ports: ports)
             var task = makeTask("t1", of: service, on: "id1")
             task.jobIteration = ObjectVersion()
-            let registration = TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: nil)
-            #expect(registration.instances.count == count)
+            #expect(instances(of: task, service).count == count)
         }
     }
 
@@ -46,8 +48,7 @@ import Testing
         let service = makeService("s", "batch")
         var task = makeTask("t1", of: service, on: "id1")
         task.spec.networks = [NetworkAttachmentConfig(target: NetworkAttachmentConfig.noNetwork)]
-        let registration = TaskRegistration(task: task, service: .init(service), nodeName: "host1", node: nil)
-        #expect(registration.instances.isEmpty)
+        #expect(instances(of: task, service).isEmpty)
     }
 
     /// docs/scenarios.md, Catalog, 2.

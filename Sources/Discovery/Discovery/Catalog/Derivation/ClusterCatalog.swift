@@ -5,7 +5,7 @@ import Store
 /// The part of the catalog that follows from the cluster's state: registrations, each member as a node, each task that
 /// should run as an instance. It looks only at changes. Pure.
 struct ClusterCatalog: Sendable {
-    /// Objects that may have changed, by ID.
+    /// Objects that may have changed in a way that the catalog shows, by ID.
     struct Dirty: Sendable {
         /// Beyond, everything is looked at anew.
         static let limit = 50_000
@@ -20,16 +20,24 @@ struct ClusterCatalog: Sendable {
         var isWhole = false
 
         var isEmpty: Bool { !isWhole && !hasQueries && count == 0 }
-        private var count: Int { nodes.count + services.count + tasks.count + rows.count }
+        var count: Int { nodes.count + services.count + tasks.count + rows.count }
 
         mutating func add(_ writes: [RowWrite], _ changes: [Change]) {
             guard !isWhole else { return }
             for write in writes where write.part == CatalogState.name { rows.insert(write.id) }
             for change in changes {
                 switch change.table {
-                case Node.table: nodes.insert(change.id)
-                case Service.table: services.insert(change.id)
-                case ClusterTask.table: tasks.insert(change.id)
+                case ClusterTask.table:
+                    let isSame = TaskRegistration.looksSame(
+                        change.before(ClusterTask.self), change.after(ClusterTask.self))
+                    if !isSame { tasks.insert(change.id) }
+                case Node.table:
+                    if !looksSame(change.before(Node.self), change.after(Node.self)) { nodes.insert(change.id) }
+                case Service.table:
+                    let old = change.before(Service.self).map(TaskRegistration.Origin.init)
+                    if old != change.after(Service.self).map(TaskRegistration.Origin.init) {
+                        services.insert(change.id)
+                    }
                 case PreparedQuery.table, AccessToken.table: hasQueries = true
                 default: break
                 }
@@ -74,6 +82,8 @@ struct ClusterCatalog: Sendable {
     private var holders: [CatalogName: Holder] = [:]
     /// The IDs of each task's instances, with the node's name, by task ID.
     private var instances: [String: [CatalogPlace]] = [:]
+    /// The registration that was used last, by service ID.
+    private var registrations: [String: TaskRegistration] = [:]
 
     /// All there is in the state, for an empty catalog.
     static func all(of snapshot: Snapshot) -> (ClusterCatalog, [CatalogChange]) {
@@ -106,7 +116,10 @@ struct ClusterCatalog: Sendable {
                 rows.formUnion(state.entries(onNode: name).map(\.treeKey))
             }
         }
-        for id in dirty.services { snapshot.taskSet(ofService: id).each { tasks.insert($0.id) } }
+        for id in dirty.services {
+            registrations[id] = nil
+            snapshot.taskSet(ofService: id).each { tasks.insert($0.id) }
+        }
         register(tasks, snapshot, &changes)
         for place in rows { register(place, state, &changes) }
         return changes.removals + changes.nodes + changes.services + changes.checks
@@ -144,10 +157,19 @@ struct ClusterCatalog: Sendable {
         return former == holder ? [] : [former, holder].compactMap(\.self)
     }
 
+    /// Whether the catalog shows both states of a node alike.
+    private static func looksSame(_ old: Node?, _ new: Node?) -> Bool {
+        guard let old, let new else { return false }
+        return old.discoveryName == new.discoveryName && old.createdAt == new.createdAt
+            && (old.status.state == .down) == (new.status.state == .down) && address(of: old) == address(of: new)
+            && old.spec.labels == new.spec.labels && old.currentRole == new.currentRole
+            && (new.currentRole != .manager || old.clusterAddress == new.clusterAddress)
+    }
+
+    private static func address(of node: Node) -> String { node.status.address ?? node.dataPathAddress ?? "" }
+
     private static func node(_ node: Node, named name: String) -> CatalogNode {
-        CatalogNode(
-            id: node.id, name: name, ownAddress: node.status.address ?? node.dataPathAddress ?? "",
-            meta: node.spec.labels ?? [:])
+        CatalogNode(id: node.id, name: name, ownAddress: address(of: node), meta: node.spec.labels ?? [:])
     }
 
     private static func health(of node: Node, named name: String) -> CatalogCheck {
@@ -169,19 +191,29 @@ struct ClusterCatalog: Sendable {
                 list([], of: id, &changes)
             }
         }
-        for (serviceID, tasks) in byService {
-            let service = snapshot.read(Service.self, serviceID, TaskRegistration.Origin.init)
-            for task in tasks { list(instances(of: task, in: service, snapshot), of: task.id, &changes) }
-        }
+        for (serviceID, tasks) in byService { register(tasks, ofService: serviceID, snapshot, &changes) }
     }
 
-    private func instances(
-        of task: ClusterTask, in service: TaskRegistration.Origin?, _ snapshot: Snapshot
-    ) -> [TaskRegistration.Instance] {
-        guard let nodeID = task.nodeID, TaskRegistration.isListed(task, of: service), let name = names.name(of: nodeID)
-        else { return [] }
-        let node = TaskRegistration.needsNode(task) ? snapshot.read(Node.self, nodeID, \.description) : nil
-        return TaskRegistration(task: task, service: service, nodeName: name, node: node).instances
+    private mutating func register(
+        _ tasks: [ClusterTask], ofService id: String, _ snapshot: Snapshot, _ changes: inout Changes
+    ) {
+        let service = snapshot.read(Service.self, id, TaskRegistration.Origin.init)
+        // The snapshot may have a change of the service that is not yet noted as dirty.
+        var registration = registrations[id].flatMap { $0.service == service ? $0 : nil }
+        for task in tasks {
+            guard let health = TaskRegistration.Health(task), service?.serving?.serves(task) != false,
+                let nodeID = task.nodeID, let name = names.name(of: nodeID)
+            else {
+                list([], of: task.id, &changes)
+                continue
+            }
+            if registration?.fits(task) != true {
+                registration = TaskRegistration(
+                    like: task, service: service, node: snapshot.read(Node.self, nodeID, \.description))
+                if service != nil { registrations[id] = registration }
+            }
+            list(registration?.instances(of: task, health, on: name) ?? [], of: task.id, &changes)
+        }
     }
 
     /// Puts these in the place of the instances that the task had.

@@ -1,8 +1,8 @@
 import Model
 import Platform
 
-/// A task as an instance in the catalog. Names, tags and metadata come from the service's labels, the container's
-/// labels and its variables: see `ServiceSettings`.
+/// How the tasks of one version of a service appear in the catalog. Names, tags and metadata come from the service's labels, the
+/// container's labels and its variables: see `ServiceSettings`. They are worked out once, for the first of these tasks.
 struct TaskRegistration {
     /// One way to reach the task, and whether it is to be used.
     struct Instance {
@@ -11,7 +11,7 @@ struct TaskRegistration {
     }
 
     /// The parts of a service that its instances depend on. The whole service would be copied for each task.
-    struct Origin {
+    struct Origin: Equatable {
         let name: String?
         let labels: [String: String]
         let ports: [PortConfig]?
@@ -23,66 +23,102 @@ struct TaskRegistration {
         }
     }
 
-    let task: ClusterTask
-    let service: Origin?
-    /// Its node's name in the catalog.
-    let nodeName: String
-    /// For placeholders in variables; see `needsNode`.
-    let node: NodeDescription?
+    /// The state of a task that is in the catalog.
+    enum Health {
+        case starting, running, unhealthy
 
-    /// Whether the task's settings may say something of its node.
-    static func needsNode(_ task: ClusterTask) -> Bool {
-        task.spec.containerSpec?.env?.contains { $0.hasPrefix(bytes: ServiceSettings.prefix) } ?? false
-    }
+        /// The output of the task's check.
+        var text: String { self == .starting ? "not running yet" : self == .running ? "running" : "unhealthy" }
 
-    /// Whether it is in the catalog: from when it has a node until it is to stop, which is before it is told so. Not while it is on
-    /// standby.
-    static func isListed(_ task: ClusterTask, of service: Origin?) -> Bool {
-        task.serviceID != ClusterTask.noService && task.spec.attachment == nil && task.desiredState == .running
-            && service?.serving?.serves(task) != false
-            && (TaskState.assigned...TaskState.running).contains(task.status.state)
-    }
-
-    /// One instance for each published port, or one if there is none. A job without ports serves nobody, and would wake
-    /// all watches of the list of services; nor does what has no network.
-    var instances: [Instance] {
-        let settings = settings
-        let all = ports
-        guard !all.isEmpty else {
-            let isIgnored =
-                task.jobIteration != nil || task.spec.hasNoNetwork || settings.value("ignore", port: nil) != nil
-            return isIgnored ? [] : [instance(nil, isOneOfSeveral: false, settings)]
+        /// Nil unless the task is in the catalog: from when it has a node until it is to stop, which is before it is told so.
+        init?(_ task: ClusterTask) {
+            let state = task.status.state
+            guard task.desiredState == .running, state >= .assigned, state <= .running,
+                task.serviceID != ClusterTask.noService
+            else { return nil }
+            self = state != .running ? .starting : task.status.isUnhealthy == true ? .unhealthy : .running
         }
-        let ports = all.filter { settings.value("ignore", port: $0.targetPort) == nil }
-        return ports.map { instance($0, isOneOfSeveral: ports.count > 1, settings) }
     }
 
-    private func instance(
-        _ port: PortConfig?, isOneOfSeveral: Bool, _ settings: ServiceSettings
-    ) -> Instance {
+    let service: Origin?
+    /// The task that it was worked out for.
+    private let task: ClusterTask
+    /// Whether its variables have placeholders, so that it fits no other task.
+    private var hasPlaceholders = false
+    /// The instances without node, address and task. Their IDs lack the container's name.
+    private var templates: [CatalogService] = []
+
+    /// Gives one instance for each published port, or one if there is none. A job without ports serves nobody, and would wake
+    /// all watches of the list of services; nor does what has no network.
+    ///
+    /// - Parameter node: read only for placeholders in variables.
+    init(like task: ClusterTask, service: Origin?, node: @autoclosure () -> NodeDescription?) {
+        self.task = task
+        self.service = service
+        let spec = task.spec
+        guard spec.attachment == nil else { return }
+        var variables = (spec.containerSpec?.env ?? []).filter { $0.hasPrefix(bytes: ServiceSettings.prefix) }
+        hasPlaceholders = variables.contains { $0.contains(byte: "{") }
+        if hasPlaceholders, let nodeID = task.nodeID {
+            let placeholders = TaskPlaceholders(task, nodeID: nodeID, node: node())
+            variables = variables.map { $0.contains(byte: "{") ? placeholders.expand(variable: $0) : $0 }
+        }
+        let settings = ServiceSettings(
+            environment: variables, labels: [spec.containerSpec?.labels ?? [:], service?.labels ?? [:]])
+        let all = ports
+        let listed = all.filter { settings.value("ignore", port: $0.targetPort) == nil }
+        for port in listed { templates.append(template(port, isOneOfSeveral: listed.count > 1, settings)) }
+        if all.isEmpty, task.jobIteration == nil, !spec.hasNoNetwork, settings.value("ignore", port: nil) == nil {
+            templates = [template(nil, isOneOfSeveral: false, settings)]
+        }
+    }
+
+    /// Whether it also describes another task of its service.
+    func fits(_ other: ClusterTask) -> Bool { !hasPlaceholders && Self.haveSameSettings(task, other) }
+
+    /// Whether the catalog shows both states of a task alike. It compares all that this type reads of a task.
+    static func looksSame(_ old: ClusterTask?, _ new: ClusterTask?) -> Bool {
+        let health = old.flatMap { Health($0) }
+        guard health == new.flatMap({ Health($0) }) else { return false }
+        guard health != nil, let old, let new else { return true }
+        return old.nodeID == new.nodeID && old.serviceID == new.serviceID && old.slot == new.slot
+            && old.specVersion == new.specVersion && old.networksAttachments == new.networksAttachments
+            && old.labels == new.labels && haveSameSettings(old, new)
+    }
+
+    private static func haveSameSettings(_ left: ClusterTask, _ right: ClusterTask) -> Bool {
+        left.serviceName == right.serviceName && left.ports == right.ports && left.jobIteration == right.jobIteration
+            && left.sharedSpec == right.sharedSpec
+    }
+
+    /// The instances of a task that it fits.
+    ///
+    /// - Parameter node: the name of the task's node in the catalog.
+    func instances(of task: ClusterTask, _ health: Health, on node: String) -> [Instance] {
+        templates.map { template in
+            var service = template
+            service.node = node
+            service.id = template.id.isEmpty ? task.containerName : task.containerName + template.id
+            service.taskID = task.id
+            if service.port == 0 { service.address = Self.ownAddress(of: task) }
+            let check = CatalogCheck(
+                node: node, id: CatalogCheck.usualPrefix + service.id, name: "State of the task",
+                status: health == .running ? .passing : .critical, output: health.text, serviceID: service.id,
+                serviceName: service.name, serviceTags: service.tags)
+            return Instance(service: service, check: check)
+        }
+    }
+
+    private func template(_ port: PortConfig?, isOneOfSeveral: Bool, _ settings: ServiceSettings) -> CatalogService {
         let target = port?.targetPort
         let transport = port?.transport ?? .tcp
-        var id = task.containerName
         let serviceName = service?.name ?? task.serviceName
-        if isOneOfSeveral, let port {
-            id += ":\(port.publishedPort ?? 0)" + (transport == .tcp ? "" : ":\(transport.rawValue)")
-        }
-        let tags = settings.tags(port: target) + (transport == .tcp ? [] : [transport.rawValue])
-        let service = CatalogService(
-            node: nodeName, id: id,
+        let suffix = ":\(port?.publishedPort ?? 0)" + (transport == .tcp ? "" : ":\(transport.rawValue)")
+        return CatalogService(
+            node: "", id: isOneOfSeveral ? suffix : "",
             name: settings.name(port: target, isOneOfSeveral: isOneOfSeveral, or: serviceName) ?? serviceName,
-            tags: tags, address: port == nil ? ownAddress : "",
-            port: Int(port?.publishedPort ?? 0), meta: meta(port: target, settings), taskID: task.id)
-        return Instance(service: service, check: check(of: service))
-    }
-
-    private func check(of service: CatalogService) -> CatalogCheck {
-        let isHealthy = task.status.state == .running && task.status.isUnhealthy != true
-        let output = isHealthy ? "running" : task.status.state == .running ? "unhealthy" : "not running yet"
-        return CatalogCheck(
-            node: nodeName, id: CatalogCheck.usualPrefix + service.id, name: "State of the task",
-            status: isHealthy ? .passing : .critical, output: output, serviceID: service.id, serviceName: service.name,
-            serviceTags: service.tags)
+            tags: settings.tags(port: target) + (transport == .tcp ? [] : [transport.rawValue]),
+            port: Int(port?.publishedPort ?? 0), meta: meta(port: target, settings))
     }
 
     // MARK: Addresses and ports
@@ -98,26 +134,14 @@ struct TaskRegistration {
     }
 
     /// On its first network; empty if it is on none, which is its node's.
-    private var ownAddress: String {
+    private static func ownAddress(of task: ClusterTask) -> String {
         let own = (task.networksAttachments ?? []).first {
-            ![Network.ingressName, Network.proxyName].contains($0.network.spec.name)
+            $0.network.spec.name != Network.ingressName && $0.network.spec.name != Network.proxyName
         }
         return own?.addresses.first.map { String($0.cut(byte: "/").before) } ?? ""
     }
 
     // MARK: Settings of the author
-
-    private var settings: ServiceSettings {
-        let container = task.spec.containerSpec
-        let variables = (container?.env ?? []).filter { $0.hasPrefix(bytes: ServiceSettings.prefix) }
-        return ServiceSettings(
-            environment: variables.map(expanded), labels: [container?.labels ?? [:], service?.labels ?? [:]])
-    }
-
-    private func expanded(_ variable: String) -> String {
-        guard variable.contains(byte: "{"), let nodeID = task.nodeID else { return variable }
-        return TaskPlaceholders(task, nodeID: nodeID, node: node).expand(variable: variable)
-    }
 
     /// The service's labels, and all settings that have no meaning here.
     private func meta(port: UInt32?, _ settings: ServiceSettings) -> [String: String] {
