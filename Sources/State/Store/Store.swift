@@ -102,9 +102,11 @@ public final class Store: Sendable {
 
     /// The state now and a feed of what changes from there on, without a gap or a duplicate.
     ///
-    /// - Parameter limit: the most changes that are kept for a watcher who is slow.
-    public func watch(limit: Int = 10_000) -> (Snapshot, ChangeFeed) {
-        let feed = ChangeFeed(limit: limit)
+    /// - Parameters:
+    ///   - tables: the names of the tables to watch; nil for all. Other changes neither wake the watcher nor fill its buffer.
+    ///   - limit: the most changes that are kept for a watcher who is slow.
+    public func watch(tables: [String]? = nil, limit: Int = 10_000) -> (Snapshot, ChangeFeed) {
+        let feed = ChangeFeed(tables: tables, limit: limit)
         let snapshot = working.withLock { working in
             guarded.withLock { guarded in
                 guarded.snapshot = working.snapshot

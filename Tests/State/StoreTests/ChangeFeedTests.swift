@@ -34,6 +34,18 @@ import Testing
         #expect(ids == (1...100).map { "t\($0)" })
     }
 
+    @Test(.timeLimit(.minutes(15))) func changesOfOtherTablesDoNotReachOrOverflowAWatcher() async throws {
+        let feed = Store().watch(tables: [Node.table], limit: 1).1
+        let task = Change(table: ClusterTask.table, id: "t", old: nil, new: nil)
+        feed.publish(.changes(revision: 1, [task, task]))
+        feed.publish(.changes(revision: 2, [task, Change(table: Node.table, id: "n", old: nil, new: nil)]))
+        guard case .changes(2, let changes)? = await feed.nextBatch()?.first else {
+            Issue.record("the first event is not that of the node")
+            return
+        }
+        #expect(changes.map(\.id) == ["n"])
+    }
+
     @Test(.timeLimit(.minutes(15))) func aSlowWatcherIsToldToReadAgain() async throws {
         let store = Store()
         let proposer = LocalProposer(store)

@@ -10,8 +10,14 @@ public struct Change: Sendable {
     public internal(set) var author: String?
 
     /// The object before, if this is of its table and it was there.
-    public func before<Object: ClusterObject>(_ type: Object.Type) -> Object? { (old as? Row<Object>)?.object }
+    @inlinable public func before<Object: ClusterObject>(_ type: Object.Type) -> Object? { Self.object(of: old) }
 
     /// The object after, if this is of its table and it was not deleted.
-    public func after<Object: ClusterObject>(_ type: Object.Type) -> Object? { (new as? Row<Object>)?.object }
+    @inlinable public func after<Object: ClusterObject>(_ type: Object.Type) -> Object? { Self.object(of: new) }
+
+    /// Comparing the class is much cheaper than a dynamic cast, and several observers read each change.
+    @inlinable static func object<Object: ClusterObject>(of row: (any AnyRow)?) -> Object? {
+        guard let row, ObjectIdentifier(type(of: row)) == ObjectIdentifier(Row<Object>.self) else { return nil }
+        return unsafeDowncast(row, to: Row<Object>.self).object
+    }
 }

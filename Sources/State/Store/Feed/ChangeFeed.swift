@@ -21,12 +21,23 @@ public final class ChangeFeed: AsyncSequence, Sendable {
     private let buffer = Mutex(Buffer())
     /// The most changes kept for a slow watcher.
     private let limit: Int
+    /// The tables whose changes the watcher gets; nil for all.
+    private let tables: [String]?
 
-    init(limit: Int) { self.limit = limit }
+    init(tables: [String]?, limit: Int) {
+        self.tables = tables
+        self.limit = limit
+    }
 
     var isEnded: Bool { buffer.withLock { $0.ended } }
 
     func publish(_ event: ChangeEvent) {
+        guard let tables, case .changes(let revision, let changes) = event else { return append(event) }
+        let wanted = changes.indices.filter { tables.contains(changes[$0].table) }
+        if !wanted.isEmpty { append(.changes(revision: revision, wanted.map { changes[$0] })) }
+    }
+
+    private func append(_ event: ChangeEvent) {
         let waiter = buffer.withLock { buffer -> CheckedContinuation<Void, Never>? in
             guard !buffer.ended else { return nil }
             switch event {

@@ -40,7 +40,9 @@ final class KnownAccess: Sendable {
     ) {
         self.time = time
         self.store = store
-        let (snapshot, feed) = store.watch()
+        let (snapshot, feed) = store.watch(tables: [
+            AccessToken.table, User.table, ClientCertificate.table, Service.table,
+        ])
         let known = Followed(Self.read(snapshot))
         followed = known
         // Ends with this object.

@@ -4,6 +4,9 @@ import Platform
 import Store
 
 extension EngineEvent {
+    /// The tables whose changes may be events.
+    static let tables = [Service.table, Node.table, Secret.table, Config.table, Network.table]
+
     /// The event for a change of the cluster's state, as in `GET /events`; nil for objects that users neither make nor
     /// see.
     ///

@@ -145,8 +145,8 @@ actor ManagerRole {
     }
 
     private func start() throws {
-        let (_, feed) = store.watch()
-        let (_, news) = store.watch()
+        let (_, feed) = store.watch(tables: [Node.table])
+        let (_, news) = store.watch(tables: EngineEvent.tables)
         loops = [
             // Takes and gives up the lead, until the Raft member ends.
             Task { [weak self, raft] in
@@ -394,7 +394,7 @@ actor ManagerRole {
         let ids: [String]
         switch event {
         case .lagged: ids = channels.nodeIDs
-        case .changes(_, let changes): ids = changes.filter { $0.table == Node.table }.map(\.id)
+        case .changes(_, let changes): ids = changes.map(\.id)
         }
         for id in ids {
             let isRemoved = !store.snapshot.has(Node.self, id) && store.snapshot.has(RemovedNode.self, id)

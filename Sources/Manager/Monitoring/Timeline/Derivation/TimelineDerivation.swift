@@ -56,7 +56,8 @@ struct TimelineDerivation: Sendable {
     /// - Parameter leaderTime: the present time on the leader, and nil on other managers. The removal of a service leaves no time in the
     ///   state, so only the leader records it.
     mutating func records(of change: Change, revision: UInt64, leaderTime: Timestamp?) -> [TimelineRecord] {
-        let key = "\(change.table)/\(change.id)/\(revision)"
+        // Most changes are of tasks, which need no key.
+        var key: String { "\(change.table)/\(change.id)/\(revision)" }
         func read<Object: ClusterObject>(_ body: (Object?, Object) -> TimelineRecord?) -> [TimelineRecord] {
             change.after(Object.self).flatMap { body(change.before(Object.self), $0) }.map { [$0] } ?? []
         }
