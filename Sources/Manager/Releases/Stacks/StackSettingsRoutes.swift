@@ -74,6 +74,8 @@ enum StackSettingsRoutes {
             if let newest = view.snapshot.releases(of: stack).last, newest.sourceID != nil, answer.override != nil {
                 answer.editableServices = try view.snapshot.spec(of: newest).stack.services.map(\.name)
             }
+            let secrets = view.snapshot.all(Secret.self) { $0.spec.labels?[StackLabel.name] == stack }
+            answer.sharesDigests = Stack.sharesDigests(secretLabels: secrets.compactMap(\.spec.labels))
             answer.images = view.snapshot.all(ImageOwner.self) { $0.stack == stack }.map(\.id)
         }
         let proxy = view.snapshot.proxySettings

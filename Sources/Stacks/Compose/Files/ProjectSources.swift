@@ -9,6 +9,8 @@ public struct ProjectSources {
     public var folder: String
     /// The values that no service may show. A variable that contains one becomes a secret.
     public var hiddenValues: [String] = []
+    /// Whether these secrets share one slow digest for each value. Stacks from earlier versions have one for each secret.
+    public var sharesDigests = false
     /// Returns the variables that replace a required `env_file` which does not exist; nil makes that an error.
     public var variablesInPlaceOf: (_ path: String) -> [String: String]? = { _ in nil }
 

@@ -18,6 +18,12 @@ public struct Stack: Codable, Sendable {
     /// On secrets and configs with a name of their own: tells whether the content is still the same.
     public static let digestLabel = "martlet.stack.digest"
 
+    /// Whether a stack whose secrets have these labels may set `ProjectSources.sharesDigests`. It must keep the names of its secrets,
+    /// because new ones would replace its tasks.
+    public static func sharesDigests(secretLabels: [[String: String]]) -> Bool {
+        secretLabels.isEmpty || secretLabels.contains { $0[fileLabel] != nil && $0[digestLabel] != nil }
+    }
+
     /// The most replicas that managers accept for a service.
     public static let mostReplicas = 100_000
 

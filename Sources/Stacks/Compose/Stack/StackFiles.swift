@@ -12,6 +12,8 @@ struct StackFiles {
     /// By kind and name in the cluster.
     private(set) var places: [String: Place] = [:]
     private var found: [String: StackFile] = [:]
+    /// The slow digests of hidden variables, by their values.
+    private var stretched: [[UInt8]: [UInt8]] = [:]
 
     init(names: StackNames, sources: ProjectSources, settings: Setting) {
         self.names = names
@@ -51,7 +53,8 @@ struct StackFiles {
             var fields = Fields()
             fields["content"] = Setting(String(value), at: service.place)
             let key = "\(service.key)-\(name)"
-            let secret = try made(.secret, key, Setting(.fields(fields), at: service.place))
+            let secret = try made(
+                .secret, key, Setting(.fields(fields), at: service.place), sharesDigest: sources.sharesDigests)
             found["variable \(key)"] = secret
             var target = FileReference.File(name: "", uid: "0", gid: "0", mode: 0o444)
             target.variable = String(name)
@@ -83,7 +86,7 @@ struct StackFiles {
     }
 
     private mutating func made(
-        _ kind: StackFile.Kind, _ key: String, _ setting: Setting
+        _ kind: StackFile.Kind, _ key: String, _ setting: Setting, sharesDigest: Bool = false
     ) throws(ComposeError) -> StackFile {
         var taker = SettingTaker(setting, "\(kind)s.\(key)", at: setting.place)
         _ = taker.take("external")
@@ -101,12 +104,14 @@ struct StackFiles {
         let version = data + (driver.map { [0] + Array($0.utf8) } ?? [])
         let own = taker.text("name")
         let base = names.scoped(key)
-        // The digest of a secret can be seen by everybody who may list secrets.
-        let digest = kind == .secret ? Digest.stretched(version, salt: Array(base.utf8)) : Digest.sha256(version)
+        let digest =
+            kind == .secret ? slowDigest(of: version, for: base, isShared: sharesDigest) : Digest.sha256(version)
         let mark = Digest.hex(digest.prefix(6))
         let longest = FileLimits.nameBytes - mark.utf8.count - 1
         var labels = try names.labels(taker.pairs("labels"))
         labels[own == nil ? Stack.fileLabel : Stack.digestLabel] = own == nil ? key : mark
+        // `Stack.sharesDigests` recognises such a secret by both labels.
+        if sharesDigest { labels[Stack.digestLabel] = mark }
         for (unknown, value) in taker.rest.entries where !value.isNull {
             notices.append(Notice("not supported", subject: "\(kind) \(key)", key: unknown, at: value.place))
         }
@@ -114,6 +119,14 @@ struct StackFiles {
         return StackFile(
             kind: kind, spec: FileSpec(name: name, labels: labels, data: data, templateDriver: driver),
             hasOwnName: own != nil)
+    }
+
+    /// The digest of a secret, which everybody sees who may list secrets. Equal values get different digests under different names.
+    private mutating func slowDigest(of value: [UInt8], for name: String, isShared: Bool) -> [UInt8] {
+        guard isShared else { return Digest.stretched(value, salt: Array(name.utf8)) }
+        let key = stretched[value] ?? Digest.stretched(value, salt: Array(names.stack.utf8))
+        stretched[value] = key
+        return Digest.hmacSHA256(key: key, message: Array(name.utf8))
     }
 
     private func content(

@@ -55,6 +55,8 @@ package struct StackDefinition: Sendable {
             override = own
         }
         self.override = override
+        var sources = sources
+        sources.sharesDigests = settings?.sharesDigests == true
         stack = try Stack(name, of: project, from: sources)
         variableNames = project.variableNames
         let text = given.text(with: stack.files)

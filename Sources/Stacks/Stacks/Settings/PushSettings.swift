@@ -20,6 +20,8 @@ package struct PushSettings: Codable, Sendable {
     package var editableServices: [String]?
     /// The repositories of the images that the stack owns.
     package var images: [String]?
+    /// See `ProjectSources.sharesDigests`; nil from managers of an earlier version.
+    package var sharesDigests: Bool?
 
     package init(stack: StackSettings, cluster: GitSettings) {
         self.stack = stack
@@ -44,6 +46,7 @@ package struct PushSettings: Codable, Sendable {
         case override = "Override"
         case editableServices = "EditableServices"
         case images = "Images"
+        case sharesDigests = "SharesDigests"
     }
 }
 
