@@ -32,6 +32,7 @@ import Testing
 
     @Test func longerSeparatorsAndWhiteSpaceAreFound() {
         #expect("unix:///x".cut(bytes: "://") == ("unix", "/x") && "x".cut(bytes: "://").after == nil)
+        #expect("\u{E8}::\u{E9}b".cut(bytes: ":\u{E9}") == ("\u{E8}:", "b") && "ab".cut(bytes: "") == ("", "ab"))
         #expect(" a\t\u{301}b\r\n".words == ["a", "\u{301}b"] && " ".words.isEmpty)
     }
 

@@ -22,6 +22,8 @@ extension StringProtocol {
     }
 
     /// The text before and after the first occurrence of an ASCII character; `after` is `nil` without one.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func cut(byte separator: Unicode.Scalar) -> (before: SubSequence, after: SubSequence?) {
         guard let place = firstIndex(byte: separator) else { return (self[...], nil) }
         return (self[..<place], self[utf8.index(after: place)...])
@@ -31,10 +33,13 @@ extension StringProtocol {
     @_specialize(where Self == String)
     @_specialize(where Self == Substring)
     public func cut(bytes separator: String) -> (before: SubSequence, after: SubSequence?) {
+        let (bytes, first) = (utf8, separator.utf8.first)
         var place = startIndex
         while place < endIndex {
-            if let rest = self[place...].after(bytes: separator) { return (self[..<place], rest[...]) }
-            place = utf8.index(after: place)
+            if first == nil || bytes[place] == first, let rest = self[place...].after(bytes: separator) {
+                return (self[..<place], rest[...])
+            }
+            place = bytes.index(after: place)
         }
         return (self[...], nil)
     }
@@ -85,6 +90,8 @@ extension StringProtocol {
     }
 
     /// Whether an ASCII character is in the text, whatever accent follows it.
+    @_specialize(where Self == String)
+    @_specialize(where Self == Substring)
     public func contains(byte: Unicode.Scalar) -> Bool { utf8.contains(UInt8(ascii: byte)) }
 
     /// Whether the text begins with these bytes, whatever accent follows them.
