@@ -53,7 +53,7 @@ public struct RaftSettings: Sendable {
     public var trailingBytes = 4 << 20
     /// A snapshot is taken once this many bytes were applied since the last one.
     public var snapshotAfterBytes = 16 << 20
-    /// A snapshot is taken once this many entries were applied since the last one.
+    /// A snapshot is taken once this many entries were applied since the last one. Each command of a batch counts as one.
     public var snapshotAfterEntries: UInt64 = 50_000
     /// And the log must have grown by such a part of the latest snapshot's size: one in so many.
     public var snapshotShare = 4

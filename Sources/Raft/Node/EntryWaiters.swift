@@ -4,6 +4,8 @@ struct EntryWaiters {
         let index: LogIndex
         let term: Term
         let token: UInt64
+        /// Nil if the entry has only this command.
+        let placeInBatch: Int?
         let deadline: MonotonicInstant
     }
 
@@ -14,8 +16,10 @@ struct EntryWaiters {
     private var overtaken: [Waiter] = []
 
     /// For an entry that is now the log's last.
-    mutating func add(_ index: LogIndex, _ term: Term, _ token: UInt64, until deadline: MonotonicInstant) {
-        standing.append(Waiter(index: index, term: term, token: token, deadline: deadline))
+    mutating func add(
+        _ index: LogIndex, _ term: Term, _ token: UInt64, placeInBatch: Int? = nil, until deadline: MonotonicInstant
+    ) {
+        standing.append(Waiter(index: index, term: term, token: token, placeInBatch: placeInBatch, deadline: deadline))
     }
 
     /// The log is another from `index` on, where `term` begins.

@@ -67,16 +67,23 @@ extension RaftDriver {
         let results = try stateMachine.apply(entries)
         precondition(results.count == entries.count, "one result for each entry")
         bytesSinceSnapshot += entries.reduce(0) { $0 + $1.cost }
+        countBatchedCommands(in: entries)
+        var batch: (index: LogIndex, results: [[UInt8]]) = (0, [])
         for waiter in waiters.take(through: last.index) {
             guard waiter.index >= first.index else {
                 finish(waiter.token, Self.coveredBySnapshot(waiter.index))
                 continue
             }
             let position = Int(waiter.index - first.index)
-            if entries[position].term == waiter.term {
-                finish(waiter.token, waiter.index, results[position])
-            } else {
+            if entries[position].term != waiter.term {
                 finish(waiter.token, RaftError(.droppedByNewLeader, "entry \(waiter.index) is a new leader's"))
+            } else if let place = waiter.placeInBatch, let batching {
+                if batch.index != waiter.index {
+                    batch = (waiter.index, try batching.results(ofBatch: results[position]))
+                }
+                finish(waiter.token, waiter.index, batch.results[place])
+            } else {
+                finish(waiter.token, waiter.index, results[position])
             }
         }
     }

@@ -23,6 +23,7 @@ extension RaftDriver {
         if stateMachine.appliedIndex < metadata.index { try useArrivedState(metadata) }
         precondition(stateMachine.appliedIndex == metadata.index, "a restored state is at its snapshot's index")
         try log.reset(index: metadata.index, term: metadata.term)
+        batchedCommands = 0
         for waiter in waiters.take(through: metadata.index) {
             finish(waiter.token, Self.coveredBySnapshot(waiter.index))
         }
@@ -59,6 +60,7 @@ extension RaftDriver {
         snapshotInProgress = job
         if writesSnapshotsElsewhere { snapshotWork.append(job) }
         bytesSinceSnapshot = 0
+        batchedCommandsInSnapshot = batchedCommands
     }
 
     /// The other thread is done with it, or could not write it.
@@ -74,6 +76,7 @@ extension RaftDriver {
     private func finish(_ job: SnapshotJob) throws {
         snapshotInProgress = nil
         try snapshots.finish(job.writer)
+        batchedCommands -= min(batchedCommands, batchedCommandsInSnapshot)
         shortage = nil
         isSnapshotDamaged = false
         core.snapshotTaken(job.metadata, bytes: snapshots.latestBytes)
@@ -111,7 +114,8 @@ extension RaftDriver {
         guard now >= snapshotRetryAt else { return false }
         if isSnapshotDamaged || isSnapshotWanted || snapshots.hasEarlierKey { return true }
         let entries = stateMachine.appliedIndex - min(stateMachine.appliedIndex, snapshots.latest?.index ?? 0)
-        guard entries >= settings.snapshotAfterEntries || bytesSinceSnapshot >= settings.snapshotAfterBytes else {
+        let commands = entries + batchedCommands
+        guard commands >= settings.snapshotAfterEntries || bytesSinceSnapshot >= settings.snapshotAfterBytes else {
             return false
         }
         // A large state is not written out for each little that is added to its log.

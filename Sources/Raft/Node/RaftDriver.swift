@@ -18,6 +18,8 @@ package final class RaftDriver {
     let votes: VoteFile
     let snapshots: SnapshotStore
     let stateMachine: any StateMachine
+    /// The state machine, if it takes batches.
+    let batching: (any BatchingStateMachine)?
     let transport: any Transport
 
     /// Entries that someone waits for, by index.
@@ -53,6 +55,9 @@ package final class RaftDriver {
     var arrived: SnapshotArrival?
     var isCheckingSnapshot = false
     var bytesSinceSnapshot = 0
+    /// Commands since the latest snapshot that were not the first of their entry, and how many of them the one in progress has.
+    var batchedCommands: UInt64 = 0
+    var batchedCommandsInSnapshot: UInt64 = 0
     /// The log on the disk was cut behind this.
     var compactedIndex: LogIndex = 0
     /// The newest snapshot does not check: another is due.
@@ -126,8 +131,11 @@ package final class RaftDriver {
         self.votes = folder.votes
         self.snapshots = snapshots
         self.stateMachine = stateMachine
+        batching = stateMachine as? any BatchingStateMachine
         self.transport = transport
         self.now = now
+        let snapshotIndex = snapshots.latest?.index ?? 0
+        countBatchedCommands(in: recovered.entries.filter { $0.index > snapshotIndex && $0.index <= applied })
         if snapshots.damage != nil { isSnapshotDamaged = true } else if snapshots.latest != nil { checkSnapshot() }
     }
 

@@ -44,7 +44,11 @@ extension RaftNode {
                 if isStopping { break }
                 if proposals.areDue(at: now) {
                     let batch = proposals.take()
-                    for (bytes, token) in batch { driver.propose(bytes, token: token) }
+                    if allowsBatches.load(ordering: .relaxed) {
+                        driver.propose(together: batch)
+                    } else {
+                        for (bytes, token) in batch { driver.propose(bytes, token: token) }
+                    }
                     proposals.proposed(batch.count, upTo: driver.core.lastIndex, at: now)
                 }
                 try driver.run()

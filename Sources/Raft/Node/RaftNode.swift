@@ -109,6 +109,7 @@ public final class RaftNode: Sendable {
     let leaseEnd = Atomic<UInt64>(0)
     let hasLeader = Atomic(false)
     let hasSoundState = Atomic(true)
+    let allowsBatches = Atomic(false)
 
     private init(_ options: Options) throws {
         loop = try EventLoop(drivenAs: options.name)
@@ -172,6 +173,11 @@ public final class RaftNode: Sendable {
     /// applied; `timedOut` or `stopped` if that is unknown.
     public func propose(_ bytes: [UInt8]) async throws -> Answer {
         try await ask(bytes: bytes.count) { .proposal(bytes, $0) }
+    }
+
+    /// Replicates a command without a task. `completion` is called once, on any thread, and must be quick.
+    public func propose(_ bytes: [UInt8], completion: @escaping @Sendable (Result<Answer, any Error>) -> Void) {
+        post({ .proposal(bytes, $0) }, bytes: bytes.count, within: nil, completion: completion)
     }
 
     /// Returns the index of an applied entry after which the state shows everything acknowledged before this call.
@@ -255,6 +261,9 @@ public final class RaftNode: Sendable {
     /// Has this member, where it leads, read by its lease, or no more: see `RaftCore.allowLeases`.
     public func allowLeases(_ isAllowed: Bool) { _ = mailbox.post(.leases(isAllowed), bytes: 0) }
 
+    /// Lets proposals share an entry, or no longer. The state machines of all members must be `BatchingStateMachine`s.
+    public func allowBatches(_ isAllowed: Bool) { allowsBatches.store(isAllowed, ordering: .relaxed) }
+
     /// Whether the state is to be believed, as far as anybody knows: see `Status.divergence`.
     public var isSound: Bool { hasSoundState.load(ordering: .relaxed) }
 
@@ -333,19 +342,24 @@ public final class RaftNode: Sendable {
         bytes: Int, within limit: Duration? = nil, _ item: (Mailbox.Token) -> Mailbox.Item
     ) async throws -> Answer {
         try await withCheckedThrowingContinuation { continuation in
-            if isStuck {
-                let error = RaftError(.notLeader(leader: nil), "the disk of this member hangs; nothing was changed")
-                return continuation.resume(throwing: error)
-            }
-            let token = callers.add(continuation, until: MemberClock.now() + (limit ?? settings.answerTimeout))
-            requests.wake()
-            switch mailbox.post(item(token), bytes: bytes) {
-            case nil: break
-            case .full?:
-                let error = RaftError(.overloaded, "too many requests are waiting")
-                callers.answer(token, .failure(error))
-            case .closed?: callers.answer(token, .failure(RaftError(.stopped, "the member has stopped")))
-            }
+            post(item, bytes: bytes, within: limit) { continuation.resume(with: $0) }
+        }
+    }
+
+    private func post(
+        _ item: (Mailbox.Token) -> Mailbox.Item, bytes: Int, within limit: Duration?,
+        completion: @escaping Callers.Completion
+    ) {
+        if isStuck {
+            let error = RaftError(.notLeader(leader: nil), "the disk of this member hangs; nothing was changed")
+            return completion(.failure(error))
+        }
+        let (token, isFirst) = callers.add(completion, until: MemberClock.now() + (limit ?? settings.answerTimeout))
+        if isFirst { requests.wake() }
+        switch mailbox.post(item(token), bytes: bytes) {
+        case nil: break
+        case .full?: callers.answer(token, .failure(RaftError(.overloaded, "too many requests are waiting")))
+        case .closed?: callers.answer(token, .failure(RaftError(.stopped, "the member has stopped")))
         }
     }
 }

@@ -155,7 +155,7 @@ public final class Store: Sendable {
     ///
     /// Throws on a command that this version does not understand and on corruption: the member must stop then, at the entry
     /// before.
-    /// - Returns: for each the encoded `CommandResult` (nothing for an empty command).
+    /// - Returns: for each the encoded `CommandResult` (nothing for an empty command), or the results of its `CommandBatch`.
     public func apply(_ commands: [CommittedCommand]) throws -> [[UInt8]] {
         var transactions: [Transaction] = []
         var results: [[UInt8]] = []
@@ -199,13 +199,24 @@ public final class Store: Sendable {
             return []
         }
         let (name, payload) = try Command.parts(of: entry.command)
-        guard let kind = schema.kind(spelled: name) else {
-            let name = String(decoding: name, as: UTF8.self)
-            throw StoreError(
-                .unknownKind,
-                "the cluster uses the command \(name), which this version of clusterd does not support. Upgrade this manager"
-            )
+        let result: [UInt8]
+        if name == CommandBatch.name[...] {
+            let (kind, payloads) = try CommandBatch.split(payload, in: schema)
+            var results = ByteWriter()
+            for payload in payloads { results.data(try apply(kind, payload, to: &state, &transactions)) }
+            result = results.bytes
+        } else {
+            guard let kind = schema.kind(spelled: name) else { throw StoreError(unknownCommand: name) }
+            result = try apply(kind, payload, to: &state, &transactions)
         }
+        position = entry.position
+        return result
+    }
+
+    private func apply(
+        _ kind: any CommandKind, _ payload: ArraySlice<UInt8>, to state: inout AppliedChanges,
+        _ transactions: inout [Transaction]
+    ) throws -> [UInt8] {
         let result: CommandResult
         do {
             let output = try kind.apply(payload, to: &state)
@@ -220,7 +231,6 @@ public final class Store: Sendable {
             state.reject()
             throw error
         }
-        position = entry.position
         return result.encoded
     }
 

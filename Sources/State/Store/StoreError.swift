@@ -84,3 +84,13 @@ public struct Conflict: Error, Sendable, Equatable, CustomStringConvertible {
         }
     }
 }
+
+extension StoreError {
+    init(unknownCommand kind: ArraySlice<UInt8>) {
+        let name = String(decoding: kind, as: UTF8.self)
+        self.init(
+            .unknownKind,
+            "the cluster uses the command \(name), which this version of clusterd does not support. Upgrade this manager"
+        )
+    }
+}

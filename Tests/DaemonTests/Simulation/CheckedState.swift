@@ -4,7 +4,7 @@ import Store
 @testable import Daemon
 
 /// A simulated member's state, as Raft drives it in `clusterd`; each step is held against what other members did.
-final class CheckedState: StateMachine {
+final class CheckedState: BatchingStateMachine {
     let store: Store
     private let state: ReplicatedStore
     private unowned let simulation: StateSimulation
@@ -18,6 +18,10 @@ final class CheckedState: StateMachine {
     var appliedIndex: LogIndex { state.appliedIndex }
     var digest: UInt64? { state.digest }
     var durableIndex: LogIndex { state.durableIndex }
+
+    func batch(_ commands: ArraySlice<[UInt8]>) -> (command: [UInt8], count: Int)? { state.batch(commands) }
+    func results(ofBatch result: [UInt8]) throws -> [[UInt8]] { try state.results(ofBatch: result) }
+    func commandCount(in command: [UInt8]) -> Int { state.commandCount(in: command) }
 
     /// In pieces of all sizes: what a batch does must not depend on what else is in it.
     func apply(_ entries: [Entry]) throws -> [[UInt8]] {

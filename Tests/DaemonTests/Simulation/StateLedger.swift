@@ -12,6 +12,21 @@ struct StateLedger {
     private var acknowledged: [(index: LogIndex, command: [UInt8], answer: [UInt8])] = []
 
     var acknowledgements: Int { acknowledged.count }
+    var batches: Int { entries.count(where: Self.isBatch) }
+
+    private static func isBatch(_ entry: Entry) -> Bool {
+        entry.kind == .command && CommandBatch.count(in: entry.data) > 1
+    }
+
+    /// The commands of an entry as they were proposed, each with its answer.
+    private func commands(at place: Int, _ schema: Schema) throws -> [(command: [UInt8], answer: [UInt8])] {
+        let entry = entries[place]
+        guard Self.isBatch(entry) else { return [(entry.kind == .command ? entry.data : [], answers[place])] }
+        let (kind, payloads) = try CommandBatch.split(Command(decoding: entry.data).payload, in: schema)
+        return try zip(payloads, CommandBatch.results(in: answers[place])).map {
+            (Command(kind: kind.name, payload: Array($0)).encoded, $1)
+        }
+    }
 
     /// Nil if all is well, else what is not.
     mutating func applied(_ piece: [Entry], _ results: [[UInt8]], _ digest: UInt64) -> String? {
@@ -42,25 +57,29 @@ struct StateLedger {
     }
 
     /// What was acknowledged and is not what the group has; nil if nothing.
-    func lost() -> String? {
+    func lost(_ schema: Schema) throws -> String? {
         for (index, command, answer) in acknowledged {
             let place = Int(index) - 1
-            guard place < entries.count, entries[place].data == command, answers[place] == answer else {
+            guard place < entries.count,
+                try commands(at: place, schema).contains(where: { $0.command == command && $0.answer == answer })
+            else {
                 return "entry \(index) was acknowledged, and is not what was asked for"
             }
         }
         return nil
     }
 
-    /// All entries applied one by one to a state that never crashed: the state behind each, and every version of a key in order.
+    /// All commands applied one by one to a state that never crashed: the state behind each, and every version of a key in order.
     func replay(_ schema: Schema) throws -> (store: Store, versions: [KeyVersion], problem: String?) {
         let store = Store(schema: schema)
         var versions: [KeyVersion] = []
         var problem: String?
-        for entry in entries {
+        for (place, entry) in entries.enumerated() {
             let before = store.revision
-            _ = try store.apply(
-                index: entry.index, term: entry.term, command: entry.kind == .command ? entry.data : [])
+            for (command, answer) in try commands(at: place, schema) {
+                let alone = try store.apply(index: store.applied.index + 1, term: entry.term, command: command)
+                if alone != answer { problem = problem ?? "a command of entry \(entry.index) has another answer alone" }
+            }
             let keys = store.snapshot.part(KeyValueState.self)
             keys.forEachVersion(after: before) { version in
                 if let last = versions.last, (version.modify, version.order) <= (last.modify, last.order) {

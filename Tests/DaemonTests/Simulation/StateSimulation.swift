@@ -102,7 +102,7 @@ final class StateSimulation: Transport {
 
     private func judge() throws {
         for member in members { note(member.life?.driver.core.divergence.map { "\(member.id) differs: \($0)" }) }
-        note(ledger.lost())
+        note(try ledger.lost(StateCommands.schema))
         let (store, versions, problem) = try ledger.replay(StateCommands.schema)
         note(problem)
         for member in members {
@@ -172,7 +172,7 @@ final class StateSimulation: Transport {
         for member in members where member.nextTime <= now { return try turn(of: member) }
         for watcher in watchers where watcher.nextLook <= now { return try look(watcher) }
         if nextCommand <= now {
-            nextCommand = now + random.below(10 * Self.millisecond)
+            nextCommand = now + random.below(15 * Self.millisecond)
             return try propose()
         }
         nextFault = now + random.below(500 * Self.millisecond)
@@ -259,10 +259,15 @@ final class StateSimulation: Transport {
         let leaders = members.compactMap(\.life).filter { $0.driver.core.role == .leader }
         guard !leaders.isEmpty else { return }
         let life = leaders[Int(random.below(UInt64(leaders.count)))]
-        nextToken += 1
-        let command = try StateCommands.drawn(life.store.snapshot, number: nextToken, &random)
-        proposals[nextToken] = command
-        life.driver.propose(command, token: nextToken)
+        var turn: [(bytes: [UInt8], token: UInt64)] = []
+        let count: UInt64 = random.below(4) == 0 ? 2 + random.below(4) : 1
+        for _ in 0..<count {
+            nextToken += 1
+            let command = try StateCommands.drawn(life.store.snapshot, number: nextToken, &random)
+            proposals[nextToken] = command
+            turn.append((command, nextToken))
+        }
+        life.driver.propose(together: turn)
         if let member = members.first(where: { $0.life?.driver === life.driver }) { try run(member) }
     }
 

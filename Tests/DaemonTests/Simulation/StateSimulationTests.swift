@@ -26,9 +26,11 @@ import Testing
     /// through partitions, crashes, snapshots, compaction and slow clients), 15 (no key is held by a session that is not alive).
     @Test func manySeeds() throws {
         var (entries, restores, crashes, told, gaps) = (0, 0, 0, 0, 0)
+        var batches = 0
         for seed in Self.seeds {
             let simulation = try Self.run(seed)
             entries += simulation.ledger.acknowledgements
+            batches += simulation.ledger.batches
             restores += simulation.restores
             crashes += simulation.crashes
             for watcher in simulation.watchers {
@@ -42,6 +44,7 @@ import Testing
         // A replay of a few seeds need not meet every kind of fault.
         guard Self.seeds.count > 10 else { return }
         #expect(entries > 1_000 && restores > 5 && crashes > 20 && told > 3_000 && gaps > 0, "it looks at little")
+        #expect(batches > 50)
     }
 
     @Test func aSeedIsOneHistory() throws {

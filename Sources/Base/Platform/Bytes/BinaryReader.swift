@@ -45,6 +45,13 @@ public struct BinaryReader<Failure: MalformedBytesError> {
         return try raw(Int(count))
     }
 
+    /// A byte string that shares the reader's memory.
+    @inlinable
+    public mutating func slice() throws(Failure) -> ArraySlice<UInt8> {
+        let start = try pass(Int(try integer(UInt32.self)))
+        return bytes[start..<position]
+    }
+
     /// The next text with its length before it; throws where it is not UTF-8.
     @inlinable
     public mutating func string() throws(Failure) -> String {

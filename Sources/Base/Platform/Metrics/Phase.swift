@@ -26,6 +26,9 @@ public enum Phase: String, CaseIterable, Sendable {
             return (phase, histogram)
         })
 
+    /// The clock of all phases, for a step that ends in a callback.
+    public static var now: ContinuousClock.Instant { .now }
+
     /// Counts one step that took so long.
     public func observe(_ duration: Duration) { Self.histograms[self]?.observe(duration) }
 

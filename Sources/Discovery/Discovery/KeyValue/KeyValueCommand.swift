@@ -84,20 +84,28 @@ public struct KeyValueCommand: CommandKind {
         payload.dropFirst().first.flatMap { Operation(rawValue: $0) }?.frees ?? false
     }
 
-    /// - Returns: one byte, an `Answer`.
-    public func apply(_ payload: ArraySlice<UInt8>, to state: inout AppliedChanges) throws -> [UInt8] {
+    /// True for every command that can be decoded.
+    public func mayShareEntry(_ payload: ArraySlice<UInt8>) -> Bool { (try? Self.decode(payload)) != nil }
+
+    /// Key and value share the payload's memory: a version copies what it keeps.
+    private static func decode(_ payload: ArraySlice<UInt8>) throws -> (
+        operation: Operation, flags: UInt64, expected: UInt64, key: ArraySlice<UInt8>, session: String,
+        value: ArraySlice<UInt8>
+    ) {
         var reader = ByteReader(payload)
         guard try reader.integer(UInt8.self) == Self.format,
             let operation = Operation(rawValue: try reader.integer())
         else { throw StoreError(.unknownKind, "unknown operation on keys") }
         let flags = try reader.integer(UInt64.self)
         let expected = try reader.integer(UInt64.self)
-        // Of the command itself: a version copies what it keeps.
-        let keyStart = reader.rest.startIndex + MemoryLayout<UInt32>.size
-        try reader.skip()
-        let key = payload[keyStart..<reader.rest.startIndex]
+        let key = try reader.slice()
         let session = operation.namesSession ? try reader.string() : ""
-        let value = reader.rest
+        return (operation, flags, expected, key, session, reader.rest)
+    }
+
+    /// - Returns: one byte, an `Answer`.
+    public func apply(_ payload: ArraySlice<UInt8>, to state: inout AppliedChanges) throws -> [UInt8] {
+        let (operation, flags, expected, key, session, value) = try Self.decode(payload)
         let sessions = operation == .acquire ? state.part(SessionState.self) : nil
         // From here on nothing throws.
         var transaction = KeyValueTransaction(in: &state, writing)

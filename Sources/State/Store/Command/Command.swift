@@ -69,6 +69,10 @@ public protocol CommandKind: Sendable {
     /// Whether a leader whose disk is full still takes the command: what the cluster needs to go on, and what makes it smaller. The
     /// space for that is little, and what clients write in masses has no part in it.
     func mayUseReserve(_ payload: ArraySlice<UInt8>) -> Bool
+
+    /// Whether the command may share an entry of the log with others. If so, `apply` must throw nothing but a `Conflict` for it: a
+    /// member cannot stop in the middle of an entry.
+    func mayShareEntry(_ payload: ArraySlice<UInt8>) -> Bool
 }
 
 extension CommandKind {
@@ -77,4 +81,7 @@ extension CommandKind {
 
     /// True: few kinds are written in masses.
     public func mayUseReserve(_ payload: ArraySlice<UInt8>) -> Bool { true }
+
+    /// False: only kinds that are written in masses gain by it.
+    public func mayShareEntry(_ payload: ArraySlice<UInt8>) -> Bool { false }
 }

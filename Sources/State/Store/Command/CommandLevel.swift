@@ -87,6 +87,8 @@ public enum CommandLevel {
     public static let stackBackups = 15
     /// `Cluster.hasDefaultNetwork` and `Network.isDefault`.
     public static let defaultNetwork = 15
+    /// Several commands in one entry of the log.
+    public static let batches = 15
     /// Routes of the members of groups.
     public static let memberRoutes = 15
     /// The owners of stacks and of built images, and the overrides and sources of releases.

@@ -6,6 +6,14 @@ public enum CommandResult: Sendable, Equatable {
     case applied(revision: UInt64, output: [UInt8])
     case conflict(Conflict)
 
+    /// The revision and the output; throws `StoreError` for a conflict.
+    public func get() throws -> (revision: UInt64, output: [UInt8]) {
+        switch self {
+        case .applied(let revision, let output): return (revision, output)
+        case .conflict(let conflict): throw StoreError(conflict)
+        }
+    }
+
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 32)
         switch self {

@@ -58,6 +58,11 @@ public struct LevelledProposer: Proposer {
         return try await proposer.propose(command)
     }
 
+    /// Proposes without a task while all managers know every kind.
+    public func tryPropose(_ command: [UInt8], completion: @escaping Completion) -> Bool {
+        allKnowEverything() && proposer.tryPropose(command, completion: completion)
+    }
+
     /// The command as an older kind, where one stands in for it.
     private func older(_ command: [UInt8]) throws -> [UInt8]? {
         guard let kind = former[try Command.kind(of: command)] else { return nil }

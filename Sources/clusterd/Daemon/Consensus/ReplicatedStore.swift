@@ -4,7 +4,7 @@ import Raft
 import Store
 
 /// The store as what Raft drives.
-final class ReplicatedStore: StateMachine, Sendable {
+final class ReplicatedStore: BatchingStateMachine, Sendable {
     private let store: Store
 
     init(_ store: Store) { self.store = store }
@@ -16,6 +16,14 @@ final class ReplicatedStore: StateMachine, Sendable {
     var durableIndex: LogIndex { store.durable.index }
 
     func mayUseReserve(_ command: [UInt8]) -> Bool { store.mayUseReserve(command) }
+
+    func batch(_ commands: ArraySlice<[UInt8]>) -> (command: [UInt8], count: Int)? {
+        CommandBatch.join(commands, in: store.schema)
+    }
+
+    func results(ofBatch result: [UInt8]) throws -> [[UInt8]] { try CommandBatch.results(in: result) }
+
+    func commandCount(in command: [UInt8]) -> Int { CommandBatch.count(in: command) }
 
     func apply(_ entries: [Entry]) throws -> [[UInt8]] {
         try store.apply(
@@ -73,6 +81,18 @@ struct RaftProposer: Proposer {
         } catch let error as RaftError {
             throw Self.answer(error)
         }
+    }
+
+    func tryPropose(_ command: [UInt8], completion: @escaping Completion) -> Bool {
+        let start = Phase.now
+        node.propose(command) { result in
+            Phase.raft.observe(Phase.now - start)
+            switch result {
+            case .success(let answer): completion(.success(answer.bytes))
+            case .failure(let error): completion(.failure((error as? RaftError).map(Self.answer) ?? error))
+            }
+        }
+        return true
     }
 
     /// The error for users: whether the change was made, and what to do.

@@ -10,10 +10,16 @@ extension ManagerRole {
         raft.allowLeases(environment.configuration.readsByLease && members.level().level >= CommandLevel.leases)
     }
 
+    /// Limits proposals and batches to what all managers know now.
+    nonisolated func reconsiderCommands() {
+        proposer.reconsider()
+        raft.allowBatches(members.level().level >= CommandLevel.batches)
+    }
+
     /// Looks at the managers' levels now, and whenever a node changes.
     nonisolated func followLevels() async {
         await ControlLoop(to: "follow the levels of the managers", on: time).run(watching: [Node.self], in: store) {
-            proposer.reconsider()
+            reconsiderCommands()
             allowLeases()
             return nil
         }

@@ -286,7 +286,7 @@ actor ManagerRole {
             !isStopped
         else { return }
         leadingTerm = change.term
-        proposer.reconsider()
+        reconsiderCommands()
         discovery?.lead(in: change.term)
         log.info("became the leader", ["term": change.term])
         manager.startLeading(nodeClient: servers.nodes.client, backingUpTo: backupStorage(through: servers.nodes))
