@@ -23,9 +23,11 @@ final class BodySink: Sendable {
     }
 
     /// Sends all of `body` and its end.
-    nonisolated(nonsending) func send(_ body: HTTPBody) async throws {
+    nonisolated(nonsending) func send(_ body: HTTPBody, outlet: ChunkOutlet? = nil) async throws {
         if case .none = framing { return }
-        try await body.copy(to: HTTPBodyWriter { [self] in try await write($0) })
+        var writer = HTTPBodyWriter { [self] in try await write($0) }
+        writer.outlet = outlet
+        try await body.copy(to: writer)
         switch framing {
         case .chunked: try await put(ChunkWriter.end)
         case .length(let length):

@@ -12,7 +12,7 @@ final class WatchedStream: ByteStream {
         var report: (@Sendable (Bool) -> Void)?
     }
 
-    private let base: any ByteStream
+    let base: any ByteStream
     private let loop: EventLoop
     private let state = Mutex(State())
     private static let readerPatience: Duration = .seconds(1)
@@ -44,6 +44,9 @@ final class WatchedStream: ByteStream {
             }
         }
     }
+
+    /// Whether bytes are kept or being read ahead, so that nobody may read from `base` itself.
+    var isAhead: Bool { state.withLock { $0.ahead != nil || !$0.unread.isEmpty } }
 
     /// Takes back the wish to be told.
     func unwatch() { state.withLock { $0.report = nil } }

@@ -5,6 +5,8 @@ public struct HTTPBodyWriter: Sendable {
     typealias Sink = nonisolated(nonsending) @Sendable ([UInt8]) async throws -> Void
 
     private let sink: Sink
+    /// Nil unless the pieces go to a client in chunks.
+    public internal(set) var outlet: ChunkOutlet?
 
     init(_ sink: @escaping Sink) { self.sink = sink }
 

@@ -67,7 +67,8 @@ public struct HTTPHeaders: Sendable, Sequence, ExpressibleByDictionaryLiteral, C
 
     public var description: String { fields.map { "\($0.name): \($0.value)" }.joined(separator: "\r\n") }
 
-    mutating func reserve(_ capacity: Int) { fields.reserveCapacity(capacity) }
+    /// Makes room for this number of fields.
+    public mutating func reserve(_ capacity: Int) { fields.reserveCapacity(capacity) }
 }
 
 extension String {

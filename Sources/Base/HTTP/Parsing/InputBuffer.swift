@@ -48,6 +48,9 @@ public struct InputBuffer: Sendable {
         return Array(bytes[start..<end])
     }
 
+    /// The next `length` bytes, left in place; nil if there are fewer.
+    func peek(_ length: Int) -> [UInt8]? { length <= count ? Array(bytes[start..<start + length]) : nil }
+
     /// The next byte, left in place.
     var first: UInt8? { isEmpty ? nil : bytes[start] }
 

@@ -56,6 +56,15 @@ public struct RequestParser: Sendable {
         return nil
     }
 
+    /// The rest of the request's body, left in place; nil if it is chunked, or has not arrived in full.
+    var bufferedBody: [UInt8]? { bodyLeft.flatMap { buffer.peek($0) } }
+
+    /// Ends a request that has a `bufferedBody`.
+    mutating func skipBufferedBody() {
+        buffer.skip(bodyLeft ?? 0)
+        state = .start(emptyLines: 0)
+    }
+
     /// Adds what was read from the connection.
     public mutating func feed(_ bytes: [UInt8]) { buffer.append(bytes) }
 

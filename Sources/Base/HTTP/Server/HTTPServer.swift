@@ -29,16 +29,20 @@ public final class HTTPServer: Sendable {
     /// - Parameters:
     ///   - loop: accepts, and serves what comes without a loop of its own.
     ///   - workers: serve the connections that are accepted; `loop` where there are none.
+    ///   - direct: is offered requests on plain sockets before `handler`, unless `observer` follows exchanges.
     ///   - render: makes the answer to an error; it must have a body of bytes.
     public init(
         loop: EventLoop, workers: LoopPool? = nil, limits: HTTPLimits = HTTPLimits(),
         observer: HTTPServerObserver = HTTPServerObserver(),
+        direct: (any DirectHandler)? = nil,
         render: @escaping @Sendable (HTTPError) -> HTTPResponse = HTTPResponse.failure,
         handler: @escaping HTTPHandler
     ) {
         self.loop = loop
         self.workers = workers
-        settings = ServerSettings(limits: limits, handler: handler, observer: observer, render: render)
+        settings = ServerSettings(
+            limits: limits, handler: handler, direct: observer.onExchange == nil ? direct : nil, observer: observer,
+            render: render)
         sweeps = SweepTimer(on: loop)
         sweeps.onFire { [weak self] in self?.sweep() }
     }

@@ -36,7 +36,9 @@ struct ResponseWriter {
         let sink = BodySink(framing, sliceBytes: limits.writeSliceBytes) { [connection] bytes in
             try await connection.write(bytes, within: limit)
         }
-        try await sink.send(response.body)
+        var chunks: ChunkOutlet?
+        if case .chunked = framing { chunks = ChunkOutlet(loop: connection.loop, stream: connection.stream.base) }
+        try await sink.send(response.body, outlet: chunks)
     }
 
     private nonisolated(nonsending) func writeBytes(
@@ -52,12 +54,15 @@ struct ResponseWriter {
         let isBodiless = if case .none = framing { true } else { false }
         let first = isBodiless ? [] : body.count <= slice ? body : Array(body[..<slice])
         try await connection.write(headBytes(response, framing, keepAlive, with: first))
-        var start = first.count
-        while !isBodiless, start < body.count {
-            let end = min(body.count, start + slice)
-            try await connection.write(Array(body[start..<end]))
-            start = end
-        }
+        if !isBodiless, first.count < body.count { try await connection.write(body, from: first.count) }
+    }
+
+    /// Head and body of a response whose body is bytes.
+    func bytes(of response: HTTPResponse, keepAlive: Bool) -> [UInt8] {
+        guard case .bytes(let body) = response.body.storage else { preconditionFailure("a direct answer is streamed") }
+        let framing = framing(response)
+        if case .none = framing { return headBytes(response, framing, keepAlive, with: []) }
+        return headBytes(response, framing, keepAlive, with: body)
     }
 
     private func framing(_ response: HTTPResponse) -> BodySink.Framing {

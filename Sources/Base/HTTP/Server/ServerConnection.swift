@@ -23,7 +23,7 @@ final class ServerConnection: Sendable {
     struct State {
         var parser: RequestParser
         var phase = Phase.idle
-        /// Which request the parser's body belongs to.
+        /// The number of the present request, from 1.
         var serial = 0
         var bodyEnded = true
         /// The body is malformed or cut short, so nothing can follow it.
@@ -50,11 +50,14 @@ final class ServerConnection: Sendable {
     private let deadline = Atomic(Int64.max)
     private let sweeps: SweepTimer
     let peer: HTTPPeer
+    /// The stream, if it is a plain socket.
+    private let socket: SocketStream?
 
     init(_ stream: any ByteStream, peer: HTTPPeer, settings: ServerSettings, sweeps: SweepTimer, on loop: EventLoop) {
         self.sweeps = sweeps
         self.stream = WatchedStream(stream, on: loop)
         self.peer = peer
+        socket = stream as? SocketStream
         self.settings = settings
         self.loop = loop
         state = Mutex(State(parser: RequestParser(limits: settings.limits)))
@@ -135,10 +138,8 @@ final class ServerConnection: Sendable {
 
     private nonisolated(nonsending) func run() async {
         do {
-            var left = settings.limits.requestsPerConnection
             while let head = try await nextHead() {
-                left -= 1
-                guard try await answer(head, isLast: left <= 0) else { break }
+                guard try await answer(head) else { break }
             }
             stream.close()
         } catch let error as HTTPError {
@@ -152,25 +153,63 @@ final class ServerConnection: Sendable {
     /// The next request's head; nil when the connection is over. Throws `HTTPError` for a malformed one.
     private nonisolated(nonsending) func nextHead() async throws -> RequestParser.Head? {
         while true {
-            let head = try state.withLock { state throws(HTTPError) -> RequestParser.Head? in
-                if state.phase == .closing { return nil }
-                if case .head(let head) = try state.parser.next() {
-                    try begin(head, &state)
-                    return head
+            if let direct = settings.direct, let socket {
+                let handover = try await withUnsafeThrowingContinuation {
+                    DirectExchange(self, socket, direct, resuming: $0).serve()
                 }
-                if state.parser.isIdle {
-                    enter(.idle, settings.limits.idleTimeout, &state)
-                } else if state.phase != .header {
-                    enter(.header, settings.limits.headerTimeout, &state)
+                switch handover {
+                case .answer(let head): return head
+                case .close: return nil
+                case .read: break
+                case .write(let rest, let keepAlive):
+                    try await write(rest, from: 0)
+                    if keepAlive { continue }
+                    return nil
                 }
-                return nil
+            } else if let head = try takeHead() {
+                return head
             }
-            if let head { return head }
-            if state.withLock({ $0.isStopping && $0.phase == .idle }) { return nil }
+            if isFinished { return nil }
             let bytes = try await stream.read(upTo: settings.limits.headReadBytes)
             guard !bytes.isEmpty else { return nil }
-            state.withLock { if $0.phase != .closing { $0.parser.feed(bytes) } }
+            feed(bytes)
         }
+    }
+
+    /// Begins the next request if its head has arrived, and otherwise the wait for it.
+    func takeHead() throws(HTTPError) -> RequestParser.Head? {
+        try state.withLock { state throws(HTTPError) -> RequestParser.Head? in
+            if state.phase == .closing { return nil }
+            if case .head(let head) = try state.parser.next() {
+                try begin(head, &state)
+                return head
+            }
+            if state.parser.isIdle {
+                enter(.idle, settings.limits.idleTimeout, &state)
+            } else if state.phase != .header {
+                enter(.header, settings.limits.headerTimeout, &state)
+            }
+            return nil
+        }
+    }
+
+    /// True if the connection is to stop, and no request has begun.
+    var isFinished: Bool { state.withLock { $0.isStopping && $0.phase == .idle } }
+
+    /// Gives the parser bytes that were read while a head was wanted.
+    func feed(_ bytes: [UInt8]) { state.withLock { if $0.phase != .closing { $0.parser.feed(bytes) } } }
+
+    /// Ends a request whose whole body is in the parser. Returns whether another request may follow.
+    func endBufferedRequest() -> Bool {
+        state.withLock { state in
+            state.parser.skipBufferedBody()
+            state.bodyEnded = true
+            return takesMore(state)
+        }
+    }
+
+    private func takesMore(_ state: State) -> Bool {
+        !state.isStopping && state.serial < settings.limits.requestsPerConnection
     }
 
     /// Enters the handling of a request whose head came.
@@ -184,7 +223,7 @@ final class ServerConnection: Sendable {
     }
 
     /// Calls the handler and writes its answer; false when the connection must not be used again.
-    private nonisolated(nonsending) func answer(_ head: RequestParser.Head, isLast: Bool) async throws -> Bool {
+    private nonisolated(nonsending) func answer(_ head: RequestParser.Head) async throws -> Bool {
         let started = settings.observer.onExchange == nil ? 0 : loop.time.nanoseconds
         var response: HTTPResponse
         do {
@@ -194,16 +233,16 @@ final class ServerConnection: Sendable {
         }
         await keepPromise(response)
         let isStreaming = response.takeover != nil || response.body.length == nil
-        let (isOver, isStopping, mayDrain) = state.withLock { state in
+        let (isOver, isStopping, isReusable) = state.withLock { state in
             state.isStreaming = isStreaming
-            return (state.phase == .closing, state.isStopping, canDrain(state))
+            return (state.phase == .closing, state.isStopping, takesMore(state) && canDrain(state))
         }
         if isOver {
             stream.close()
             return false
         }
         if isStreaming, isStopping { cancel() }
-        let keepAlive = head.keepAlive && !isLast && !isStopping && mayDrain && !Task.isCancelled
+        let keepAlive = head.keepAlive && isReusable && !Task.isCancelled
         let writer = ResponseWriter(connection: self, head: head)
         var failure: (any Error)?
         do {
@@ -339,6 +378,14 @@ final class ServerConnection: Sendable {
         }
         try await stream.write(bytes)
         state.withLock { enter(.handling, Self.watchDelay, &$0) }
+    }
+
+    /// Writes the bytes from `offset` on, each slice within the write timeout.
+    nonisolated(nonsending) func write(_ bytes: [UInt8], from offset: Int) async throws {
+        let slice = settings.limits.writeSliceBytes
+        for start in stride(from: offset, to: bytes.count, by: slice) {
+            try await write(Array(bytes[start...].prefix(slice)))
+        }
     }
 
     /// Hands the stream over, with what the client sent behind its request.

@@ -2,6 +2,7 @@
 struct ServerSettings: Sendable {
     let limits: HTTPLimits
     let handler: HTTPHandler
+    let direct: (any DirectHandler)?
     let observer: HTTPServerObserver
     let render: @Sendable (HTTPError) -> HTTPResponse
 }

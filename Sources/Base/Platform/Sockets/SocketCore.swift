@@ -37,6 +37,8 @@ final class SocketCore: Sendable {
         /// The end, or an error, can be read; there will be no further edge.
         var isHungUp = false
         var reader: (limit: Int, continuation: ReadContinuation)?
+        /// Called once, at the next event or when the socket is closed.
+        var onReadable: (@Sendable () -> Void)?
         var writes: [PendingWrite] = []
     }
 
@@ -89,6 +91,14 @@ final class SocketCore: Sendable {
 
     func tryRead(_ limit: Int) -> ReadAttempt {
         state.withLock { Self.attemptRead(&$0, limit) }
+    }
+
+    func tryRead(_ limit: Int, orCall retry: @escaping @Sendable () -> Void) -> ReadAttempt {
+        state.withLock { state in
+            let attempt = Self.attemptRead(&state, limit)
+            if case .wouldBlock = attempt { state.onReadable = retry }
+            return attempt
+        }
     }
 
     func read(_ limit: Int, _ continuation: ReadContinuation) {
@@ -216,11 +226,11 @@ final class SocketCore: Sendable {
         return .success(pending)
     }
 
-    /// Sends what there is room for; nothing while writes wait.
-    func sendAtOnce(_ bytes: [UInt8]) {
+    /// Sends what there is room for, and returns its length; nothing while writes wait.
+    func sendAtOnce(_ bytes: [UInt8]) -> Result<Int, SystemError> {
         state.withLock { state in
-            guard state.descriptor >= 0, state.writes.isEmpty else { return }
-            _ = Self.send(state.descriptor, bytes, from: 0)
+            guard state.descriptor >= 0 else { return .failure(Self.closed("write")) }
+            return state.writes.isEmpty ? Self.send(state.descriptor, bytes, from: 0) : .success(0)
         }
     }
 
@@ -265,11 +275,14 @@ final class SocketCore: Sendable {
         typealias Outcome = (
             reader: ReadContinuation?, read: Result<[UInt8], SystemError>, writers: [(WriteContinuation, SystemError?)]
         )
+        var onReadable: (@Sendable () -> Void)?
         let outcome = state.withLock { state -> Outcome in
             var outcome: Outcome = (nil, .success([]), [])
             guard state.descriptor >= 0 else { return outcome }
             if readiness.contains(.readable) { state.isReadable = true }
             if !readiness.isDisjoint(with: [.hangup, .error]) { state.isHungUp = true }
+            onReadable = state.onReadable
+            state.onReadable = nil
             if let (limit, continuation) = state.reader {
                 state.reader = nil
                 switch Self.attemptRead(&state, limit) {
@@ -288,6 +301,7 @@ final class SocketCore: Sendable {
         for (continuation, error) in outcome.writers {
             if let error { continuation.resume(throwing: error) } else { continuation.resume() }
         }
+        onReadable?()
     }
 
     private static func flush(_ state: inout State) -> [(WriteContinuation, SystemError?)] {
@@ -327,6 +341,7 @@ final class SocketCore: Sendable {
         ended.watch?.cancel()
         _ = Glibc.close(ended.descriptor)
         ended.reader?.continuation.resume(throwing: Self.closed("read"))
+        ended.onReadable?()
         let waiting = ended.writes
         ended.writes = []
         for pending in waiting {

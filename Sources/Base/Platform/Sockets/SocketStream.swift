@@ -139,6 +139,16 @@ public final class SocketStream: ByteStream {
         }
     }
 
+    /// Reads without a task, like `read`. If nothing has arrived, it returns nil and calls `retry` once: on the loop at the socket's next
+    /// event, or on the thread that closes the stream.
+    public func readNow(upTo limit: Int, orCall retry: @escaping @Sendable () -> Void) throws(SystemError) -> [UInt8]? {
+        guard case .done(let result) = core.tryRead(min(limit, Self.readLimit), orCall: retry) else { return nil }
+        return try result.get()
+    }
+
+    /// Sends as many of the bytes as the socket takes without waiting, and returns their number.
+    public func writeNow(_ bytes: [UInt8]) throws(SystemError) -> Int { try core.sendAtOnce(bytes).get() }
+
     /// Cancelling a task whose write waits closes the stream: half a message may have gone out.
     public nonisolated(nonsending) func write(_ bytes: [UInt8]) async throws {
         if bytes.isEmpty { return }
@@ -175,7 +185,7 @@ public final class SocketStream: ByteStream {
 
     /// The same after what the socket takes of `lastWords` without waiting.
     public func close(after lastWords: [UInt8]) {
-        core.sendAtOnce(lastWords)
+        _ = core.sendAtOnce(lastWords)
         core.close()
     }
 }

@@ -20,7 +20,8 @@ struct TestServer: Sendable {
     /// Runs `body` against a server with `handler`, which lives by `clock`, then takes everything down.
     static func run(
         limits: HTTPLimits = HTTPLimits(), clock: HandClock = HandClock(),
-        observer: HTTPServerObserver = HTTPServerObserver(), handler: @escaping HTTPHandler,
+        observer: HTTPServerObserver = HTTPServerObserver(), direct: (any DirectHandler)? = nil,
+        handler: @escaping HTTPHandler,
         using body: @Sendable (TestServer) async throws -> Void
     ) async throws {
         let directory = FileManager.default.temporaryDirectory.appendingPathComponent(
@@ -31,7 +32,7 @@ struct TestServer: Sendable {
         let worker = try EventLoop(name: "server-1", time: clock)
         let server = HTTPServer(
             loop: loop, workers: LoopPool([loop, worker], steady: 2, crowd: 0), limits: limits, observer: observer,
-            handler: handler)
+            direct: direct, handler: handler)
         let unix = SocketAddress.unix(directory.appendingPathComponent("s").path)
         try server.listen(on: unix, mode: 0o600, group: "root")
         let tcp = try server.listen(on: try #require(SocketAddress.parse("127.0.0.1:0")))
