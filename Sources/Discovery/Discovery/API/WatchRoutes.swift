@@ -20,12 +20,12 @@ struct WatchRoutes {
         guard start > compacted else { throw Self.compacted(start, compacted) }
         let hub = cluster.watches
         try hub.checkRoom()
-        let feed = KeyFeed(topic, after: start - 1)
         var headers = headers
         headers.add("Content-Type", "application/json")
         return HTTPResponse(
             .ok, headers: headers,
             body: .stream { writer in
+                let feed = KeyFeed(topic, after: start - 1, outlet: writer.outlet)
                 try hub.enter()
                 defer { hub.leave(feed) }
                 try await writer.write(Self.progress(start - 1))

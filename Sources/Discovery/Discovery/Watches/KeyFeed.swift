@@ -1,3 +1,4 @@
+import HTTP
 import Platform
 import Store
 import Synchronization
@@ -22,6 +23,15 @@ final class KeyFeed: Sendable {
         case compacted(UInt64)
     }
 
+    /// A feed that has changes, and its sleeping task. Nothing else can wake the task until `deliver` is called.
+    struct Delivery: Sendable {
+        let feed: KeyFeed
+        let waiter: UnsafeContinuation<Void, Never>
+
+        /// Sends the changes through the feed's outlet, and wakes the task only if it has more to do.
+        func deliver(at now: Duration) { if !feed.send(at: now, keeping: waiter) { waiter.resume() } }
+    }
+
     private struct State {
         /// Everything up to it was delivered, is in the buffer, or is none of the topic's.
         var position: UInt64
@@ -31,14 +41,21 @@ final class KeyFeed: Sendable {
         var isEnded = false
         var isLate = false
         var waiter: UnsafeContinuation<Void, Never>?
+        /// The monotonic time at which the outlet last took changes during the present wait.
+        var sentAt: Duration?
+
+        var needsTask: Bool { isEnded || isLate || !isSynced || !buffer.isEmpty }
     }
 
     let topic: WatchTopic
+    /// Takes changes while the task waits in `next`, which then does not return them.
+    let outlet: ChunkOutlet?
     private let state: Mutex<State>
 
     /// - Parameter position: the revision after which it begins.
-    init(_ topic: WatchTopic, after position: UInt64) {
+    init(_ topic: WatchTopic, after position: UInt64, outlet: ChunkOutlet? = nil) {
         self.topic = topic
+        self.outlet = outlet
         state = Mutex(State(position: position))
     }
 
@@ -66,6 +83,26 @@ final class KeyFeed: Sendable {
             state.bytes += bytes
             defer { state.waiter = nil }
             return (true, state.waiter)
+        }
+    }
+
+    /// Sends what the outlet takes of the buffer. Returns true if the task can sleep on.
+    private func send(at now: Duration, keeping waiter: UnsafeContinuation<Void, Never>) -> Bool {
+        guard let outlet else { return false }
+        var count = 0
+        var bytes = 0
+        for batch in state.withLock({ $0.isEnded ? [] : $0.buffer }) {
+            guard batch.bytes <= Limits.bytes, outlet.trySend(batch.chunk) else { break }
+            count += 1
+            bytes += batch.bytes
+        }
+        return state.withLock { state in
+            state.buffer.removeFirst(count)
+            state.bytes -= bytes
+            if count > 0 { state.sentAt = now }
+            if state.needsTask { return false }
+            state.waiter = waiter
+            return true
         }
     }
 
@@ -103,10 +140,16 @@ final class KeyFeed: Sendable {
     ///
     /// - Parameter patience: after which it says how far it is where nothing happens.
     nonisolated(nonsending) func next(_ hub: WatchHub, patience: Duration) async -> Event? {
+        var remaining = patience
         while true {
             if let event = poll(hub) { return event }
             if state.withLock({ $0.isEnded }) { return nil }
-            if let progress = await wait(hub, patience) { return .progress(progress) }
+            let progress = await wait(hub, remaining)
+            if let sentAt = state.withLock({ $0.sentAt.take() }) {
+                remaining = sentAt + patience - hub.loop.time.monotonic
+            } else if let progress {
+                return .progress(progress)
+            }
         }
     }
 
@@ -164,7 +207,7 @@ final class KeyFeed: Sendable {
         await withTaskCancellationHandler {
             await withUnsafeContinuation { continuation in
                 let isReady = state.withLock { state in
-                    if state.isEnded || state.isLate || !state.isSynced || !state.buffer.isEmpty { return true }
+                    if state.needsTask { return true }
                     state.waiter = continuation
                     return false
                 }

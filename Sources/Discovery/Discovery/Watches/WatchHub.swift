@@ -184,15 +184,20 @@ public final class WatchHub: StateObserver {
             // In no particular order: no two topics have a watcher in common.
             for (key, versions) in news {
                 let batch = ChangeBatch(revision: revision, versions: versions)
-                state.topics.change(key) { woken.watchers += $0.publish(batch) }
+                state.topics.change(key) { woken.deliveries += $0.publish(batch) }
             }
             return woken
         }
         guard !woken.isEmpty else { return }
-        loop.submit { [store] in
+        loop.submit { [store, loop] in
             let answers = SharedAnswers(store: store)
             for waiter in woken.waiters { waiter.finish(.changed(answers)) }
-            for watcher in woken.watchers { watcher.resume() }
+            // Each loop writes to its own connections.
+            let groups = Dictionary(grouping: woken.deliveries) { ObjectIdentifier($0.feed.outlet?.loop ?? loop) }
+            let now = loop.time.monotonic
+            for group in groups.values {
+                (group[0].feed.outlet?.loop ?? loop).submit { for delivery in group { delivery.deliver(at: now) } }
+            }
         }
     }
 
@@ -215,6 +220,7 @@ public final class WatchHub: StateObserver {
     private struct Woken: Sendable {
         var waiters: [BlockingWaiter<SharedAnswers>] = []
         var watchers: [UnsafeContinuation<Void, Never>] = []
-        var isEmpty: Bool { waiters.isEmpty && watchers.isEmpty }
+        var deliveries: [KeyFeed.Delivery] = []
+        var isEmpty: Bool { waiters.isEmpty && watchers.isEmpty && deliveries.isEmpty }
     }
 }

@@ -20,11 +20,11 @@ struct WatchTopics {
         var isIdle: Bool { waiters.isEmpty && feeds.isEmpty }
 
         /// Tells the watchers, and lets go of those that are too slow.
-        mutating func publish(_ batch: ChangeBatch) -> [UnsafeContinuation<Void, Never>] {
-            var woken: [UnsafeContinuation<Void, Never>] = []
+        mutating func publish(_ batch: ChangeBatch) -> [KeyFeed.Delivery] {
+            var woken: [KeyFeed.Delivery] = []
             feeds.removeAll { feed in
                 let (isSynced, waiter) = feed.publish(batch)
-                if let waiter { woken.append(waiter) }
+                if let waiter { woken.append(KeyFeed.Delivery(feed: feed, waiter: waiter)) }
                 return !isSynced
             }
             return woken
