@@ -98,7 +98,7 @@ public enum DaemonCommand {
             var limits = HTTPLimits()
             limits.connections = Limits.discoveryConnections
             let discovery = HTTPServer(
-                loop: loops.discovery, workers: loops.discoveryWorkers, limits: limits,
+                loop: loops.discovery, workers: loops.discoveryWorkers, limits: limits, direct: node.discovery,
                 render: { DiscoveryAPI.failure($0, knowsLeader: false) }
             ) { [node = node.discovery] in await node.respond(onPort: $0) }
             node.discovery.listens(by: discovery)

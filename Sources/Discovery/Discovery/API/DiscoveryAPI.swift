@@ -169,7 +169,7 @@ public struct DiscoveryAPI: Sendable {
         .internalServerError, "the catalog of this manager is behind. Try again, or use another manager")
 
     private nonisolated(nonsending) func keys(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let key = try PercentCoding.decode(String(request.path.after(bytes: "/v1/kv/") ?? ""))
+        let key = try KeyValueRoutes.key(in: request.path)
         let routes = KeyValueRoutes(cluster: cluster)
         switch request.method {
         case .get where request.query.contains("watch"): return try watch(key, request.query)
@@ -356,7 +356,7 @@ public struct DiscoveryAPI: Sendable {
         try await cluster.watches.confirmations.ask { [cluster] in try await cluster.confirmLeadership() }
     }
 
-    private static let readsByLease = Metrics.shared.counter(
+    static let readsByLease = Metrics.shared.counter(
         "martlet_discovery_reads_by_lease_total", "Reads that this manager answered as the leader, by its lease.")
     private static let readsByQuorum = Metrics.shared.counter(
         "martlet_discovery_reads_by_quorum_total",

@@ -72,10 +72,13 @@ struct DiscoveryAnswer: Sendable {
     }
 
     static func headers(index: UInt64, knowsLeader: Bool, lastContact: Duration = .zero) -> HTTPHeaders {
-        [
-            "X-Consul-Index": "\(max(1, index))", "X-Consul-LastContact": "\(milliseconds(lastContact))",
-            "X-Consul-KnownLeader": knowsLeader ? "true" : "false",
-        ]
+        var headers = HTTPHeaders()
+        // Most answers add their content type.
+        headers.reserve(4)
+        headers.add("X-Consul-Index", String(max(1, index)))
+        headers.add("X-Consul-LastContact", String(milliseconds(lastContact)))
+        headers.add("X-Consul-KnownLeader", knowsLeader ? "true" : "false")
+        return headers
     }
 
     private static func milliseconds(_ duration: Duration) -> Int64 {

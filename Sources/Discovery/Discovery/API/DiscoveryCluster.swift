@@ -39,9 +39,6 @@ extension DiscoveryCluster {
 
     /// Has the command replicated; the state's revision then, and what the command says.
     func propose(_ command: Command) async throws -> (revision: UInt64, output: [UInt8]) {
-        switch try CommandResult(decoding: try await proposer.propose(command.encoded)) {
-        case .applied(let revision, let output): return (revision, output)
-        case .conflict(let conflict): throw StoreError(conflict)
-        }
+        try CommandResult(decoding: try await proposer.propose(command.encoded)).get()
     }
 }

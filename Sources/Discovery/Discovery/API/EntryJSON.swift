@@ -2,6 +2,13 @@
 struct EntryJSON {
     private var json = JSONWriter()
 
+    /// The list of one entry, in a buffer that rarely has to grow.
+    static func list(of entry: KeyVersion) -> [UInt8] {
+        var json = JSONWriter(reserving: entry.rowCount / 3 * 4 + 128)
+        json.list(CollectionOfOne(entry)) { $0.write($1) }
+        return json.bytes
+    }
+
     var isEmpty: Bool { json.bytes.isEmpty }
     var finished: [UInt8] { [UInt8(ascii: "[")] + json.bytes + [UInt8(ascii: "]")] }
 

@@ -2,6 +2,8 @@
 struct JSONWriter {
     private(set) var bytes: [UInt8] = []
 
+    init(reserving count: Int = 0) { if count > 0 { bytes.reserveCapacity(count) } }
+
     mutating func object(_ members: (inout JSONWriter) -> Void) {
         begin()
         bytes.append(UInt8(ascii: "{"))

@@ -36,33 +36,59 @@ struct KeyValueRoutes {
         return .key(Array(key.utf8))
     }
 
-    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest) async throws -> DiscoveryAnswer {
-        try Self.check(key)
-        let query = request.query
-        let flags = try Self.number(query, "flags") ?? 0
-        let expected = try Self.number(query, "cas")
-        let conditions = ["cas", "acquire", "release"].filter(query.contains)
-        guard conditions.count <= 1 else {
-            throw HTTPError(.badRequest, "Conflicting flags: " + conditions.joined(separator: ", "))
+    /// A put as its path and query describe it.
+    struct Put {
+        private let key: String
+        private let flags: UInt64
+        private let expected: UInt64
+        private let operation: KeyValueCommand.Operation
+        /// Empty unless the put acquires or releases a lock.
+        let session: String
+
+        init(_ key: String, _ query: HTTPQuery) throws(HTTPError) {
+            try KeyValueRoutes.check(key)
+            self.key = key
+            flags = try KeyValueRoutes.number(query, "flags") ?? 0
+            expected = try KeyValueRoutes.number(query, "cas") ?? 0
+            let conditions = query.items.isEmpty ? [] : ["cas", "acquire", "release"].filter(query.contains)
+            guard conditions.count <= 1 else {
+                throw HTTPError(.badRequest, "Conflicting flags: " + conditions.joined(separator: ", "))
+            }
+            let operation: KeyValueCommand.Operation =
+                switch conditions.first {
+                case "cas": .checkAndSet
+                case "acquire": .acquire
+                case "release": .release
+                default: .set
+                }
+            self.operation = operation
+            session = operation.namesSession ? query[conditions[0]] ?? "" : ""
         }
+
+        func command(_ value: [UInt8]) -> Command {
+            KeyValueCommand.command(
+                operation, key: Array(key.utf8), value: value, flags: flags, expected: expected, session: session)
+        }
+    }
+
+    /// The decoded key in a path that begins with `/v1/kv`.
+    static func key(in path: String) throws(HTTPError) -> String {
+        var path = path
+        return try PercentCoding.decode(
+            path.withUTF8 {
+                String(decoding: UnsafeBufferPointer(rebasing: $0.dropFirst("/v1/kv/".utf8.count)), as: UTF8.self)
+            })
+    }
+
+    nonisolated(nonsending) func put(_ key: String, _ request: HTTPRequest) async throws -> DiscoveryAnswer {
+        let put = try Put(key, request.query)
         let value: [UInt8]
         do {
             value = try await request.body.collect(upTo: Limits.valueBytes)
         } catch let error as HTTPError where error.status == .contentTooLarge {
             throw HTTPError(.contentTooLarge, "Request body too large, max size: \(Limits.valueBytes) bytes")
         }
-        let operation: KeyValueCommand.Operation =
-            switch conditions.first {
-            case "cas": .checkAndSet
-            case "acquire": .acquire
-            case "release": .release
-            default: .set
-            }
-        let session = operation.namesSession ? query[conditions[0]] ?? "" : ""
-        return try await propose(
-            KeyValueCommand.command(
-                operation, key: Array(key.utf8), value: value, flags: flags, expected: expected ?? 0, session: session),
-            session: session)
+        return try await propose(put.command(value), session: put.session)
     }
 
     nonisolated(nonsending) func delete(_ key: String, _ request: HTTPRequest) async throws -> DiscoveryAnswer {
@@ -80,7 +106,12 @@ struct KeyValueRoutes {
     private nonisolated(nonsending) func propose(
         _ command: Command, session: String = ""
     ) async throws -> DiscoveryAnswer {
-        let (revision, output) = try await cluster.propose(command)
+        try Self.answer(to: try await cluster.proposer.propose(command.encoded), session: session)
+    }
+
+    /// The answer to a put or a deletion, from the encoded result of its command.
+    static func answer(to result: [UInt8], session: String) throws -> DiscoveryAnswer {
+        let (revision, output) = try CommandResult(decoding: result).get()
         switch output.first.flatMap(KeyValueCommand.Answer.init) {
         case .done: return DiscoveryAnswer(index: revision, body: Array("true".utf8))
         case .noSession: throw HTTPError(.internalServerError, "invalid session \"\(session)\"")

@@ -15,9 +15,7 @@ enum KeyValueReading {
             answer.isForeign = true
             return answer
         }
-        var json = EntryJSON()
-        json.append(found)
-        answer.body = json.finished
+        answer.body = EntryJSON.list(of: found)
         return answer
     }
 

@@ -103,6 +103,9 @@ final class DiscoveryNode: Sendable {
     /// Says where changes are noted that come in on the port, or at a worker.
     func audits(to log: AuditLog?) { port.withLock { $0.audit = log } }
 
+    /// Whether changes that come in on the port are noted.
+    var isAudited: Bool { port.withLock { $0.audit != nil } }
+
     /// True while the node resumes its part in the cluster.
     func setStarting(_ isStarting: Bool) { self.isStarting.store(isStarting, ordering: .relaxed) }
 
