@@ -149,7 +149,7 @@ public final class WatchHub: StateObserver {
         feed.end()
         state.withLock { state in
             state.waiting -= 1
-            state.topics.change(feed.topic) { topic in topic.feeds.removeAll { $0 === feed } }
+            state.topics.change(feed.topic) { $0.noteEndedFeed() }
         }
     }
 

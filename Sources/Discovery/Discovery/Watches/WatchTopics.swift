@@ -15,9 +15,19 @@ struct WatchTopics {
         var feeds: [KeyFeed] = []
         /// Waiters that have gone by themselves and still stand in the list.
         var gone = 0
+        /// Watchers that have left since `feeds` was last cleared of them.
+        var endedFeeds = 0
         fileprivate var isListedAsIdle = false
 
         var isIdle: Bool { waiters.isEmpty && feeds.isEmpty }
+
+        /// Removes ended feeds once they may be the majority. A search for each would be quadratic when thousands leave.
+        mutating func noteEndedFeed() {
+            endedFeeds += 1
+            guard endedFeeds * 2 > feeds.count else { return }
+            feeds.removeAll { !$0.isSynced }
+            endedFeeds = 0
+        }
 
         /// Tells the watchers, and lets go of those that are too slow.
         mutating func publish(_ batch: ChangeBatch) -> [KeyFeed.Delivery] {

@@ -147,6 +147,20 @@ import Testing
         hub.leave(feed)
     }
 
+    @Test func endedFeedsAreRemovedInFewPasses() {
+        var topic = WatchTopics.Topic()
+        let feeds = (0..<100).map { _ in KeyFeed(.prefix([]), after: 0) }
+        for feed in feeds { feed.sync(at: 0) }
+        topic.feeds = feeds
+        var counts: Set<Int> = []
+        for feed in feeds {
+            feed.end()
+            topic.noteEndedFeed()
+            counts.insert(topic.feeds.count)
+        }
+        #expect(counts == [100, 49, 24, 11, 5, 2, 0])
+    }
+
     // MARK: Over HTTP
 
     @Test func aWatchIsAStreamOfLines() async throws {
