@@ -37,7 +37,10 @@ public struct Schema: Sendable {
         TableSchema(of: ClusterSecrets.self, wakes: .allAgents),
         TableSchema(
             of: Node.self, wakes: [.plannersOfRow, .agentsOfRow], uniqueNames: false,
-            indexes: [NodeIndex.manager: { $0.spec.role == .manager || $0.role != nil ? [NodeIndex.manager] : [] }]),
+            indexes: [
+                NodeIndex.role: NodeIndex.roleKeys, NodeIndex.site: NodeIndex.siteKeys,
+                NodeIndex.roots: NodeIndex.rootKeys,
+            ]),
         TableSchema(
             of: Service.self, wakes: [.plannersOfRow, .agentsOfRow],
             indexes: [
@@ -165,12 +168,6 @@ public enum RepositoryIndexes {
         repository: { [$0.repository] }, digest: { [$0.digest] }, blob: { $0.blobs }, list: { $0.manifests },
         subject: { [$0.subject].compactMap(\.self) }, untagged: { $0.untaggedSince == nil ? [] : [untagged] },
     ]
-}
-
-/// The name of the index of nodes that are managers, or were.
-enum NodeIndex {
-    /// Its only key is its name.
-    static let manager = "manager"
 }
 
 /// The names of the task table's indexes.

@@ -95,7 +95,7 @@ public struct Snapshot: Sendable {
     }
 
     /// Nodes that are managers, or were or will be, sorted by id. There may be ten thousand others.
-    public var managers: [Node] { indexed(Node.self, by: NodeIndex.manager, NodeIndex.manager) }
+    public var managers: [Node] { indexed(Node.self, by: NodeIndex.role, NodeIndex.manager) }
 
     /// The versions of the service that are kept, oldest first.
     public func versions(ofService id: String) -> [ServiceVersion] {

@@ -16,13 +16,6 @@ extension Node {
         }
     }
 
-    /// Whether the node has said that its certificate is for what the managers take it for.
-    var hasItsCertificate: Bool {
-        guard let certificate else { return role == nil }
-        guard let noted = certificate.role else { return role == nil }
-        return noted == currentRole && certificate.incarnation ?? 0 == incarnation ?? 0
-    }
-
     /// Notes the certificate that the node has registered with. One from before its last change of role is on an older disk, so the node
     /// is asked to renew it. A manager becomes a new member, because that disk lacks the log and the votes of the present one.
     mutating func note(certifiedRole: NodeRole, incarnation certified: UInt32) {

@@ -53,8 +53,8 @@ package final class RoleLoop: Sendable {
             let snapshot = store.snapshot
             let group = await members.members()
             guard snapshot.count(Cluster.self) > 0 else { return nil }
-            let places = Set(group.compactMap(\.nodeID))
-            let plan = RolePlan(snapshot.all(Node.self) { $0.hasRoleToPlan || places.contains($0.id) }, group)
+            let nodeIDs = Set(group.compactMap(\.nodeID)).union(snapshot.nodesWithRoleToPlan.map(\.id))
+            let plan = RolePlan(nodeIDs.sorted().compactMap { snapshot.get(Node.self, $0) }, group)
             await words.tell(plan.asked, by: dispatcher)
             await forget(plan.silent, &firstSeen)
             try await changeGroup(plan, &reasons, admissions)

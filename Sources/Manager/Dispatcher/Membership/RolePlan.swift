@@ -98,11 +98,6 @@ extension GroupMember {
 }
 
 extension Node {
-    /// Whether a plan may have a step for the node, or wait for it, though it is not in the group. Thousands are workers for good.
-    var hasRoleToPlan: Bool {
-        spec.role == .manager || currentRole == .manager || !hasItsCertificate || status.reason == .joined
-    }
-
     /// Where its cluster port is; the usual port where that was never said.
     var addressForManagers: String { clusterAddress ?? "\(status.address ?? ""):2377" }
 }

@@ -40,7 +40,7 @@ package enum RootRotation {
 
     /// The nodes that do not use what is wanted, sorted.
     package static func waiting(_ snapshot: Snapshot, for wanted: NodeCertificate) -> [Node] {
-        snapshot.all(Node.self) { !($0.certificate.map { $0.matches(wanted) } ?? false) }
+        snapshot.nodes(withOtherRootsThan: wanted)
     }
 
     /// Begins a change to `next`.

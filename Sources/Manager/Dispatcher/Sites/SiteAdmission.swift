@@ -6,7 +6,7 @@ public import Store
 
 /// Decides whether a joining node is reached through tunnels. Pure.
 public struct SiteAdmission: Sendable {
-    /// The sites of the latest admission. The next one reads only the nodes that have changed, and not all ten thousand.
+    /// The sites of the latest admission. The next one reads only the nodes that have changed. A cluster of one site needs none.
     public struct Cache: Sendable {
         fileprivate var plan: SitePlan?
 
@@ -17,8 +17,9 @@ public struct SiteAdmission: Sendable {
     private let map: SiteMap
 
     public init(_ snapshot: Snapshot, cache: inout Cache) {
-        let plan = SitePlan(snapshot, after: cache.plan)
-        (self.snapshot, map, cache.plan) = (snapshot, plan.map, plan)
+        self.snapshot = snapshot
+        cache.plan = snapshot.mayNeedTunnels ? SitePlan(snapshot, after: cache.plan) : nil
+        map = cache.plan?.map ?? SiteMap()
     }
 
     /// The map for a node that has just been admitted; nil while no node needs a tunnel.

@@ -101,6 +101,13 @@ public struct Node: SpecifiedObject {
     /// The present role.
     public var currentRole: NodeRole { role ?? spec.role }
 
+    /// Whether the node has said that its certificate is for what the managers take it for.
+    public var hasItsCertificate: Bool {
+        guard let certificate else { return role == nil }
+        guard let noted = certificate.role else { return role == nil }
+        return noted == currentRole && certificate.incarnation ?? 0 == incarnation ?? 0
+    }
+
     /// Whether it gets new tasks while it is ready.
     public var isActive: Bool { spec.availability == .active && isShuttingDown != true }
 
