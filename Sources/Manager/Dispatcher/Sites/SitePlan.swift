@@ -31,8 +31,9 @@ struct SitePlan: Sendable {
             let isOwn = { (address: IPv4Address) in host?.subnets.contains { $0.contains(address) } == true }
             let isTranslated = node.dataPathAddress.flatMap { IPv4Address($0) }.map { !isOwn($0) } ?? false
             let outer = isTranslated && member?.usesSiteAddress != true ? host?.publicAddresses ?? [] : []
-            // A node that has joined and not registered yet has no level.
-            let isCurrent = node.reaches(dispatchLevel: DispatchLevel.sites) || member != nil || node.status.hasLeft
+            // A node that has joined and not registered yet has no level, and sends no overlay packets.
+            let isIdle = node.status.hasLeft || node.status.reason == .joined
+            let isCurrent = node.reaches(dispatchLevel: DispatchLevel.sites) || member != nil || isIdle
             senders = isCurrent ? outer.compactMap { IPv4Address($0) } : nil
         }
     }

@@ -117,4 +117,13 @@ import Testing
         try await cluster.write { for id in ["first", "near"] { $0.delete(Node.self, id) } }
         #expect(admission(to: cluster).sites?.members.count == 1)
     }
+
+    @Test func admittedNodeWithoutTunnelsLeavesTheFilterOfSendersOn() async throws {
+        let cluster = try await cluster()
+        let before = SitePlan(cluster.snapshot)
+        try await Admission(store: cluster.store, proposer: cluster.proposer, clock: cluster.time)
+            .admit(joiner("new", at: "10.0.0.2", hasKey: false))
+        let after = SitePlan(cluster.snapshot, after: before)
+        #expect(after.map.otherSenders == [] && after.edition == before.edition)
+    }
 }
