@@ -83,7 +83,7 @@ extension ManagerRole {
         let node = PeerIdentity(
             nodeID: sites.newNodeID(), role: PeerIdentity.Role(role), clusterID: identity.clusterID)
         let now = time.wall
-        let authority = try CertificatePolicy.authority(in: snapshot, now: now)
+        let (authority, trusted) = try rootCache.roots(in: snapshot, now: now)
         // More than one while the root is being changed; the token names the one that issues.
         let roots = try CertificatePolicy.roots(in: snapshot)
         let certificate = try CertificatePolicy.issue(
@@ -92,7 +92,7 @@ extension ManagerRole {
             nodeID: node.nodeID, role: role, description: request.description,
             availability: request.availability, address: request.advertiseAddress,
             dataPathAddress: request.dataPathAddress,
-            certificate: try NodeCertificate(certificate, trusting: try Certificate.all(pem: [UInt8](roots.utf8))))
+            certificate: try NodeCertificate(certificate, trusting: trusted))
         if let warning = try sites.place(&joiner, beside: request.neighbour) {
             log.warning("a node of another network joins without tunnels", ["node": node.nodeID, "effect": warning])
         }
@@ -119,7 +119,7 @@ extension ManagerRole {
         let roots = try CertificatePolicy.roots(in: snapshot)
         let authority: CertificateAuthority
         do {
-            authority = try CertificatePolicy.authority(in: snapshot, now: now)
+            authority = try rootCache.roots(in: snapshot, now: now).authority
         } catch {
             guard CertificatePolicy.isSpreadingTrust(snapshot) else { throw error }
             return (nil, roots)

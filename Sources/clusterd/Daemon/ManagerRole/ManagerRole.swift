@@ -52,6 +52,7 @@ actor ManagerRole {
     /// Removed nodes whose messages were ignored, to log each once.
     private var unheeded: Set<String> = []
     var siteCache = SiteAdmission.Cache()
+    var rootCache = RootCache()
     let log = Logger("manager")
     nonisolated var time: any TimeSource { environment.time }
 

@@ -66,6 +66,26 @@ import Testing
         }
     }
 
+    @Test func cachedRootsFollowARotationAndExpire() async throws {
+        let group = try await Group()
+        var cache = RootCache()
+        let now = WallClock.now()
+        let first = try cache.roots(in: group.store.snapshot, now: now)
+        let second = try cache.roots(in: group.store.snapshot, now: now)
+        #expect(first.authority.key === second.authority.key)
+        for time in [Timestamp.zero, Self.old.root.notAfter] {
+            let invalid = try? cache.roots(in: group.store.snapshot, now: time).trusted
+            #expect(invalid == nil)
+        }
+        try await group.begin()
+        let trusting = try cache.roots(in: group.store.snapshot, now: now)
+        #expect(trusting.authority.root == Self.old.root && trusting.trusted == [Self.old.root, Self.new.root])
+        try await group.note(Self.record(Self.old, [Self.old, Self.new]), of: "m1", "w1")
+        #expect(try await group.advance())
+        let issuing = try cache.roots(in: group.store.snapshot, now: now)
+        #expect(issuing.authority.root == Self.new.root)
+    }
+
     @Test func eachStepIsTakenByAllBeforeTheNext() async throws {
         let group = try await Group()
         let tokens = try group.secrets.joinTokens
