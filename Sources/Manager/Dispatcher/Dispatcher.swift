@@ -126,9 +126,7 @@ package actor Dispatcher {
         if try await isHeldByAnother(nodeID, than: registration) {
             return try await refuseCopy(of: nodeID, registration, on: connection)
         }
-        heard(nodeID)
-        if let report = registration.volumes { try await volumes.record(report, of: nodeID, isFirst: true) }
-        try await register(nodeID, registration)
+        try await storeFirst(registration, of: nodeID)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
         guard !isOver, enter(session, registration) else { return }
@@ -143,6 +141,14 @@ package actor Dispatcher {
             }
             try await group.next()
         }
+    }
+
+    /// Stores the registration that opens a session. The time that this takes is not the node's silence.
+    private func storeFirst(_ registration: Registration, of nodeID: String) async throws {
+        liveness.beginRegistration(of: nodeID, at: clock.monotonic)
+        defer { liveness.endRegistration(of: nodeID, at: clock.monotonic) }
+        if let report = registration.volumes { try await volumes.record(report, of: nodeID, isFirst: true) }
+        try await register(nodeID, registration)
     }
 
     private func confirmRegistration(to session: AgentSession) async throws {

@@ -16,6 +16,10 @@ struct Liveness {
     /// still run then.
     static let siteGrace: Duration = .seconds(60)
 
+    /// Added to the grace of a node that has never registered. It has to start its agent, and while many nodes join, its connection may
+    /// wait 20 s for a handshake (`HandshakeQueue`). It has no tasks that wait for a replacement.
+    static let joinGrace: Duration = .seconds(30)
+
     private struct Word {
         let time: Duration
         /// From it to the node's next one.
@@ -30,6 +34,7 @@ struct Liveness {
         let state: NodeState
         let hasLeft: Bool
         let isStopped: Bool
+        let isJoining: Bool
         let site: String?
     }
 
@@ -38,8 +43,12 @@ struct Liveness {
     private var awaited: Set<String>
     private var lastReturn: Duration?
     private var words: [String: Word] = [:]
+    /// The number of registrations that the leader is storing, by node ID.
+    private var registering: [String: Int] = [:]
     private var nodes = Projection<Node, Look> {
-        Look(state: $0.status.state, hasLeft: $0.status.hasLeft, isStopped: $0.status.isStopped, site: $0.site)
+        Look(
+            state: $0.status.state, hasLeft: $0.status.hasLeft, isStopped: $0.status.isStopped,
+            isJoining: $0.status.reason == .joined, site: $0.site)
     }
     /// How often nodes are to speak, as of the last look.
     private(set) var period: Duration
@@ -58,6 +67,18 @@ struct Liveness {
         if awaited.remove(nodeID) != nil { lastReturn = now }
         let last = words[nodeID]
         words[nodeID] = Word(time: now, period: last?.period ?? period, next: last?.next ?? period)
+    }
+
+    /// Suspends the node's grace: an agent sends no heartbeats until the leader has stored and confirmed its registration.
+    mutating func beginRegistration(of nodeID: String, at now: Duration) {
+        registering[nodeID, default: 0] += 1
+        heard(nodeID, at: now)
+    }
+
+    /// Starts the node's grace again, whether or not the registration was stored.
+    mutating func endRegistration(of nodeID: String, at now: Duration) {
+        registering[nodeID] = registering[nodeID].flatMap { $0 > 1 ? $0 - 1 : nil }
+        heard(nodeID, at: now)
     }
 
     /// Notes that the node is told the present period, in answer to a heartbeat.
@@ -97,6 +118,9 @@ struct Liveness {
                 // It was let in during the term, and has yet to register.
                 words[id] = Word(time: now, period: period, next: period, isHeard: false)
             } else if isSilent(id, at: now) {
+                if registering[id] != nil || node.value.isJoining && !isSilent(id, at: now - Self.joinGrace) {
+                    continue
+                }
                 guard state != .down, let silentNode = snapshot.get(Node.self, id) else { continue }
                 let lost = lostSites ?? silentSites(at: now)
                 lostSites = lost

@@ -149,4 +149,27 @@ import Testing
         liveness.heard("n3", at: late)
         #expect(silent(late).contains("n4"))
     }
+
+    @Test func admittedNodeIsNotDownWhileItsHandshakeMayBeQueued() async throws {
+        let cluster = try await TestCluster()
+        var liveness = Liveness(cluster.snapshot, begin: .zero)
+        try await cluster.addNode("new", state: .unknown)
+        try await cluster.change(Node.self, "new") { $0.status.note(.joined) }
+        let silent = { (now: Duration) in liveness.look(cluster.snapshot, at: now) { _ in false }.silent.map(\.id) }
+        #expect(silent(.seconds(100)).isEmpty)
+        #expect(silent(.seconds(131)).isEmpty)
+        #expect(silent(.seconds(132)) == ["new"])
+    }
+
+    @Test func graceBeginsWhenTheLastRegistrationIsStored() async throws {
+        let cluster = try await cluster(nodes: 1)
+        var liveness = Liveness(cluster.snapshot, begin: .zero)
+        let silent = { (now: Duration) in liveness.look(cluster.snapshot, at: now) { _ in false }.silent.map(\.id) }
+        for _ in 1...2 { liveness.beginRegistration(of: "n1", at: .zero) }
+        liveness.endRegistration(of: "n1", at: .seconds(1))
+        #expect(silent(.seconds(10)).isEmpty)
+        liveness.endRegistration(of: "n1", at: .seconds(10))
+        #expect(silent(.milliseconds(10_003)).isEmpty)
+        #expect(silent(.milliseconds(10_004)) == ["n1"])
+    }
 }
