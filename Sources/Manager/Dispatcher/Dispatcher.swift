@@ -17,6 +17,8 @@ package actor Dispatcher {
         static let sweepPause = Liveness.spacing / 10
         /// Between two rounds of assignments, so that changes come together.
         static let assignmentRest = ControlLoop.Rest.times(3, within: .milliseconds(10)...(.seconds(2)))
+        /// With more nodes, joins wait for the next check for silent nodes and share one round of assignments, which reads all nodes.
+        static let nodesWithPromptJoins = 256
     }
 
     let store: Store
@@ -60,6 +62,8 @@ package actor Dispatcher {
     var concerned = ConcernedNodes.all
     var drain = DrainPause()
     var drainTimer: Task<Void, Never>?
+    /// Whether a join waits for a round of assignments.
+    private var hasWaitingJoins = false
     private var isOver = false
     private var arrivals: UInt64 = 0
 
@@ -126,11 +130,13 @@ package actor Dispatcher {
         if try await isHeldByAnother(nodeID, than: registration) {
             return try await refuseCopy(of: nodeID, registration, on: connection)
         }
+        let isJoining = store.snapshot.read(Node.self, nodeID) { $0.status.reason == .joined } == true
         try await storeFirst(registration, of: nodeID)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
         guard !isOver, enter(session, registration) else { return }
         defer { end(session) }
+        requestAssignments(forJoin: isJoining)
         await reports.add(registration.statuses, from: nodeID)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.listen(to: session) }
@@ -178,9 +184,15 @@ package actor Dispatcher {
         excluded = excluded.filter { $0.key.address != registration.dataPathAddress }
         concerned.add(session.nodeID)
         log.info("agent registered", ["node": session.nodeID, "session": session.id])
-        signal.wake()
         arrived.wake()
         return true
+    }
+
+    /// Starts a round of assignments. In a large cluster, the round for a join starts within a second.
+    func requestAssignments(forJoin isJoin: Bool) {
+        guard isJoin, liveness.nodeCount > Limits.nodesWithPromptJoins else { return signal.wake() }
+        hasWaitingJoins = true
+        arrived.wake()
     }
 
     private func end(_ session: AgentSession) {
@@ -319,6 +331,7 @@ package actor Dispatcher {
             rest: .times(20, within: Limits.sweepInterval...(.seconds(1))),
             retry: Backoff(from: Limits.sweepInterval, to: Limits.sweepInterval))
         await loop.run(watching: [Node.self, Cluster.self], in: store) {
+            if exchange(&hasWaitingJoins, with: false) { signal.wake() }
             let snapshot = store.snapshot
             let (silent, cutOff, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }
             if clocks.count > snapshot.count(Node.self) {

@@ -7,7 +7,7 @@ import Store
 extension Dispatcher {
     func note(_ events: [ChangeEvent]) {
         for event in events { concerned.add(event) }
-        signal.wake()
+        requestAssignments(forJoin: events.allSatisfy(\.isJoin))
     }
 
     func assign() async {

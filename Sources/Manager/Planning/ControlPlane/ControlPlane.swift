@@ -20,6 +20,8 @@ package final class ControlPlane: Sendable {
         /// From one look at what nodes or everybody share to the next one, so many times as long as it took: each node that comes or goes
         /// asks for one, and there may be thousands. Services that change are looked at meanwhile.
         static let wideShare = 2
+        /// After joins the share is greater by one for so many nodes: the round has written the ingress addresses of all nodes.
+        static let nodesPerShare = 50
         /// And no longer than this: the wait for a majority counts as well.
         static let longestRest: Duration = .seconds(2)
         /// Everything is looked at again after this long, whatever happened: a clock that was set, a lost wake.
@@ -37,6 +39,8 @@ package final class ControlPlane: Sendable {
         /// Nodes that changed, or all services, and when they are looked at.
         var wide = Scope.all
         var wideDue: Duration = .zero
+        /// The number of nodes at the end of the last such look.
+        var nodeCount = Int.max
         /// Something may have become free that a waiting task of any service needs.
         var hasRoom = true
         /// When a service is due, by the monotonic clock: the time of day may be set.
@@ -188,7 +192,12 @@ package final class ControlPlane: Sendable {
 
     private func restFromWide(since begin: Duration) {
         let now = clock.monotonic
-        inbox.withLock { $0.wideDue = now + min((now - begin) * Limits.wideShare, Limits.longestRest) }
+        let nodeCount = store.snapshot.count(Node.self)
+        inbox.withLock { inbox in
+            let share = Limits.wideShare + (nodeCount > inbox.nodeCount ? nodeCount / Limits.nodesPerShare : 0)
+            inbox.nodeCount = nodeCount
+            inbox.wideDue = now + min((now - begin) * share, Limits.longestRest)
+        }
     }
 
     private func restFromProgress(since begin: Duration) {
