@@ -29,13 +29,62 @@ struct TimelineHistory: Sendable {
         var limit: Int { isRepetitive ? Limits.repetitiveOfSubject : Limits.ofSubject }
     }
 
+    /// The records of one kind. While no limit is reached, a new record is added without a pass over the others.
+    private struct Shelf {
+        /// The oldest first.
+        private(set) var records: [TimelineRecord] = []
+        private var ids: Set<String> = []
+        private var counts: [Series: Int] = [:]
+        private var weight = 0
+
+        /// Returns the records that are new and are kept.
+        mutating func add(_ given: [TimelineRecord], at now: Timestamp) -> [TimelineRecord] {
+            let new = given.filter { ids.insert($0.entry.id).inserted }.sorted(by: TimelineRecord.isEarlier)
+            guard let first = new.first else { return [] }
+            let place = records.lastIndex { TimelineRecord.isEarlier($0, first) }.map { $0 + 1 } ?? 0
+            let tail = (Array(records[place...]) + new).sorted(by: TimelineRecord.isEarlier)
+            records.replaceSubrange(place..., with: tail)
+            var isThinned = false
+            for record in new {
+                let series = Series(record)
+                counts[series, default: 0] += 1
+                weight += record.weight
+                if counts[series, default: 0] > series.limit { isThinned = true }
+            }
+            expire(at: now)
+            if isThinned || weight > Limits.bytesOfKind { keep(TimelineHistory.bounded(records)) }
+            return new.filter { ids.contains($0.entry.id) }
+        }
+
+        mutating func expire(at now: Timestamp) {
+            let start = now + (.zero - Limits.age)
+            if let oldest = records.first, oldest.entry.time < start { keep(records.filter { $0.entry.time >= start }) }
+        }
+
+        /// - Parameter kept: some of the records, in their order.
+        private mutating func keep(_ kept: [TimelineRecord]) {
+            var next = 0
+            for record in records {
+                if next < kept.count, kept[next].entry.id == record.entry.id {
+                    next += 1
+                    continue
+                }
+                let series = Series(record)
+                ids.remove(record.entry.id)
+                counts[series] = counts[series].flatMap { $0 > 1 ? $0 - 1 : nil }
+                weight -= record.weight
+            }
+            records = kept
+        }
+    }
+
     private static let knownKinds = Set(TimelineEntry.Kind.allCases.map(\.rawValue))
 
-    /// The records of each kind, the oldest first. The kinds of later versions share the key "".
-    private var shelves: [String: [TimelineRecord]] = [:]
+    /// The records of each kind. The kinds of later versions share the key "".
+    private var shelves: [String: Shelf] = [:]
 
     /// All records, by kind and then by time.
-    var records: [TimelineRecord] { shelves.keys.sorted().flatMap { shelves[$0] ?? [] } }
+    var records: [TimelineRecord] { shelves.keys.sorted().flatMap { shelves[$0]?.records ?? [] } }
 
     /// Adds the records that it does not have yet.
     ///
@@ -44,23 +93,13 @@ struct TimelineHistory: Sendable {
     mutating func add(_ records: [TimelineRecord], at now: Timestamp) -> [TimelineRecord] {
         let groups = Dictionary(grouping: records) { Self.knownKinds.contains($0.entry.kind) ? $0.entry.kind : "" }
         return groups.sorted { $0.key < $1.key }.flatMap { kind, given -> [TimelineRecord] in
-            let present = shelves[kind] ?? []
-            var ids = Set(present.map(\.entry.id))
-            let new = given.filter { ids.insert($0.entry.id).inserted }
-            guard !new.isEmpty else { return [] }
-            let kept = Self.bounded((present + new).sorted(by: TimelineRecord.isEarlier), at: now)
-            shelves[kind] = kept
-            let newIDs = Set(new.map(\.entry.id))
-            return kept.filter { newIDs.contains($0.entry.id) }
+            shelves[kind, default: Shelf()].add(given, at: now)
         }
     }
 
     /// Removes the records that are too old.
     mutating func expire(at now: Timestamp) {
-        let start = now + (.zero - Limits.age)
-        shelves = shelves.mapValues {
-            $0.first?.entry.time ?? start < start ? $0.filter { $0.entry.time >= start } : $0
-        }
+        for kind in Array(shelves.keys) { shelves[kind]?.expire(at: now) }
     }
 
     /// The time for each thinned series before which records may be missing.
@@ -75,13 +114,11 @@ struct TimelineHistory: Sendable {
     }
 
     /// - Parameter records: of one kind, the oldest first.
-    private static func bounded(_ records: [TimelineRecord], at now: Timestamp) -> [TimelineRecord] {
-        let start = now + (.zero - Limits.age)
-        let recent = records.drop { $0.entry.time < start }
+    private static func bounded(_ records: [TimelineRecord]) -> [TimelineRecord] {
         var remaining: [Series: Int] = [:]
-        for record in recent { remaining[Series(record), default: 0] += 1 }
+        for record in records { remaining[Series(record), default: 0] += 1 }
         var lastHours: [Series: Int64] = [:]
-        var kept = recent.filter { record in
+        var kept = records.filter { record in
             let (series, hour) = (Series(record), record.entry.time.seconds / 3_600)
             remaining[series, default: 0] -= 1
             return lastHours.updateValue(hour, forKey: series) != hour || remaining[series, default: 0] < series.limit
