@@ -12,11 +12,16 @@ public struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertib
     /// Four decimal numbers between dots, without leading zeros; nil when it is something else.
     public init?(_ text: some StringProtocol) {
         // Generic code is many times slower.
-        let text = Substring(text)
+        var text = Substring(text)
+        guard let address = text.withUTF8({ IPv4Address(utf8: $0[...]) }) else { return nil }
+        self = address
+    }
+
+    init?(utf8: Slice<UnsafeBufferPointer<UInt8>>) {
         var value: UInt32 = 0
         var part: UInt32?
         var parts = 1
-        for byte in text.utf8 {
+        for byte in utf8 {
             switch byte {
             case UInt8(ascii: "."):
                 guard let number = part, parts < 4 else { return nil }

@@ -15,14 +15,19 @@ public struct IPv4Prefix: Hashable, Comparable, Sendable, CustomStringConvertibl
     /// `a.b.c.d/n`; nil when it is something else.
     public init?(_ text: some StringProtocol) {
         // Generic code is many times slower.
-        let text = Substring(text)
-        guard let slash = text.utf8.firstIndex(of: UInt8(ascii: "/")), let address = IPv4Address(text[..<slash]) else {
+        var text = Substring(text)
+        guard let prefix = text.withUTF8({ IPv4Prefix(utf8: $0) }) else { return nil }
+        self = prefix
+    }
+
+    private init?(utf8: UnsafeBufferPointer<UInt8>) {
+        guard let slash = utf8.firstIndex(of: UInt8(ascii: "/")), let address = IPv4Address(utf8: utf8[..<slash]) else {
             return nil
         }
-        let digits = text[text.utf8.index(after: slash)...]
-        guard (1...2).contains(digits.utf8.count), digits.utf8.allSatisfy({ $0.isDigit }), let length = Int(digits),
-            length <= 32
-        else { return nil }
+        let digits = utf8[(slash + 1)...]
+        guard (1...2).contains(digits.count), digits.allSatisfy({ $0.isDigit }) else { return nil }
+        let length = digits.reduce(0) { $0 * 10 + Int($1 - UInt8(ascii: "0")) }
+        guard length <= 32 else { return nil }
         self.init(address: address, length: length)
     }
 
