@@ -55,8 +55,7 @@ extension NetworkRequest {
     /// - Throws: `HTTPError` or `Refusal` that names what is in the way.
     package func network(id: String, at now: Timestamp, in view: AccessView) throws -> Network {
         let snapshot = view.snapshot
-        let networks = snapshot.all(Network.self)
-        if ingress == true, let present = networks.first(where: \.ingress) {
+        if ingress == true, let present = snapshot.all(Network.self, where: \.ingress).first {
             throw HTTPError(.conflict, "ingress network (\(present.networkName)) is already present")
         }
         if let taken = snapshot.named(Network.self, name).first {

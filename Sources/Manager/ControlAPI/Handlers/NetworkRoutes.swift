@@ -85,10 +85,9 @@ struct NetworkRoutes: Sendable {
 
     /// A subnet that its user chose may be one that a host uses: that is for the user to know.
     private static func warning(about subnet: IPv4Prefix, _ snapshot: Snapshot) -> String? {
-        for node in snapshot.presentNodes {
-            guard let own = node.description.hostNetwork?.subnets.first(where: { $0.overlaps(subnet) }) else {
-                continue
-            }
+        let overlap = { (node: Node) in node.description.hostNetwork?.subnets.first { $0.overlaps(subnet) } }
+        for node in snapshot.all(Node.self, where: { overlap($0) != nil && !$0.status.hasLeft }) {
+            guard let own = overlap(node) else { continue }
             return
                 "\(subnet) overlaps \(own), which \(node.description.hostname) uses itself. Containers on this network "
                 + "cannot reach those addresses"

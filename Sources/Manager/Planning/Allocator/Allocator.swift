@@ -20,6 +20,8 @@ package struct Allocator {
     /// Which nodes there are.
     private var nodes = Projection<Node, Bool> { _ in true }
     private var proxies = ProxyNodes()
+    /// The stamp of the networks if each had its number and subnet at the last look.
+    private var settledNetworks: UInt64?
     /// By network: the edition of its nodes and its version when each of them had its address there.
     private var settledNodes: [String: [UInt64]] = [:]
     /// The node addresses that are in the address book, by network ID. They differ from the network's if a draft was not committed.
@@ -28,9 +30,13 @@ package struct Allocator {
     // MARK: Networks and nodes
 
     mutating func planNetworks(_ draft: inout Draft) {
+        let stamp = draft.snapshot.stamp(of: Network.self)
+        guard stamp != settledNetworks else { return }
         let networks = draft.snapshot.all(Network.self)
+        let incomplete = networks.filter { $0.vni == nil || $0.subnet == nil }
+        settledNetworks = incomplete.isEmpty ? stamp : nil
         var numbers = Set(networks.compactMap(\.vni))
-        for network in networks where network.vni == nil || network.subnet == nil {
+        for network in incomplete {
             var network = network
             if network.vni == nil, let number = book.newVNI(besides: numbers) {
                 network.vni = number
@@ -99,10 +105,12 @@ package struct Allocator {
         var network = given
         let stamps = [edition, network.version.index]
         guard let subnet = network.subnet, stamps != settledNodes[network.id] else { return }
-        let ids = Set(nodeIDs)
         let held = network.nodeAddresses ?? [:]
         var addresses = held
-        for id in held.keys where !ids.contains(id) { addresses[id] = nil }
+        let newcomers: [String] = nodeIDs.filter { held[$0] == nil }
+        let hasDepartures = held.count + newcomers.count > nodeIDs.count
+        let departed = hasDepartures ? Set(held.keys).subtracting(nodeIDs).sorted() : []
+        let gone = departed.compactMap { addresses.removeValue(forKey: $0) }
         // Those of nodes that went before this leader looked are given up now, as far as anybody knows.
         if bookedNodes[network.id] != held {
             book.sync(nodeAddresses: held, networkID: network.id, at: draft.monotonic)
@@ -110,15 +118,14 @@ package struct Allocator {
         if addresses.count < held.count {
             book.sync(nodeAddresses: addresses, networkID: network.id, at: draft.monotonic)
         }
-        for id in nodeIDs where addresses[id] == nil {
+        for id in newcomers {
             guard let address = try? book.allocate(network.id, for: .node(id, on: network.id), at: draft.monotonic)
             else { break }
             addresses[id] = "\(address)/\(subnet.length)"
         }
-        let gone = held.keys.filter { addresses[$0] == nil }.sorted().compactMap { held[$0] }
         if !gone.isEmpty { network.rest(gone, at: draft.now) }
         bookedNodes[network.id] = addresses
-        settledNodes[network.id] = addresses == held && addresses.count == ids.count ? stamps : nil
+        settledNodes[network.id] = newcomers.isEmpty && gone.isEmpty ? stamps : nil
         network.nodeAddresses = addresses.isEmpty && !network.ingress ? nil : addresses
         draft.put(network)
     }
@@ -234,7 +241,7 @@ package struct Allocator {
             try attach(&task, networkID, aliases: nil, &attachments, &draft)
         }
         if service.publishesThroughIngress {
-            guard let ingress = draft.snapshot.all(Network.self).first(where: { $0.ingress }) else {
+            guard let ingress = draft.snapshot.all(Network.self, where: \.ingress).first else {
                 throw AllocationProblem(reason: "no ingress network")
             }
             try attach(&task, ingress.id, aliases: nil, &attachments, &draft)

@@ -19,7 +19,7 @@ extension Snapshot {
     }
 
     /// All nodes but those that have left and are only remembered.
-    package var presentNodes: [Node] { all(Node.self).filter { !$0.status.hasLeft } }
+    package var presentNodes: [Node] { all(Node.self) { !$0.status.hasLeft } }
 
     /// The address pools of the cluster's networks.
     package var addressPools: [IPv4Prefix] {

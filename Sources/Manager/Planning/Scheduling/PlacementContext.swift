@@ -19,7 +19,7 @@ package struct PlacementContext {
         self.snapshot = snapshot
         groups = ServiceGroups(snapshot)
         policyScope = PolicyScope(limiting: snapshot)
-        let networks = snapshot.all(Network.self)
+        let networks = snapshot.all(Network.self) { $0.isEncrypted || $0.enableIPv6 || $0.isForProxy == true }
         encryptedNetworks = Set(networks.filter(\.isEncrypted).map(\.id))
         ipv6Networks = Set(networks.filter(\.enableIPv6).map(\.id))
         proxyNetworks = Set(networks.filter { $0.isForProxy == true }.map(\.id))
