@@ -37,11 +37,23 @@ public struct TaskSet: Sendable {
     public func difference(
         from former: TaskSet, including ids: Set<String> = []
     ) -> (old: [ClusterTask], new: [ClusterTask]) {
-        func tasks(of set: TaskSet, notIn other: TaskSet) -> [ClusterTask] {
-            let known = Set(other.rows.lazy.map { ObjectIdentifier($0.row) })
-            let rows = set.rows.filter { !known.contains(ObjectIdentifier($0.row)) || ids.contains($0.key) }
-            return rows.map { TableSchema.typed($0.row, ClusterTask.self).object }
+        var (old, new) = ([ClusterTask](), [ClusterTask]())
+        var earlier = former.rows.makeIterator()
+        var next = earlier.next()
+        func task(_ entry: Table.Entry) -> ClusterTask { TableSchema.typed(entry.row, ClusterTask.self).object }
+        for entry in rows {
+            while let gone = next, gone.row !== entry.row, gone.key <= entry.key {
+                old.append(task(gone))
+                next = earlier.next()
+            }
+            if let same = next, same.row === entry.row {
+                next = earlier.next()
+                if ids.isEmpty || !ids.contains(entry.key) { continue }
+                old.append(task(same))
+            }
+            new.append(task(entry))
         }
-        return (tasks(of: former, notIn: self), tasks(of: self, notIn: former))
+        if let next { old += [task(next)] + earlier.map(task) }
+        return (old, new)
     }
 }
