@@ -34,6 +34,23 @@ import Testing
         for message in messages { try check(message, message.bytes, AgentMessage.init(bytes:)) }
     }
 
+    @Test func networkChangesAreReadBackAndKeepTheirJSON() throws {
+        let address = IPv4Address(10, 0, 0, 2)
+        let endpoint = Endpoint(
+            taskID: "t", taskName: "web.1.t", serviceID: "s", serviceName: "web", nodeID: "n", tunnelAddress: address,
+            address: address, isReady: false)
+        var first = OverlayNetworkChanges(id: "a", unready: ["u"])
+        first.packedEndpoints = Shared(wrappedValue: PackedEndpoints([endpoint]))
+        let networks = [first, OverlayNetworkChanges(id: "b", ready: ["t"])]
+        for removed in [[], ["c"]] {
+            let changes = NetworkStateChanges(base: 1, revision: 2, networks: networks, removedNetworks: removed)
+            let message = ManagerMessage.assignmentChanges(AssignmentChanges(sequence: 2, networkChanges: changes))
+            try check(message, message.bytes, ManagerMessage.init(bytes:))
+            struct Released: Decodable { let networks: [OverlayNetworkChanges] }
+            #expect(try JSON.decode(Released.self, from: JSON.encode(changes)).networks == networks)
+        }
+    }
+
     @Test func messagesOfManagersAreReadBackAndDamageIsSurvived() throws {
         let tasks = [Self.task, Self.task]
         let messages: [ManagerMessage] = [

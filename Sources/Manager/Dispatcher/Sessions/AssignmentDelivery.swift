@@ -29,6 +29,8 @@ struct AssignmentDelivery {
     private var nextNetworks: Duration = .zero
     /// Whether the agent gets what is new when a pause is over, with everything that comes until then.
     private(set) var isWaiting = false
+    /// When the last pause that `next` asked for ends; nil once it has ended.
+    private var pauseEnd: Duration?
     /// Revision up to which the agent was told what cannot wait.
     private var considered: UInt64 = 0
     /// Revision of the network state that the agent applied last.
@@ -59,7 +61,7 @@ struct AssignmentDelivery {
     mutating func next(
         _ plan: AssignmentPlan, for nodeID: String, holding held: Set<String> = [], at now: Duration
     ) -> Step {
-        var assignment = plan.assignment(of: nodeID, holding: held)
+        var assignment = plan.assignment(of: nodeID, holding: held, after: self.told)
         // They would be open to everybody.
         if !features.contains(.localPorts) { assignment.networks.publishedPorts.removeAll { $0.isLocal == true } }
         if level < DispatchLevel.portAddresses { assignment.networks.publishedPorts.removeAll { $0.addresses != nil } }
@@ -99,8 +101,10 @@ struct AssignmentDelivery {
             }
         } else {
             if changes.isEmpty, now < nextNetworks, Self.mayWait(assignment.networks, since: told.networks) {
-                if isWaiting { return .rest }
                 isWaiting = true
+                // The timer of an earlier pause still runs, and wakes the session in time.
+                if let pauseEnd, pauseEnd <= nextNetworks { return .rest }
+                pauseEnd = nextNetworks
                 return .wait(nextNetworks - now)
             }
             if features.contains(.networkChanges) {
@@ -116,7 +120,10 @@ struct AssignmentDelivery {
     }
 
     /// The pause is over that `next` asked for.
-    mutating func resume() { isWaiting = false }
+    mutating func resume() {
+        isWaiting = false
+        pauseEnd = nil
+    }
 
     /// The agent says that its node holds the network state of this revision.
     mutating func acknowledge(_ revision: UInt64) { applied = max(applied, revision) }
@@ -138,7 +145,7 @@ struct AssignmentDelivery {
     /// Whether all that is new in the node's networks can wait.
     private static func mayWait(_ networks: NodeNetworks, since told: NodeNetworks) -> Bool {
         networks.publishedPorts == told.publishedPorts && networks.policies == told.policies
-            && networks.parts.map(\.id) == told.parts.map(\.id)
+            && networks.parts.elementsEqual(told.parts) { $0.id == $1.id }
             && networks.parts.allSatisfy { $0.entry.urgent <= told.revision }
     }
 

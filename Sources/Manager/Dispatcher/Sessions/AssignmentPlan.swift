@@ -9,6 +9,7 @@ struct AssignmentPlan: Sendable {
     struct Assignment: Sendable {
         /// All tasks of the node, as the state has them: who keeps an assignment keeps no copies.
         fileprivate(set) var all: TaskSet
+        fileprivate(set) var needs: TaskNeeds
         /// Those of them that are to stop, and are told to run on for now.
         fileprivate(set) var held: Set<String>
         var networks: NodeNetworks
@@ -51,7 +52,7 @@ struct AssignmentPlan: Sendable {
         services = ServiceOutlines(snapshot, after: former?.services)
         endpoints = NetworkEndpoints(snapshot, after: former?.endpoints)
         leaving = endpoints.leaving(in: snapshot)
-        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services.byNetwork, after: former?.networks)
+        networks = SharedNetworks(snapshot, endpoints: endpoints, services: services, after: former?.networks)
         proxies = ProxyPlan(
             snapshot, services: plansRoutes ? services.routedIDs.compactMap { snapshot.get(Service.self, $0) } : [],
             endpoints: endpoints, after: former?.proxies)
@@ -71,12 +72,14 @@ struct AssignmentPlan: Sendable {
     func hasLeft(_ nodeID: String) -> Bool { snapshot.read(Node.self, nodeID, \.status.hasLeft) == true }
 
     /// The nodes whose networks, published ports, policies or sites may differ from those of the former plan.
-    func nodesWithOtherNetworks(than former: AssignmentPlan) -> ConcernedNodes {
+    ///
+    /// - Parameter onlyUrgent: leaves out the networks whose changes can wait.
+    func nodesWithOtherNetworks(than former: AssignmentPlan, onlyUrgent: Bool = false) -> ConcernedNodes {
         guard ingressPorts == former.ingressPorts, policyPlan.policies == former.policyPlan.policies,
             networks.ingressIDs == former.networks.ingressIDs, sites.edition == former.sites.edition
         else { return .all }
         var ids: Set<String> = []
-        for id in networks.changed {
+        for id in networks.changed where !onlyUrgent || networks[id]?.urgent != former.networks[id]?.urgent {
             snapshot.taskSet(onNetwork: id).each { if let nodeID = $0.nodeID { ids.insert(nodeID) } }
             if networks.ingressIDs.contains(id) {
                 // All sessions look now and then, so that they release the former lists of peers.
@@ -101,34 +104,32 @@ struct AssignmentPlan: Sendable {
             || policyPlan.policies != other.policyPlan.policies || sites.edition != other.sites.edition
     }
 
-    /// - Parameter held: tasks that are not told yet that they are to stop.
-    func assignment(of nodeID: String, holding held: Set<String> = []) -> Assignment {
+    /// - Parameters:
+    ///   - held: tasks that are not told yet that they are to stop.
+    ///   - former: an earlier assignment of the node, whose tasks are not read again.
+    func assignment(of nodeID: String, holding held: Set<String> = [], after former: Assignment? = nil) -> Assignment {
         let all = snapshot.taskSet(onNode: nodeID)
-        var (needed, files, ports) = (Set<String>(), Set<String>(), [PublishedPort]())
-        all.each { task in
-            guard task.isAssigned, !task.status.state.isTerminal else { return }
-            for attachment in task.networksAttachments ?? [] { needed.insert(attachment.network.id) }
-            files.formUnion(self.files(of: task))
-            ports += hostPorts(of: task)
+        let needs = former.map { $0.needs.following(all, after: $0.all) } ?? TaskNeeds(all)
+        // Only the tasks' own specifications and services decide which files a node gets.
+        var (files, ports) = (needs.fileIDs.filter { content($0) != nil }, [PublishedPort]())
+        if needs.hasHostPorts || snapshot.count(ServiceLogin.self) > 0 {
+            for task in all.filter(\.status.state.isOnNode) {
+                if let login = snapshot.get(ServiceLogin.self, task.serviceID)?.fileID { files.insert(login) }
+                ports += hostPorts(of: task)
+            }
         }
-        let parts = needed.union(networks.ingressIDs).union(networks.ids(withProxyOf: nodeID)).sorted().compactMap {
-            id in
-            networks[id].map { NodeNetworks.Part(entry: $0, hasTasks: needed.contains(id)) }
+        var parts = needs.networkIDs.compactMap { networks[$0].map { NodeNetworks.Part(entry: $0, hasTasks: true) } }
+        for id in networks.ids(withProxyOf: nodeID) + networks.ingressIDs where !needs.networkIDs.contains(id) {
+            if let entry = networks[id] { parts.append(NodeNetworks.Part(entry: entry, hasTasks: false)) }
         }
+        parts.sort { $0.id < $1.id }
         return Assignment(
-            all: all, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
+            all: all, needs: needs, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
             networks: NodeNetworks(
                 nodeID: nodeID, revision: snapshot.revision, parts: parts,
                 publishedPorts: ports.isEmpty ? ingressPorts : Self.sorted(ingressPorts + ports),
                 policies: policyPlan.policies),
             files: files.sorted())
-    }
-
-    /// The IDs of a task's secrets, configs and login. Only the tasks' own specifications decide which files a node gets.
-    private func files(of task: ClusterTask) -> [String] {
-        var ids = (task.spec.containerSpec?.files ?? []).compactMap(\.id).filter { content($0) != nil }
-        if let login = snapshot.get(ServiceLogin.self, task.serviceID)?.fileID { ids.append(login) }
-        return ids
     }
 
     /// The data of these secrets and configs, in messages of a bounded size.
@@ -214,7 +215,11 @@ extension AssignmentPlan.Assignment {
     }
 
     /// Takes over tasks that are the same for the node, so that it keeps none that the state has no more.
-    mutating func adoptTasks(of other: AssignmentPlan.Assignment) { (all, held) = (other.all, other.held) }
+    mutating func adoptTasks(of other: AssignmentPlan.Assignment) {
+        all = other.all
+        needs = other.needs
+        held = other.held
+    }
 }
 
 extension ClusterTask {

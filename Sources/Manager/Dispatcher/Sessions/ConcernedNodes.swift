@@ -9,6 +9,16 @@ enum ConcernedNodes: Equatable {
 
     static let none = ConcernedNodes.some([])
 
+    func contains(_ nodeID: String) -> Bool {
+        guard case .some(let ids) = self else { return true }
+        return ids.contains(nodeID)
+    }
+
+    func union(_ other: ConcernedNodes) -> ConcernedNodes {
+        guard case .some(let ids) = self, case .some(let more) = other else { return .all }
+        return .some(ids.union(more))
+    }
+
     mutating func add(_ nodeID: String) {
         guard case .some(var ids) = self else { return }
         // Else the set would be copied.

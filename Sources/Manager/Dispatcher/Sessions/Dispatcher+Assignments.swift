@@ -31,12 +31,16 @@ extension Dispatcher {
     /// the news is urgent: while a large service starts, something changes all the time.
     private func wakeSessions(of nodes: ConcernedNodes, _ plan: AssignmentPlan, since former: AssignmentPlan?) {
         guard let former else { return wake(.all) }
-        let isUrgent = plan.hasUrgentNews(since: former)
         // A task is told to stop when every node has considered that, also those that are not on its networks.
         if !plan.leaving.isSubset(of: former.leaving) { return wake(.all) }
-        wake(nodes)
-        wake(ProxySessions.nodes(concernedBy: plan.proxies, since: former.proxies))
-        wake(plan.nodesWithOtherNetworks(than: former)) { isUrgent || deliveries[$0.id]?.isWaiting != true }
+        var due = nodes.union(ProxySessions.nodes(concernedBy: plan.proxies, since: former.proxies))
+        if plan.hasUrgentNews(since: former) {
+            due = due.union(plan.nodesWithOtherNetworks(than: former, onlyUrgent: true))
+        }
+        // A session that is woken twice would compute its assignment twice.
+        wake(due.union(plan.nodesWithOtherNetworks(than: former))) {
+            due.contains($0.nodeID) || deliveries[$0.id]?.isWaiting != true
+        }
     }
 
     private func wake(_ nodes: ConcernedNodes, where isDue: (AgentSession) -> Bool = { _ in true }) {

@@ -52,6 +52,8 @@ struct NetworkEndpoints: Sendable {
 
     let hosts: Projection<Node, Host>
     private var networks: [String: Members] = [:]
+    /// The IDs of the networks whose endpoints may differ from those of the former snapshot.
+    private(set) var changed: Set<String> = []
     /// See `Serving.serviceIDs`.
     private let dependent: Set<String>
 
@@ -70,17 +72,26 @@ struct NetworkEndpoints: Sendable {
                 for attachment in task.networksAttachments ?? [] { doubtfulNetworks.insert(attachment.network.id) }
             }
         }
-        let hasSameHosts = former?.hosts.edition == hosts.edition
+        // A node without tasks has no part in any endpoint, so a join changes none.
+        let hasSameHosts = hosts.changes(since: former?.hosts ?? hosts).allSatisfy {
+            snapshot.taskSet(onNode: $0.id).isEmpty
+        }
+        networks = former?.networks ?? [:]
+        var count = 0
         for (id, tasks) in snapshot.taskSetsByNetwork {
-            let old = former?.networks[id]
-            if let old, hasSameHosts, old.stamp == tasks.stamp, !doubtfulNetworks.contains(id) {
-                networks[id] = old
-                continue
-            }
+            count += 1
+            if hasSameHosts, networks[id]?.stamp == tasks.stamp, !doubtfulNetworks.contains(id) { continue }
+            let old = networks[id]
+            changed.insert(id)
             var members = Self.members(of: id, tasks, snapshot, serving, known: hasSameHosts ? old : nil, doubtful)
             // Arrays that share their memory are compared at once.
             if let old, old.endpoints == members.endpoints { members.endpoints = old.endpoints }
             networks[id] = members
+        }
+        guard networks.count > count else { return }
+        for id in Array(networks.keys) where snapshot.taskSet(onNetwork: id).isEmpty {
+            networks[id] = nil
+            changed.insert(id)
         }
     }
 

@@ -61,49 +61,48 @@ struct NodeNetworks: Sendable {
     func says(_ other: NodeNetworks) -> Bool {
         guard publishedPorts == other.publishedPorts, policies == other.policies, parts.count == other.parts.count
         else { return false }
-        return zip(parts, other.parts).allSatisfy { new, old in new.id == old.id && changes(from: old, to: new) == nil }
+        return zip(parts, other.parts).allSatisfy { new, old in
+            new.id == old.id && difference(from: old, to: new).plain == nil
+        }
     }
 
     /// What a node is told that has the other ones.
     func changes(since other: NodeNetworks, packs: Bool) -> NetworkStateChanges? {
-        outline.changes(since: other.outline) { _, network in
-            let old = other.part(network.id)
-            guard let new = part(network.id), var changes = changes(from: old, to: new) else { return nil }
-            if packs, !changes.endpoints.isEmpty {
-                changes.packedEndpoints = old.map { new.entry.difference(from: $0.entry).packed } ?? new.entry.packed
-                changes.endpoints = []
-            }
-            return changes
+        let empty = NetworkStateChanges(base: other.revision, revision: revision)
+        var changes = empty
+        var former = other.parts[...]
+        for new in parts {
+            while let gone = former.first, gone.id < new.id { changes.removedNetworks.append(former.removeFirst().id) }
+            let old = former.first?.id == new.id ? former.popFirst() : nil
+            let difference = self.difference(from: old, to: new)
+            if let network = packs ? difference.packed : difference.plain { changes.sharedNetworks.append(network) }
         }
-    }
-
-    /// Without what differs from node to node, which takes long to write out.
-    private var outline: NetworkState {
-        NetworkState(
-            revision: revision, networks: parts.map(\.entry.content.network), publishedPorts: publishedPorts,
-            policies: policies)
+        changes.removedNetworks += former.map(\.id)
+        if publishedPorts != other.publishedPorts { changes.publishedPorts = publishedPorts }
+        changes.policies = .init(from: other.policies, to: policies)
+        return changes == empty ? nil : changes
     }
 
     private func part(_ id: String) -> Part? { parts.first { $0.id == id } }
 
     /// Most changes are the same for all nodes, and are computed once.
-    private func changes(from old: Part?, to new: Part) -> OverlayNetworkChanges? {
+    private func difference(from old: Part?, to new: Part) -> SharedNetworks.Entry.Difference {
+        // Most networks of a node are as they were.
+        if let old, old.entry === new.entry, old.hasTasks == new.hasTasks, old.acquaintances == new.acquaintances {
+            return .none
+        }
+        let shared = new.entry.difference(from: old?.entry)
+        if !new.entry.content.hasNodes, old?.entry.content.hasNodes != true { return shared }
         if let old {
-            // Most networks of a node are as they were.
-            if old.entry === new.entry, old.hasTasks == new.hasTasks, old.acquaintances == new.acquaintances {
-                return nil
-            }
-            let shared = new.entry.difference(from: old.entry)
             let keepsPeers =
                 new.acquaintances == nil
                 ? shared.hasSamePeers && old.acquaintances == nil
                 : old.entry.content.nodeAddresses[nodeID] == new.entry.content.nodeAddresses[nodeID]
-            let isShared =
-                !new.entry.content.hasNodes && !old.entry.content.hasNodes
-                || keepsPeers && shared.changes?.settings == nil && old.hasTasks == new.hasTasks
-            if isShared { return shared.changes }
+            if keepsPeers, shared.plain?.changes.settings == nil, old.hasTasks == new.hasTasks { return shared }
         }
-        return OverlayNetworkChanges(from: old.map(network), to: network(new))
+        return .init(
+            OverlayNetworkChanges(from: old.map(network), to: network(new)), hasSamePeers: false,
+            endpoints: shared.packed?.changes.packedEndpoints)
     }
 
     private func network(_ part: Part) -> OverlayNetwork {

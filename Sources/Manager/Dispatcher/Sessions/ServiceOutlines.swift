@@ -30,15 +30,26 @@ struct ServiceOutlines: Sendable {
     private(set) var byNetwork: [String: [VirtualService]] = [:]
     /// The services that have labels of routes.
     private(set) var routedIDs: [String] = []
+    /// The IDs of the networks whose services may differ from those of the former snapshot.
+    private(set) var changedNetworks: Set<String> = []
 
     init(_ snapshot: Snapshot, after former: ServiceOutlines?) {
         if let former { self = former }
+        changedNetworks = []
+        let before = outlines
         outlines.follow(snapshot)
-        guard outlines.edition != former?.outlines.edition else { return }
-        (byNetwork, routedIDs) = ([:], [])
-        for entry in outlines.entries {
-            for (networkID, name) in entry.value.names { byNetwork[networkID, default: []].append(name) }
-            if entry.value.mayHaveRoutes { routedIDs.append(entry.id) }
+        for (id, old, new) in outlines.changes(since: before) {
+            for networkID in (old?.names ?? [:]).keys {
+                let others = (byNetwork[networkID] ?? []).filter { $0.id != id }
+                byNetwork[networkID] = others.isEmpty ? nil : others
+                changedNetworks.insert(networkID)
+            }
+            for (networkID, name) in new?.names ?? [:] {
+                byNetwork[networkID, default: []].append(name)
+                changedNetworks.insert(networkID)
+            }
         }
+        for networkID in changedNetworks { byNetwork[networkID]?.sort { $0.id < $1.id } }
+        if outlines.edition != before.edition { routedIDs = outlines.entries.filter(\.value.mayHaveRoutes).map(\.id) }
     }
 }

@@ -9,8 +9,6 @@ struct SharedNetworks: Sendable {
     /// One network, shared by all plans and nodes between which it did not change.
     final class Entry: Sendable {
         let content: Content
-        /// All endpoints, which are encoded once for all nodes.
-        let packed: Shared<PackedEndpoints>
         private let knownDigests = Mutex<EndpointDigests?>(nil)
         /// Revision of the last change that nodes hear of at once.
         let urgent: UInt64
@@ -22,21 +20,29 @@ struct SharedNetworks: Sendable {
         /// Revision of the last change of the content.
         private let revision: UInt64
         /// By the revision of an earlier entry: thousands of nodes ask for the same.
-        private let differences = Mutex<[UInt64: Difference]>([:])
+        private let differences = Mutex<[UInt64?: Difference]>([:])
 
         /// How the content differs from an earlier one.
         struct Difference {
-            /// Of what is the same on all nodes; nil for none.
-            let changes: OverlayNetworkChanges?
+            /// Nil if nothing has changed.
+            let plain: SharedNetworkChanges?
+            /// The changes for agents that take `.packedEndpoints`.
+            let packed: SharedNetworkChanges?
             let hasSamePeers: Bool
-            /// The endpoints of `changes`.
-            let packed: Shared<PackedEndpoints>
 
-            static let none = Difference(changes: nil, hasSamePeers: true)
+            static let none = Difference(nil, hasSamePeers: true)
 
-            init(changes: OverlayNetworkChanges?, hasSamePeers: Bool) {
-                (self.changes, self.hasSamePeers) = (changes, hasSamePeers)
-                packed = Shared(wrappedValue: PackedEndpoints(changes?.endpoints ?? []))
+            /// - Parameter endpoints: those of `changes`, if they are packed already.
+            init(_ changes: OverlayNetworkChanges?, hasSamePeers: Bool, endpoints: Shared<PackedEndpoints>? = nil) {
+                self.hasSamePeers = hasSamePeers
+                plain = changes.map { SharedNetworkChanges($0) }
+                guard var changes, !changes.endpoints.isEmpty else {
+                    packed = plain
+                    return
+                }
+                changes.packedEndpoints = endpoints ?? Shared(wrappedValue: PackedEndpoints(changes.endpoints))
+                changes.endpoints = []
+                packed = SharedNetworkChanges(changes)
             }
         }
 
@@ -45,7 +51,6 @@ struct SharedNetworks: Sendable {
             lastDeparture = added == nil ? revision : former?.lastDeparture ?? revision
             newcomers = content.network == former?.content.network ? added : nil
             (self.content, self.revision, self.urgent, self.source) = (content, revision, urgent, source)
-            packed = Shared(wrappedValue: PackedEndpoints(content.network.endpoints))
         }
 
         var digests: EndpointDigests {
@@ -62,14 +67,16 @@ struct SharedNetworks: Sendable {
                 ? self : Entry(content, revision: revision, urgent: urgent, source: source, after: self)
         }
 
-        /// - Parameter old: of the same network.
-        func difference(from old: Entry) -> Difference {
+        /// The changes of what is the same on all nodes.
+        ///
+        /// - Parameter old: of the same network; nil for a node that is new on it.
+        func difference(from old: Entry?) -> Difference {
             if old === self { return .none }
-            if let known = differences.withLock({ $0[old.revision] }) { return known }
+            if let known = differences.withLock({ $0[old?.revision] }) { return known }
             let difference = Difference(
-                changes: OverlayNetworkChanges(from: old.content.network, to: content.network),
-                hasSamePeers: old.content.peers == content.peers && old.content.nodeAddresses == content.nodeAddresses)
-            differences.withLock { $0[old.revision] = difference }
+                OverlayNetworkChanges(from: old?.content.network, to: content.network),
+                hasSamePeers: old?.content.peers == content.peers && old?.content.nodeAddresses == content.nodeAddresses)
+            differences.withLock { $0[old?.revision] = difference }
             return difference
         }
     }
@@ -80,8 +87,8 @@ struct SharedNetworks: Sendable {
 
         /// Without what differs from node to node.
         var network: OverlayNetwork
-        /// The addresses of the nodes' ingress routers or proxies on it, by node id.
-        var nodeAddresses: [String: IPv4Address] = [:]
+        /// The addresses of the nodes' ingress routers or proxies on it, by node id, as the network's record has them.
+        var nodeAddresses: [String: String] = [:]
         /// The same with the nodes' tunnels, sorted by node id.
         var peers: [NodePeer] = []
 
@@ -92,7 +99,7 @@ struct SharedNetworks: Sendable {
         func network(for nodeID: String, hasTasks: Bool) -> OverlayNetwork {
             guard hasNodes else { return network }
             var own = network
-            own.nodeAddress = nodeAddresses[nodeID]
+            own.nodeAddress = nodeAddresses[nodeID].flatMap { IPv4Prefix($0)?.address }
             own.nodePeers =
                 hasTasks ? peers.filter { $0.nodeID != nodeID } : network.isIngress ? acquaintances(of: nodeID) : []
             return own
@@ -132,51 +139,68 @@ struct SharedNetworks: Sendable {
 
     /// What the nodes' places on a network follow from.
     fileprivate struct Source: Equatable {
-        let network: ObjectVersion
+        let network: ObjectVersion?
         /// The edition of `NetworkEndpoints.hosts`.
         let nodes: UInt64
     }
 
     /// The ids of those that came, went or changed since the former snapshot.
     private(set) var changed: Set<String> = []
+    /// The IDs of the networks that were read again for this snapshot.
+    private(set) var examined: Set<String> = []
     /// Revision of the last change that nodes hear of at once.
-    let urgent: UInt64
+    private(set) var urgent: UInt64 = 0
     /// The ids of those that every node is on.
     private(set) var ingressIDs: Set<String> = []
     /// The IDs of the networks that proxies are connected to.
-    private var routedIDs: [String] = []
+    private var routedIDs: Set<String> = []
+    /// The IDs of the encrypted networks, which have the keys of nodes.
+    private var encryptedIDs: Set<String> = []
     private var entries: [String: Entry] = [:]
+    private var versions = Projection<Network, ObjectVersion> { $0.version }
+    private var nodesStamp: UInt64?
 
-    /// - Parameter former: as of an earlier snapshot; what did not change since is taken over.
-    init(
-        _ snapshot: Snapshot, endpoints: NetworkEndpoints, services: [String: [VirtualService]],
-        after former: SharedNetworks?
+    /// - Parameter former: as of the snapshot that `endpoints` and `services` followed; what did not change since is taken over.
+    init(_ snapshot: Snapshot, endpoints: NetworkEndpoints, services: ServiceOutlines, after former: SharedNetworks?) {
+        if let former { self = former } else { urgent = snapshot.revision }
+        var ids = endpoints.changed.union(services.changedNetworks)
+        let before = versions
+        versions.follow(snapshot)
+        for change in versions.changes(since: before) { ids.insert(change.id) }
+        nodesStamp = snapshot.stamp(of: Node.self)
+        if nodesStamp != former?.nodesStamp { ids.formUnion(ingressIDs.union(routedIDs).union(encryptedIDs)) }
+        examined = ids
+        changed = []
+        for id in ids { read(id, snapshot, endpoints, services: services.byNetwork[id] ?? []) }
+    }
+
+    /// Brings the entry of one network up to date.
+    private mutating func read(
+        _ id: String, _ snapshot: Snapshot, _ endpoints: NetworkEndpoints, services: [VirtualService]
     ) {
-        let revision = snapshot.revision
-        for network in snapshot.all(Network.self) {
-            let old = former?.entries[network.id]
-            let source = Source(network: network.version, nodes: endpoints.hosts.edition)
-            guard
-                let content = Self.content(
-                    network, snapshot, endpoints, services: services[network.id] ?? [], source: source, former: old)
-            else { continue }
-            if network.ingress {
-                ingressIDs.insert(network.id)
-            } else if content.hasNodes {
-                routedIDs.append(network.id)
-            }
-            if let old, old.content == content {
-                entries[network.id] = old.confirmed(by: source)
-            } else {
-                changed.insert(network.id)
-                let urgent = old.flatMap { Self.mayWait(from: $0.content, to: content) ? $0.urgent : nil }
-                entries[network.id] = Entry(
-                    content, revision: revision, urgent: urgent ?? revision, source: source, after: old)
-            }
+        let (old, network, revision) = (entries[id], snapshot.get(Network.self, id), snapshot.revision)
+        let source = Source(network: network?.version, nodes: endpoints.hosts.edition)
+        let content = network.flatMap {
+            Self.content($0, snapshot, endpoints, services: services, source: source, former: old)
         }
-        let gone = Set((former?.entries ?? [:]).keys).subtracting(entries.keys)
-        changed.formUnion(gone)
-        urgent = entries.values.reduce(gone.isEmpty ? former?.urgent ?? revision : revision) { max($0, $1.urgent) }
+        guard content != old?.content else {
+            entries[id] = old?.confirmed(by: source)
+            return
+        }
+        changed.insert(id)
+        ingressIDs.remove(id)
+        routedIDs.remove(id)
+        encryptedIDs.remove(id)
+        guard let content else {
+            entries[id] = nil
+            urgent = revision
+            return
+        }
+        if content.network.isIngress { ingressIDs.insert(id) } else if content.hasNodes { routedIDs.insert(id) }
+        if content.network.isEncrypted { encryptedIDs.insert(id) }
+        let lastUrgent = old.flatMap { Self.mayWait(from: $0.content, to: content) ? $0.urgent : nil } ?? revision
+        entries[id] = Entry(content, revision: revision, urgent: lastUrgent, source: source, after: old)
+        urgent = max(urgent, lastUrgent)
     }
 
     subscript(id: String) -> Entry? { entries[id] }
@@ -186,7 +210,7 @@ struct SharedNetworks: Sendable {
         routedIDs.filter { entries[$0]?.content.nodeAddresses[nodeID] != nil }
     }
 
-    /// - Parameter former: has the places of the nodes already, or much of them, where these are the same.
+    /// - Parameter former: has the places of the nodes already, where these are the same.
     private static func content(
         _ network: Network, _ snapshot: Snapshot, _ places: NetworkEndpoints, services: [VirtualService],
         source: Source, former: Entry?
@@ -211,14 +235,13 @@ struct SharedNetworks: Sendable {
             createdAt: network.createdAt, isAttachable: network.attachable, options: network.options,
             labels: network.labels)
         guard network.ingress || network.nodeAddresses != nil else { return Content(network: overlay) }
-        let known = former?.source.network == source.network ? former?.content : nil
-        if let known, former?.source == source {
-            return Content(network: overlay, nodeAddresses: known.nodeAddresses, peers: known.peers)
+        let addresses = network.nodeAddresses ?? [:]
+        if let former, former.source == source {
+            return Content(network: overlay, nodeAddresses: addresses, peers: former.content.peers)
         }
-        let addresses =
-            known?.nodeAddresses ?? (network.nodeAddresses ?? [:]).compactMapValues { IPv4Prefix($0)?.address }
         let peers = hosts.entries.compactMap { node -> NodePeer? in
-            guard let tunnel = node.value.tunnel, let address = addresses[node.id] else { return nil }
+            guard let tunnel = node.value.tunnel, let text = addresses[node.id], let address = IPv4Prefix(text)?.address
+            else { return nil }
             return NodePeer(nodeID: node.id, tunnelAddress: tunnel, address: address)
         }
         return Content(network: overlay, nodeAddresses: addresses, peers: peers)

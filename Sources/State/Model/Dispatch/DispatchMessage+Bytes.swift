@@ -66,8 +66,10 @@ extension ManagerMessage {
             writer.integer(Kind.assignmentChanges.rawValue)
             try writer.tasks(exchange(&changes.updatedTasks, with: []))
             writer.integer(changes.sequence)
+            let networks = changes.networkChanges.take()
             let hasMore = changes != AssignmentChanges(sequence: changes.sequence)
             writer.optional(hasMore ? try JSON.encode(changes) : nil) { $0.data($1) }
+            try writer.optional(networks) { try $0.networkChanges($1) }
         default: return nil
         }
         return writer.bytes
@@ -88,6 +90,7 @@ extension ManagerMessage {
             let more = try reader.optional { try JSON.decode(AssignmentChanges.self, from: $0.data()) }
             var changes = more ?? AssignmentChanges(sequence: sequence)
             changes.updatedTasks = tasks
+            changes.networkChanges = try reader.optional { try $0.networkChanges() }
             self = .assignmentChanges(changes)
         default: throw MalformedRecord.malformed("no message of a manager")
         }
@@ -96,6 +99,16 @@ extension ManagerMessage {
 }
 
 extension ByteWriter {
+    fileprivate mutating func networkChanges(_ changes: NetworkStateChanges) throws {
+        var rest = changes
+        rest.sharedNetworks = []
+        integer(rest.base)
+        integer(rest.revision)
+        let hasMore = rest != NetworkStateChanges(base: rest.base, revision: rest.revision)
+        optional(hasMore ? try JSON.encode(rest) : nil) { $0.data($1) }
+        try list(changes.sharedNetworks) { $0.raw(try $1.bytes()) }
+    }
+
     fileprivate mutating func tasks(_ tasks: [ClusterTask]) throws {
         var encoder = TaskRecord.Encoder()
         try list(tasks) { writer, task in
@@ -106,6 +119,14 @@ extension ByteWriter {
 }
 
 extension RecordReader {
+    fileprivate mutating func networkChanges() throws -> NetworkStateChanges {
+        let (base, revision) = try (integer(UInt64.self), integer(UInt64.self))
+        let rest = try optional { try JSON.decode(NetworkStateChanges.self, from: $0.data()) }
+        var changes = rest ?? NetworkStateChanges(base: base, revision: revision)
+        changes.sharedNetworks = try list(SharedNetworkChanges.read)
+        return changes
+    }
+
     fileprivate mutating func tasks() throws -> [ClusterTask] {
         var decoder = TaskRecord.Decoder()
         return try list { reader in

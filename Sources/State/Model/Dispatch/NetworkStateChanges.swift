@@ -5,7 +5,7 @@ public struct NetworkStateChanges: Codable, Sendable, Equatable {
     /// Revision of the state that results.
     public var revision: UInt64
     /// New and changed networks, sorted by id.
-    public var networks: [OverlayNetworkChanges]
+    public var sharedNetworks: [SharedNetworkChanges]
     /// Ids of the networks that the node leaves.
     public var removedNetworks: [String]
     /// All published ports; nil if none changed.
@@ -13,13 +13,25 @@ public struct NetworkStateChanges: Codable, Sendable, Equatable {
     /// Nil if no policy changed.
     public var policies: NetworkPolicies.Changes?
 
+    private enum CodingKeys: String, CodingKey {
+        case base, revision
+        case sharedNetworks = "networks"
+        case removedNetworks, publishedPorts, policies
+    }
+
+    /// The changes in `sharedNetworks`.
+    public var networks: [OverlayNetworkChanges] {
+        get { sharedNetworks.map(\.changes) }
+        set { sharedNetworks = newValue.map { SharedNetworkChanges($0) } }
+    }
+
     public init(
         base: UInt64, revision: UInt64, networks: [OverlayNetworkChanges] = [], removedNetworks: [String] = [],
         publishedPorts: [PublishedPort]? = nil
     ) {
         self.base = base
         self.revision = revision
-        self.networks = networks
+        sharedNetworks = networks.map { SharedNetworkChanges($0) }
         self.removedNetworks = removedNetworks
         self.publishedPorts = publishedPorts
     }
@@ -61,17 +73,12 @@ public struct OverlayNetworkChanges: Codable, Sendable, Equatable {
 
 extension NetworkState {
     /// The changes from `previous` to this state; nil if only the revision differs.
-    ///
-    /// - Parameter compare: gives the changes of one network, for a caller that may know them already.
-    public func changes(
-        since previous: NetworkState,
-        by compare: (OverlayNetwork?, OverlayNetwork) -> OverlayNetworkChanges? = { .init(from: $0, to: $1) }
-    ) -> NetworkStateChanges? {
+    public func changes(since previous: NetworkState) -> NetworkStateChanges? {
         let before = Dictionary(previous.networks.map { ($0.id, $0) }) { first, _ in first }
         let after = Set(networks.map(\.id))
         var changes = NetworkStateChanges(
             base: previous.revision, revision: revision,
-            networks: networks.compactMap { compare(before[$0.id], $0) },
+            networks: networks.compactMap { OverlayNetworkChanges(from: before[$0.id], to: $0) },
             removedNetworks: previous.networks.map(\.id).filter { !after.contains($0) },
             publishedPorts: publishedPorts == previous.publishedPorts ? nil : publishedPorts)
         changes.policies = .init(from: previous.policies, to: policies)

@@ -1,6 +1,6 @@
 public import Platform
 
-/// Endpoints as one Base64 text. Each node gets all endpoints of its networks, and JSON objects are slow to read.
+/// Endpoints as bytes, which JSON has as one Base64 text. Each node gets all endpoints of its networks, and JSON objects are slow to read.
 ///
 /// Layout, as `ByteWriter` writes it: `count u32`, and for each `flags u8, task ID, node ID, tunnel u32, address u32`, then the service's ID and name unless
 /// they are those of the former endpoint, the task's name without an ID at its end, and `count u32, aliases` if it has any.
@@ -22,15 +22,25 @@ public struct PackedEndpoints: Sendable, Equatable {
         static let hasAliases = Flags(rawValue: 8)
     }
 
-    public private(set) var endpoints: [Endpoint]
+    /// The bytes of an endpoint whose texts are empty.
+    private static let smallestEndpoint = 21
 
-    public init(_ endpoints: [Endpoint]) { self.endpoints = endpoints }
+    public private(set) var endpoints: [Endpoint]
+    let encoded: [UInt8]
+
+    public init(_ endpoints: [Endpoint]) {
+        self.endpoints = endpoints
+        encoded = Self.bytes(of: endpoints)
+    }
 
     init(decoding bytes: [UInt8]) throws(Malformed) {
         var reader = BinaryReader<Malformed>(bytes)
         var service = (id: "", name: "")
+        let count = Int(try reader.integer(UInt32.self))
+        encoded = bytes
         endpoints = []
-        for _ in 0..<(try reader.integer(UInt32.self)) {
+        endpoints.reserveCapacity(min(count, reader.remaining / Self.smallestEndpoint))
+        for _ in 0..<count {
             let flags = Flags(rawValue: try reader.integer(UInt8.self))
             let (taskID, nodeID) = (try reader.string(), try reader.string())
             let (tunnel, address) = (try reader.integer(UInt32.self), try reader.integer(UInt32.self))
@@ -49,7 +59,7 @@ public struct PackedEndpoints: Sendable, Equatable {
         try reader.expectEnd()
     }
 
-    var encoded: [UInt8] {
+    private static func bytes(of endpoints: [Endpoint]) -> [UInt8] {
         var writer = ByteWriter(reserving: 100 * endpoints.count)
         var service = (id: "", name: "")
         writer.integer(UInt32(endpoints.count))
@@ -90,9 +100,10 @@ extension AssignmentChanges {
     /// The same changes with all endpoints in `OverlayNetworkChanges.endpoints`, as a node applies and stores them.
     public var unpacked: AssignmentChanges {
         var result = self
-        for place in (networkChanges?.networks ?? []).indices {
-            guard let packed = result.networkChanges?.networks[place].packedEndpoints.take() else { continue }
-            result.networkChanges?.networks[place].endpoints = packed.wrappedValue.endpoints
+        result.networkChanges?.networks = (networkChanges?.networks ?? []).map { network in
+            var network = network
+            if let packed = network.packedEndpoints.take() { network.endpoints = packed.wrappedValue.endpoints }
+            return network
         }
         return result
     }

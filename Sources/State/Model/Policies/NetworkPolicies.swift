@@ -17,7 +17,8 @@ public struct NetworkPolicies: Codable, Sendable, Equatable {
         var changed: NetworkPolicies?
         var removedServices: [String] = []
 
-        init?(from old: NetworkPolicies?, to new: NetworkPolicies?) {
+        /// Nil if both are the same.
+        public init?(from old: NetworkPolicies?, to new: NetworkPolicies?) {
             if old == new { return nil }
             guard let new else { return }
             var before = (old ?? NetworkPolicies()).servicesByID

@@ -262,6 +262,24 @@ import Testing
         #expect(last?.removedEndpoints == ["t2"])
     }
 
+    @Test func urgentNewsDuringAPauseStartsNoSecondTimer() async throws {
+        let cluster = try await cluster()
+        var (agent, plan) = (Agent("n1"), AssignmentPlan(cluster.snapshot))
+        var timers = 0
+        for id in ["t5", "t6", "t7"] {
+            try await cluster.addTask(id, node: "n2", state: .starting, addresses: ["app": "10.1.0.\(id.dropFirst())/24"])
+            plan = AssignmentPlan(cluster.snapshot, after: plan)
+            #expect(try agent.hear(plan) != nil)
+            try await cluster.change(ClusterTask.self, id) { $0.status.state = .running }
+            plan = AssignmentPlan(cluster.snapshot, after: plan)
+            if case .wait = agent.delivery.next(plan, for: "n1", at: .zero) { timers += 1 }
+        }
+        #expect(timers == 1)
+        agent.delivery.resume()
+        if case .wait = agent.delivery.next(plan, for: "n1", at: .zero) { timers += 1 }
+        #expect(timers == 2, "a timer that ends early is followed by another")
+    }
+
     @Test func theFirstTaskOfAServiceDoesNotWait() async throws {
         let cluster = try await cluster()
         try await cluster.change(ClusterTask.self, "t1") { $0.status.state = .starting }

@@ -26,7 +26,7 @@ import Testing
     private func change(_ cluster: TestCluster, step: Int, _ random: inout Seeded) async throws {
         func one<Value>(of values: [Value]) -> Value { values[Int(random.next() % UInt64(values.count))] }
         let (id, node, flag) = ("t\(one(of: Array(1...8)))", one(of: Self.nodes), one(of: [true, false]))
-        switch one(of: Array(0...11)) {
+        switch one(of: Array(0...16)) {
         case 0, 1, 2:
             let (service, network, subnet) = one(of: [("web", "app", 1), ("db", "other", 2)])
             var addresses = [network: "10.\(subnet).0.\(step % 250 + 2)/24"]
@@ -48,6 +48,21 @@ import Testing
             guard let main = cluster.snapshot.get(ClusterTask.self, id) else { return }
             try await cluster.addTask("side-\(id)", service: "side", node: node, state: flag ? .running : .starting)
             try await cluster.change(ClusterTask.self, "side-\(id)") { $0.join(main) }
+        case 11 where flag: try await cluster.addNetwork("other", subnet: "10.2.0.0/24", vni: 5001)
+        case 11: try await cluster.write { $0.delete(Network.self, "other") }
+        case 12 where flag: try await cluster.addNode("n4", address: "192.0.2.4")
+        case 12: try await cluster.write { $0.delete(Node.self, "n4") }
+        case 13:
+            let network = flag ? "app" : "other"
+            try await cluster.change(Service.self, one(of: ["web", "db"])) {
+                $0.spec.taskTemplate.networks = [.init(target: network)]
+                $0.endpoint.virtualIPs = [.init(networkID: network, address: "10.1.0.\(step % 250 + 2)/24")]
+            }
+        case 14: try await cluster.change(Network.self, "app") { $0.options = flag ? ["encrypted": ""] : [:] }
+        case 15:
+            try await cluster.change(Node.self, node) {
+                $0.description.tunnelEnd = TunnelEnd(publicKey: "k\(step)", port: 1)
+            }
         default:
             try await cluster.change(Network.self, "ingressnet") { network in
                 network.nodeAddresses = network.nodeAddresses ?? [:]
@@ -56,13 +71,43 @@ import Testing
         }
     }
 
+    @Test(arguments: [3, 30]) func workFollowsTheChangeInAClusterOfAnySize(size: Int) async throws {
+        let cluster = try await cluster()
+        for number in 10..<10 + size {
+            let id = "x\(number)"
+            try await cluster.addNode(id)
+            try await cluster.addNetwork(id, subnet: "10.\(number).0.0/24", vni: UInt32(6000 + number))
+            try await cluster.addTask(id, node: id, addresses: [id: "10.\(number).0.2/24"])
+        }
+        let first = AssignmentPlan(cluster.snapshot)
+        try await cluster.addTask("t1", node: "n1", addresses: ["app": "10.1.0.2/24"])
+        try await cluster.addTask("t2", node: "n2", state: .starting, addresses: ["app": "10.1.0.3/24"])
+        let placed = AssignmentPlan(cluster.snapshot, after: first)
+        #expect(placed.networks.examined == ["app"])
+        let sent = ["n1", "n2"].flatMap { id -> [SharedNetworkChanges] in
+            let told = first.assignment(of: id).networks
+            return placed.assignment(of: id).networks.changes(since: told, packs: true)?.sharedNetworks ?? []
+        }
+        #expect(sent.count == 2 && sent.first === sent.last, "both nodes get one encoding")
+
+        try await cluster.change(ClusterTask.self, "t2") { $0.status.state = .running }
+        try await cluster.addTask("t3", node: "n3", addresses: ["other": "10.2.0.2/24"])
+        let started = AssignmentPlan(cluster.snapshot, after: placed)
+        #expect(started.nodesWithOtherNetworks(than: placed) == .some(["n1", "n2", "n3"]))
+        #expect(started.nodesWithOtherNetworks(than: placed, onlyUrgent: true) == .some(["n3"]))
+
+        try await cluster.addNode("n5")
+        #expect(AssignmentPlan(cluster.snapshot, after: started).networks.examined == ["ingressnet"])
+    }
+
     @Test(arguments: [1, 2, 3]) func nodesEndWithWhatAFreshPlanSays(seed: UInt64) async throws {
         var random = Seeded(seed)
         let cluster = try await cluster()
         var plan = AssignmentPlan(cluster.snapshot)
-        var told = Self.nodes.map { plan.assignment(of: $0).networks }
+        var assignments = Self.nodes.map { plan.assignment(of: $0) }
+        var told = assignments.map(\.networks)
         var held = told.map(\.state)
-        for step in 0..<300 {
+        for step in 0..<425 {
             let (before, former) = (cluster.snapshot, plan)
             try await change(cluster, step: step, &random)
             plan = AssignmentPlan(cluster.snapshot, after: former)
@@ -74,7 +119,10 @@ import Testing
                 case .all: isWoken = true
                 case .some(let ids): isWoken = isWoken || ids.contains(id)
                 }
-                let networks = plan.assignment(of: id).networks
+                let assignment = plan.assignment(of: id, after: assignments[index])
+                #expect(assignment.needs == TaskNeeds(assignment.all))
+                if step % 3 == 0 { assignments[index] = assignment }
+                let networks = assignment.networks
                 if isWoken, !networks.says(told[index]) {
                     held[index] = try #require(
                         networks.changes(since: told[index], packs: false).flatMap(held[index].applying))

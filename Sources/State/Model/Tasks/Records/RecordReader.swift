@@ -19,9 +19,9 @@ extension ByteWriter {
         integer(time.nanoseconds)
     }
 
-    mutating func optional<Value>(_ value: Value?, _ write: (inout ByteWriter, Value) -> Void) {
+    mutating func optional<Value>(_ value: Value?, _ write: (inout ByteWriter, Value) throws -> Void) rethrows {
         integer(UInt8(value == nil ? 0 : 1))
-        if let value { write(&self, value) }
+        if let value { try write(&self, value) }
     }
 
     mutating func list<Value>(_ values: [Value], _ write: (inout ByteWriter, Value) throws -> Void) rethrows {
