@@ -25,13 +25,14 @@ struct PlacementRound {
         taskCounts = nodes.map(\.taskCount)
         var services = Set(tasks.map(\.serviceID))
         for task in tasks { services.formUnion(task.companions.ids) }
-        for (index, node) in nodes.enumerated() {
-            if services.count < node.tasksByService.count {
+        for index in nodes.indices {
+            let counts = nodes[index].tasksByService
+            if services.count < counts.count {
                 for id in services {
-                    if let count = node.tasksByService[id] { countsByService[id, default: [:]][index] = count }
+                    if let count = counts[id] { countsByService[id, default: [:]][index] = count }
                 }
             } else {
-                for (id, count) in node.tasksByService where services.contains(id) {
+                for (id, count) in counts where services.contains(id) {
                     countsByService[id, default: [:]][index] = count
                 }
             }

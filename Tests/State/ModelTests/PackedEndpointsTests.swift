@@ -23,7 +23,8 @@ import Testing
         try await Mutator([PackedEndpoints(Self.endpoints).encoded], spice: [[255, 255, 255, 255]], seed: 1).feed {
             bytes, _ in
             guard let read = try? PackedEndpoints(decoding: bytes) else { return false }
-            #expect((try? PackedEndpoints(decoding: PackedEndpoints(read.endpoints).encoded))?.endpoints == read.endpoints)
+            #expect(
+                (try? PackedEndpoints(decoding: PackedEndpoints(read.endpoints).encoded))?.endpoints == read.endpoints)
             return true
         }
     }

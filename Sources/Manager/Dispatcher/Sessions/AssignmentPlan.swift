@@ -4,8 +4,8 @@ import Platform
 import Store
 
 /// The assignments of all nodes, computed from one snapshot: their tasks, and the networks, secrets and configs that
-/// these need. Pure.
-struct AssignmentPlan: Sendable {
+/// these need. Pure. It is a class because every session would otherwise copy it at each wake.
+final class AssignmentPlan: Sendable {
     struct Assignment: Sendable {
         /// All tasks of the node, as the state has them: who keeps an assignment keeps no copies.
         fileprivate(set) var all: TaskSet
@@ -124,7 +124,8 @@ struct AssignmentPlan: Sendable {
         }
         parts.sort { $0.id < $1.id }
         return Assignment(
-            all: all, needs: needs, held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
+            all: all, needs: needs,
+            held: held.isEmpty ? [] : Set(all.filter { $0.isAssigned && held.contains($0.id) }.map(\.id)),
             networks: NodeNetworks(
                 nodeID: nodeID, revision: snapshot.revision, parts: parts,
                 publishedPorts: ports.isEmpty ? ingressPorts : Self.sorted(ingressPorts + ports),

@@ -62,7 +62,7 @@ struct NodeNetworks: Sendable {
         guard publishedPorts == other.publishedPorts, policies == other.policies, parts.count == other.parts.count
         else { return false }
         return zip(parts, other.parts).allSatisfy { new, old in
-            new.id == old.id && difference(from: old, to: new).plain == nil
+            (new.entry === old.entry || new.id == old.id) && difference(from: old, to: new).plain == nil
         }
     }
 

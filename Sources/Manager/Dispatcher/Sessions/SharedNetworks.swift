@@ -75,7 +75,8 @@ struct SharedNetworks: Sendable {
             if let known = differences.withLock({ $0[old?.revision] }) { return known }
             let difference = Difference(
                 OverlayNetworkChanges(from: old?.content.network, to: content.network),
-                hasSamePeers: old?.content.peers == content.peers && old?.content.nodeAddresses == content.nodeAddresses)
+                hasSamePeers: old?.content.peers == content.peers && old?.content.nodeAddresses == content.nodeAddresses
+            )
             differences.withLock { $0[old?.revision] = difference }
             return difference
         }

@@ -20,7 +20,8 @@ struct TaskNeeds: Sendable, Equatable {
         let (old, new) = tasks.difference(from: former)
         var (needs, rest) = (self, old[...])
         for task in new {
-            if let before = rest.first, before.id == task.id, before.status.state.isOnNode == task.status.state.isOnNode,
+            if let before = rest.first, before.id == task.id,
+                before.status.state.isOnNode == task.status.state.isOnNode,
                 before.sharedSpec == task.sharedSpec, before.networksAttachments == task.networksAttachments,
                 before.ports == task.ports
             {

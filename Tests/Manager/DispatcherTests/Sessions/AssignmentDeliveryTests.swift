@@ -267,7 +267,8 @@ import Testing
         var (agent, plan) = (Agent("n1"), AssignmentPlan(cluster.snapshot))
         var timers = 0
         for id in ["t5", "t6", "t7"] {
-            try await cluster.addTask(id, node: "n2", state: .starting, addresses: ["app": "10.1.0.\(id.dropFirst())/24"])
+            try await cluster.addTask(
+                id, node: "n2", state: .starting, addresses: ["app": "10.1.0.\(id.dropFirst())/24"])
             plan = AssignmentPlan(cluster.snapshot, after: plan)
             #expect(try agent.hear(plan) != nil)
             try await cluster.change(ClusterTask.self, id) { $0.status.state = .running }
