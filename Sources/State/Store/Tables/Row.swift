@@ -33,6 +33,9 @@ public final class Row<Object: ClusterObject>: AnyRow {
     }
 
     public let object: Object
+    /// Copies of the members of `object`. Code that does not know its type would copy all of it to read them.
+    public let id: String
+    public let version: UInt64
     public let hash: UInt64
     let form: Form
 
@@ -42,14 +45,14 @@ public final class Row<Object: ClusterObject>: AnyRow {
     }
 
     init(_ object: consuming Object, version: UInt64, form: Form) {
-        hash = RowHash.of(form.bytes, id: object.id, version: version, in: Object.table)
+        id = object.id
+        self.version = version
+        hash = RowHash.of(form.bytes, id: id, version: version, in: Object.table)
         self.form = form
         if object.version.index != version { object.version = ObjectVersion(index: version) }
         self.object = object
     }
 
-    public var id: String { object.id }
-    public var version: UInt64 { object.version.index }
     public var encoded: [UInt8] { form.bytes }
     public var anyObject: any ClusterObject { object }
     public var taskRecord: TaskRecord? { if case .taskRecord(let record) = form { record } else { nil } }

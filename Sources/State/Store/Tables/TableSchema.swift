@@ -1,7 +1,7 @@
 public import Model
 
 /// The store's description of a table: how rows are decoded, and how they are found besides by their id.
-public struct TableSchema: Sendable {
+public final class TableSchema: Sendable {
     public let name: String
     /// Whether a name may be given only once. Names are compared without case.
     public let uniqueNames: Bool
