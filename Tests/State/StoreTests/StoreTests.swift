@@ -184,7 +184,7 @@ import Testing
         var transaction = Transaction(Store().snapshot, at: start)
         for number in 0..<10 {
             var task = makeTask("t\(number)", service: "s1", slot: number)
-            task.spec.containerSpec?.env = [String(repeating: "x", count: number == 9 ? 5 << 20 : 1 << 20)]
+            task.spec.containerSpec?.env = [String(repeating: "\(number)", count: number == 9 ? 5 << 20 : 1 << 20)]
             try transaction.put(task)
         }
         let commands = try transaction.commands()
