@@ -13,20 +13,33 @@ import Testing
 /// Managers' folders as earlier versions wrote them (`Tests/DaemonTests/Golden`): a later version that cannot read them must not
 /// be released (scenarios.md, Raft and storage, 19). A change of a format gets a folder of its own beside them; they stay as they are, for ever.
 ///
-/// 1 is plain. 2 is sealed: log, snapshot, and the values of the database. 3 has the versions of keys in blocks.
+/// 1 is plain. 2 is sealed: log, snapshot, and the values of the database. 3 has the versions of keys in blocks. 4 has records of tasks and
+/// a batch of puts, and its revision and digest in the file `state`.
 ///
 /// `MARTLET_WRITE_GOLDEN=FOLDER` makes one of what the present version writes.
 @Suite(.timeLimit(.minutes(15))) struct GoldenDirectoryTests {
     private static let here = #filePath.split(separator: "/").dropLast().reduce("") { $0 + "/" + $1 }
-    private static let folders = [1, 2, 3]
+    private static let folders = ((try? Files.list(here + "/Golden")) ?? ["1"]).compactMap { Int($0) }.sorted()
     private static let written = ProcessInfo.processInfo.environment["MARTLET_WRITE_GOLDEN"]
     private static let nodeID = "goldenmanageraaaaaaaaaaaaa"
     private static let time = Timestamp(seconds: 1_800_000_000)
 
-    /// What folders 2 and 3 are sealed with.
+    /// What the folders after the first are sealed with.
     private static let key = DataKey(number: 1, bytes: [UInt8](0..<32))
 
     private static let goldenDigest: UInt64 = 14_088_342_331_246_676_055
+
+    private static func task(_ slot: Int, isRunning: Bool = false) -> ClusterTask {
+        var task = ClusterTask(
+            id: "t\(slot)", createdAt: time, spec: TaskSpec(containerSpec: ContainerSpec(image: "a:1")), serviceID: "s",
+            serviceName: "web", slot: slot, nodeID: nodeID)
+        task.networksAttachments = [.init(network: .init(id: "n1", name: "backend"), addresses: ["10.0.0.\(slot)/24"])]
+        guard isRunning else { return task }
+        task.status = TaskStatus(
+            timestamp: time, state: .running, error: slot == 1 ? "slow" : nil,
+            containerStatus: .init(containerID: "c", pid: 7))
+        return task
+    }
 
     private static func keys() throws -> DataKeys { DataKeys(try #require(key)) }
 
@@ -66,6 +79,7 @@ import Testing
                     id: "goldenclusteraaaaaaaaaaaaa", createdAt: Self.time, spec: ClusterSpec(name: "default"),
                     dataPathPort: 4789, defaultAddressPool: ["10.0.0.0/8"], subnetSize: 24))
             try tx.put(Network(id: "n1", createdAt: Self.time, name: "backend"))
+            for slot in 1...2 { try tx.put(Self.task(slot)) }
         }
         let session = "11111111-2222-4333-8444-555555555555"
         var made = KeySession(id: session)
@@ -79,6 +93,12 @@ import Testing
         commands.append(KeyValueCommand.command(.delete, key: Array("app/2".utf8)))
         for command in commands { _ = try await proposer.propose(command.encoded) }
         try await eventually("a snapshot") { node.status.snapshotIndex > 0 }
+        let puts = ["a", "b"].map { KeyValueCommand.command(.set, key: Array($0.utf8), value: [1]).encoded }
+        _ = try await proposer.propose(try #require(CommandBatch.join(puts[...], in: store.schema)).command)
+        try await store.update(through: proposer, at: Self.time) { tx in
+            for slot in 1...4 { try tx.put(Self.task(slot, isRunning: true)) }
+        }
+        try "\(store.revision) \(store.digest)\n".write(toFile: folder + "/state", atomically: false, encoding: .utf8)
         await node.stop()
         try store.close()
     }
@@ -154,7 +174,12 @@ import Testing
         #expect(
             store.snapshot.part(SessionState.self).session("11111111-2222-4333-8444-555555555555")?.name == "golden")
         // Every row, with its revision.
-        if !isChanged {
+        if !isChanged, let state = try? String(contentsOfFile: folder + "/state", encoding: .utf8) {
+            #expect(state == "\(store.revision) \(store.digest)\n")
+            var tasks = (1...4).map { task($0, isRunning: true) }
+            for place in tasks.indices { tasks[place].version.index = store.revision }
+            #expect(store.snapshot.all(ClusterTask.self) == tasks)
+        } else if !isChanged {
             #expect(store.revision == 24)
             #expect(store.digest == goldenDigest)
         }
