@@ -40,7 +40,7 @@ help:
 	@echo 'make simulate-cluster   planners, dispatcher and agents over Raft, under seeded faults: SEEDS and FROM as above'
 	@echo 'make lint       the style: swift format, ESLint, tsc, luacheck, shellcheck, flake8, mypy, and the rules of Tests/RepositoryTests'
 	@echo 'make format     rewrites the sources as swift format wants them'
-	@echo 'make docs       writes the reference pages of the manual (docs/manual/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
+	@echo 'make docs       writes the reference pages of the manual (docs/manual/reference/clusterctl.md and clusterd.md), and the chart of docs/ratios.tsv'
 	@echo 'make bench      about 40 minutes: Martlet beside Docker, Nomad, etcd and Consul, with one table of ratios at the end'
 	@echo 'make bench-kv   only keys and the catalog, beside etcd and Consul'
 	@echo 'make bench-names   the DNS server, beside dnsmasq and knot; make bench-catalog: how quickly health is known, and 100,000 instances'
@@ -134,9 +134,8 @@ format:
 	$(SWIFT) format format --in-place --parallel --recursive $(SOURCES)
 
 docs: build
-	mkdir -p docs/manual
-	.build/debug/clusterctl help --format markdown >docs/manual/clusterctl.md
-	.build/debug/clusterd --help=markdown >docs/manual/clusterd.md
+	.build/debug/clusterctl help --format markdown >docs/manual/reference/clusterctl.md
+	.build/debug/clusterd --help=markdown >docs/manual/reference/clusterd.md
 	deploy/bench/ratios.py chart docs/ratios.tsv >docs/ratios.svg
 
 bench: export RATIOS = $(CURDIR)/.build/ratios.tsv

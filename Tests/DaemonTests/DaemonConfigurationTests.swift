@@ -209,10 +209,11 @@ import Testing
 
     /// The repository holds the page, so that it can be read without a build.
     @Test func committedReferencePageIsCurrent() throws {
-        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/manual/clusterd.md")
+        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "../../docs/manual/reference/clusterd.md")
         let committed = try String(contentsOf: path, encoding: .utf8)
         #expect(
             committed == DaemonConfiguration.referencePage.text(.markdown),
-            "docs/manual/clusterd.md is out of date: run make docs")
+            "docs/manual/reference/clusterd.md is out of date: run make docs")
     }
 }

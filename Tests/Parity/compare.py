@@ -8,7 +8,7 @@ import pathlib
 import re
 import sys
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/manual/docker.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/manual/reference/docker.md"
 ABSENT = "(absent)"
 # Values that differ between two runs of the same engine. The steps choose addresses only in 10.20x and MAC addresses in 02:00.
 VARYING_TEXT = [

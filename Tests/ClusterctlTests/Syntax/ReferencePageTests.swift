@@ -8,10 +8,10 @@ import Testing
     /// The repository holds the page, so that it can be read without a build.
     @Test func committedReferencePageIsCurrent() throws {
         let path = URL(filePath: #filePath).deletingLastPathComponent().appending(
-            path: "../../../docs/manual/clusterctl.md")
+            path: "../../../docs/manual/reference/clusterctl.md")
         let committed = try String(contentsOf: path, encoding: .utf8)
         let generated = ReferencePage.page(CommandTree.syntaxes).text(.markdown)
-        #expect(committed == generated, "docs/manual/clusterctl.md is out of date: run make docs")
+        #expect(committed == generated, "docs/manual/reference/clusterctl.md is out of date: run make docs")
     }
 
     @Test(arguments: ManualPage.Format.allCases)

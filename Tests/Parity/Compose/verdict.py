@@ -7,7 +7,7 @@ from pathlib import Path
 
 import yaml
 
-MANUAL = Path(__file__).parents[3] / "docs/manual/compose-differences.md"
+MANUAL = Path(__file__).parents[3] / "docs/manual/reference/compose-differences.md"
 SAME = "same"
 REFUSED = "refused by name"
 DIFFERENT = "different"
