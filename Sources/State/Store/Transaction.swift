@@ -148,18 +148,21 @@ public struct Transaction: Sendable {
             if knowsRecords, records == nil, base.tables[order[position].table].schema.holdsTasks {
                 records = TaskRecord.Encoder()
             }
-            let write = try write(of: order[position], &records)
+            let write = try write(of: order[position], &records, knowsRecords: knowsRecords)
             let length = (write.progress ?? write.object)?.count ?? 0
             if !writes.isEmpty, size + length > bytes { break }
             writes.append(write)
             size += length
             position += 1
         }
-        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author, hasRecords: records != nil)
+        let hasRecords = records != nil || writes.contains { $0.progress != nil }
+        return writes.isEmpty ? nil : ObjectsCommand.command(writes, by: author, hasRecords: hasRecords)
     }
 
     /// - Parameter records: nil if tasks are written as JSON.
-    private func write(of key: Key, _ records: inout TaskRecord.Encoder?) throws -> ObjectsCommand.Write {
+    private func write(
+        of key: Key, _ records: inout TaskRecord.Encoder?, knowsRecords: Bool
+    ) throws -> ObjectsCommand.Write {
         let table = base.tables[key.table].schema.name
         let former = base.tables[key.table].row(key.id)
         var write = ObjectsCommand.Write(table: table, id: key.id, expected: former?.version ?? 0)
@@ -172,7 +175,11 @@ public struct Transaction: Sendable {
             write.progress = try former?.taskRecord?.progress(to: task)
             if write.progress == nil { write.object = try records?.encode(task) }
         } else {
-            write.object = try ObjectCoding.encode(row.anyObject)
+            if knowsRecords, table == Network.table, let former {
+                let network = TableSchema.typed(row, Network.self).object
+                write.progress = try TableSchema.typed(former, Network.self).progress(to: network)
+            }
+            if write.progress == nil { write.object = try ObjectCoding.encode(row.anyObject) }
         }
         return write
     }

@@ -35,15 +35,19 @@ public struct AppliedChanges {
         changes.append(Change(table: name, id: id, old: old, new: row))
     }
 
-    /// Changes the status or the desired state of a task that has the version `expected`.
+    /// Changes the status or the desired state of a task, or adds node addresses to a network. It must have the version `expected`.
     mutating func advance(table name: String, id: String, expected: UInt64, progress: [UInt8]) throws {
         let index = try tableIndex(name)
         let old = snapshot.tables[index].row(id)
         try check(old, table: name, id: id, expected: expected)
-        guard let old, snapshot.tables[index].schema.holdsTasks else {
+        let row: any AnyRow
+        if let old, snapshot.tables[index].schema.holdsTasks {
+            row = try TableSchema.typed(old, ClusterTask.self).advanced(by: progress, version: revision)
+        } else if let old, name == Network.table {
+            row = try TableSchema.typed(old, Network.self).advanced(by: progress, version: revision)
+        } else {
             throw StoreError(.malformed, "\(name) \(id) is written as a whole only")
         }
-        let row = try TableSchema.typed(old, ClusterTask.self).advanced(by: progress, version: revision)
         snapshot.tables[index].put(row)
         changes.append(Change(table: name, id: id, old: old, new: row))
     }

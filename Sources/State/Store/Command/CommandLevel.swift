@@ -95,7 +95,7 @@ public enum CommandLevel {
     public static let stackOwners = 15
     /// `NewerImages.gap`, the unresolved images of releases, and unsent statuses of commits.
     public static let imageChecks = 15
-    /// Tasks as binary records.
+    /// Tasks as binary records, and writes that add addresses of nodes to a network.
     public static let taskRecords = 15
     /// The level of managers that announce none.
     public static let first = 1

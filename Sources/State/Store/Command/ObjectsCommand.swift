@@ -3,7 +3,7 @@ internal import Platform
 
 /// Writes of objects, each naming the version it saw; all are applied or none. The kind `objects` has whole objects only; `objects-2`
 /// also has the progress of tasks, and `objects-3` the name of the author as a string after the last write. In `objects-4`, tasks and
-/// their progress are binary (`TaskRecord`), and the author may be empty.
+/// their progress are binary (`TaskRecord`), the progress of a network adds addresses of nodes, and the author may be empty.
 ///
 /// `count u32`, then for each: `operation u8 (1 put, 2 delete, 3 progress), table string, id string, expected version u64
 /// (0: must not exist)`, then for a put the object's bytes, and for progress those of the change.

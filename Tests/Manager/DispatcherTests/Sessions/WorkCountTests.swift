@@ -14,12 +14,10 @@ import Testing
     @Test func joinAndTaskTakeTheSameEntriesAndMessagesInATenTimesLargerCluster() async throws {
         let small = try await CountedLeader(nodes: 40, services: 2).measure()
         let large = try await CountedLeader(nodes: 400, services: 20).measure()
-        check("entries of a join", small.join.entries, large.join.entries, count: 2, bytes: 2_500)
+        check("entries of a join", small.join.entries, large.join.entries, count: 3, bytes: 3_500)
         check("messages of a join", small.join.messages, large.join.messages, count: 4, bytes: 8_000)
         check("entries of a task", small.task.entries, large.task.entries, count: 2, bytes: 3_000)
         check("messages of a task", small.task.messages, large.task.messages, count: 2, bytes: 2_000)
-        // The exception: joins share one more entry, which has the ingress addresses of all nodes.
-        #expect(large.ingress - small.ingress <= 360 * 30, "\(small.ingress) and \(large.ingress) bytes")
     }
 
     private func check(_ subject: String, _ small: [Int], _ large: [Int], count: Int, bytes: Int) {
@@ -83,7 +81,7 @@ private final class CountedLeader: Proposer {
     }
 
     /// Joins a node and runs a task on it, while a tenth of the other nodes are connected.
-    func measure() async throws -> (join: Work, ingress: Int, task: Work) {
+    func measure() async throws -> (join: Work, task: Work) {
         let controlPlane = ControlPlane(
             store: cluster.store, proposer: self, clock: cluster.time, identifiers: RandomIdentifiers())
         let dispatcher = Dispatcher(
@@ -102,9 +100,8 @@ private final class CountedLeader: Proposer {
         try await settle(dispatcher)
         let agent = try await register("new", at: dispatcher)
         try await settle(dispatcher)
-        var join = takeWork()
+        let join = takeWork()
         try #require(join.entries.count >= 3, "admission, ingress network and registration: \(join)")
-        let ingress = join.entries.remove(at: 1)
 
         var template = TaskSpec(containerSpec: ContainerSpec(image: "bb:1"))
         template.placement = Placement(constraints: ["node.id==new"])
@@ -117,7 +114,7 @@ private final class CountedLeader: Proposer {
         agent.report(task.id, .running)
         try await eventually { cluster.state(of: task.id) == .running }
         try await settle(dispatcher)
-        return (join, ingress, takeWork())
+        return (join, takeWork())
     }
 
     private func takeWork() -> Work { work.withLock { exchange(&$0, with: Work()) } }
