@@ -162,6 +162,20 @@ import Testing
         }
     }
 
+    @Test func aStrangerReusesOnlyTheRootOfItsHandshake() async throws {
+        let loop = try EventLoop(name: "test-join", time: HandClock())
+        defer { loop.stop() }
+        let listener = try Self.listen(loop)
+        defer { listener.close() }
+        let (root, other) = (Self.authority.root, CertificateAuthority.make(clusterID: "c2").root)
+        let joiner = StrangerAuthentication { $0 == root.digest }
+        _ = try await Channel.connect(to: listener.address, purpose: .join, authentication: joiner, loop: loop)
+        let roots = try joiner.roots(pem: root.pem) + joiner.roots(pem: root.pem)
+        #expect(roots == [root, root] && roots.first === roots.last)
+        #expect(try joiner.roots(pem: other.pem) == [other])
+        #expect(try joiner.roots(pem: root.pem + other.pem) == [root, other])
+    }
+
     @Test func strangersHaveLittleRoom() async throws {
         let loop = try EventLoop(name: "test-join", time: HandClock())
         defer { loop.stop() }

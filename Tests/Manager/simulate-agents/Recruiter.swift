@@ -42,9 +42,9 @@ final class Recruiter: Sendable {
             description: description, advertiseAddress: "\(address):2377", dataPathAddress: address,
             availability: .active)
         let digest = token.clusterDigest
+        let authentication = StrangerAuthentication { Digest.base36($0) == digest }
         let channel = try await Channel.connect(
-            to: manager.withLock { $0 }, purpose: .join,
-            authentication: StrangerAuthentication { Digest.base36($0) == digest },
+            to: manager.withLock { $0 }, purpose: .join, authentication: authentication,
             loop: loop, timeout: .seconds(30))
         defer { channel.close() }
         try await channel.send(json: JoinerMessage.request(request))
@@ -57,11 +57,8 @@ final class Recruiter: Sendable {
         }
         try await channel.send(json: JoinerMessage.ready)
         _ = try await channel.receive(json: JoinHostMessage.self)
-        let credentials = try NodeCredentials(
-            key: key, certificate: Certificate(pem: [UInt8](answer.certificate.utf8)),
-            roots: [Certificate(pem: [UInt8](answer.rootCertificate.utf8))])
         return Member(
-            credentials: credentials,
+            credentials: try answer.credentials(key: key, token: token, authentication),
             registration: Registration(
                 description: description, dataPathAddress: address, clusterAddress: "\(address):2377", statuses: [],
                 features: [.networkChanges, .hostShutdown, .groups, .packedEndpoints]),

@@ -61,8 +61,14 @@ public struct CertificateAuthority: Sendable {
         _ request: CertificateRequest, to node: PeerIdentity, validity: Duration = nodeValidity,
         now: Timestamp = WallClock.now()
     ) throws(CertificateError) -> Certificate {
+        try Certificate(pem: issuePEM(request, to: node, validity: validity, now: now))
+    }
+
+    /// Issues a node's certificate as PEM, for a caller that only sends it. Decoding takes longer than issuing.
+    public func issuePEM(
+        _ request: CertificateRequest, to node: PeerIdentity, validity: Duration, now: Timestamp
+    ) throws(CertificateError) -> [UInt8] {
         precondition(node.role != .stranger && !node.nodeID.isEmpty, "a certificate for \(node)")
-        guard let publicKey = X509_REQ_get0_pubkey(request.pointer) else { throw .malformed("request's public key") }
         var name = [
             (NID_organizationName, node.clusterID), (NID_organizationalUnitName, node.role.word),
             (NID_commonName, node.nodeID),
@@ -73,8 +79,8 @@ public struct CertificateAuthority: Sendable {
             (NID_ext_key_usage, "serverAuth,clientAuth"), (NID_subject_key_identifier, "hash"),
             (NID_authority_key_identifier, "keyid"),
         ]
-        return try Self.build(
-            subject: name, issuer: root, publicKey: publicKey, signedBy: key, from: now + (.zero - Self.skew),
+        return try Self.buildPEM(
+            subject: name, issuer: root, publicKey: request.publicKey, signedBy: key, from: now + (.zero - Self.skew),
             to: min(now + validity, root.notAfter), extensions)
     }
 
@@ -83,11 +89,25 @@ public struct CertificateAuthority: Sendable {
         subject: [(nid: Int32, text: String)], issuer: Certificate?, publicKey: OpaquePointer, signedBy key: PrivateKey,
         from notBefore: Timestamp, to notAfter: Timestamp, _ extensions: [(nid: Int32, value: String)]
     ) throws(CertificateError) -> Certificate {
+        try Certificate(
+            pem: buildPEM(
+                subject: subject, issuer: issuer, publicKey: publicKey, signedBy: key, from: notBefore, to: notAfter,
+                extensions))
+    }
+
+    private static func buildPEM(
+        subject: [(nid: Int32, text: String)], issuer: Certificate?, publicKey: OpaquePointer, signedBy key: PrivateKey,
+        from notBefore: Timestamp, to notAfter: Timestamp, _ extensions: [(nid: Int32, value: String)]
+    ) throws(CertificateError) -> [UInt8] {
         guard let pointer = X509_new() else { preconditionFailure("no memory for a certificate") }
-        let certificate = Unfinished(pointer)
-        defer { ERR_clear_error() }
+        defer {
+            X509_free(pointer)
+            ERR_clear_error()
+        }
         var isGood =
-            X509_set_version(pointer, 2) == 1 && setSerial(of: pointer) && X509_set_pubkey(pointer, publicKey) == 1
+            X509_set_version(pointer, 2) == 1 && setSerial(of: pointer)
+            && (PrivateKey.writeP256(publicKey, to: X509_get_X509_PUBKEY(pointer))
+                || X509_set_pubkey(pointer, publicKey) == 1)
             && ASN1_TIME_set(X509_getm_notBefore(pointer), time_t(notBefore.seconds)) != nil
             && ASN1_TIME_set(X509_getm_notAfter(pointer), time_t(notAfter.seconds)) != nil
         for (nid, text) in subject where isGood {
@@ -104,7 +124,7 @@ public struct CertificateAuthority: Sendable {
         guard isGood, X509_sign(pointer, key.pointer, EVP_sha256()) > 0 else {
             throw .malformed("subject or key of a new certificate")
         }
-        return try Certificate(owning: certificate.finish())
+        return OpenSSLBytes.written(limit: 2 * Certificate.sizeLimit) { PEM_write_bio_X509($0, pointer) }
     }
 
     /// 127 random bits, never 0 (RFC 5280, 4.1.2.2).
@@ -114,21 +134,6 @@ public struct CertificateAuthority: Sendable {
         guard let number = BN_bin2bn(bytes, Int32(bytes.count), nil) else { return false }
         defer { BN_free(number) }
         return BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != nil
-    }
-
-    /// A certificate that is freed where its making fails.
-    private struct Unfinished: ~Copyable {
-        private let pointer: OpaquePointer
-
-        init(_ pointer: OpaquePointer) { self.pointer = pointer }
-
-        deinit { X509_free(pointer) }
-
-        consuming func finish() -> OpaquePointer {
-            let pointer = pointer
-            discard self
-            return pointer
-        }
     }
 }
 

@@ -46,9 +46,8 @@ extension CertificateAuthority {
         _ request: CertificateRequest, to client: ClientIdentity, of clusterID: String, validity: Duration,
         now: Timestamp = WallClock.now()
     ) throws(CertificateError) -> Certificate {
-        guard let publicKey = X509_REQ_get0_pubkey(request.pointer) else { throw .malformed("request's public key") }
-        return try leaf(
-            publicKey, [clusterID, client.role.rawValue, client.name], usage: "clientAuth", validity, now, [])
+        try leaf(
+            request.publicKey, [clusterID, client.role.rawValue, client.name], usage: "clientAuth", validity, now, [])
     }
 
     /// A certificate with which a manager's API proves to be where clients look for it.

@@ -65,6 +65,21 @@ public final class PrivateKey: Sendable {
         return isKnown && bits >= 112 ? bits : nil
     }
 
+    /// Writes a public key of P-256 into a certificate or request (RFC 5480, 2). False for another kind of key.
+    ///
+    /// `X509_set_pubkey` runs an encoder and a decoder for this, which take as long as a dozen signatures in OpenSSL 3.0. Without them, `field`
+    /// has only the bytes of the key: its owner can be signed and encoded, but not verified.
+    static func writeP256(_ key: OpaquePointer, to field: OpaquePointer?) -> Bool {
+        guard isP256(key) else { return false }
+        var point: UnsafeMutablePointer<UInt8>?
+        let length = Int32(clamping: EVP_PKEY_get1_encoded_public_key(key, &point))
+        let curve = UnsafeMutableRawPointer(OBJ_nid2obj(NID_X9_62_prime256v1))
+        // The field takes over the point.
+        return length > 0
+            && X509_PUBKEY_set0_param(field, OBJ_nid2obj(NID_X9_62_id_ecPublicKey), V_ASN1_OBJECT, curve, point, length)
+                == 1
+    }
+
     /// Whether it is a key on P-256.
     static func isP256(_ key: OpaquePointer) -> Bool { curve(of: key) == "prime256v1" }
 

@@ -71,6 +71,12 @@ public struct StrangerAuthentication: ChannelAuthentication {
         context = .stranger(trusting: isRoot)
     }
 
+    /// The certificates of a PEM text. A text that is exactly the root of the handshake is not decoded again.
+    public func roots(pem: [UInt8]) throws(CertificateError) -> [Certificate] {
+        if let root = context.pinnedRoot, root.pem == pem { return [root] }
+        return try Certificate.all(pem: pem)
+    }
+
     /// The side that connected: a manager under the pinned root must answer, of whatever cluster.
     public nonisolated(nonsending) func initiate(
         _ stream: any ByteStream, purpose: ChannelPurpose, expecting nodeID: String?

@@ -5,14 +5,11 @@ internal import Synchronization
 public final class CurrentCredentials: Sendable {
     private struct State: Sendable {
         let credentials: NodeCredentials
-        let client: TLSContext
-        let server: TLSContext
+        /// Each context is created for its first connection. Many workers never accept one.
+        lazy var client: TLSContext = .client(credentials)
+        lazy var server: TLSContext = .server(credentials)
 
-        init(_ credentials: NodeCredentials) {
-            self.credentials = credentials
-            client = .client(credentials)
-            server = .server(credentials)
-        }
+        init(_ credentials: NodeCredentials) { self.credentials = credentials }
     }
     private let state: Mutex<State>
 

@@ -1,5 +1,6 @@
 internal import COpenSSL
 import Platform
+internal import Synchronization
 
 /// How one end of TLS connections (RFC 8446) proves itself and whom it trusts. TLS 1.3 alone: no resumption, no early data, no
 /// renegotiation.
@@ -27,6 +28,9 @@ public final class TLSContext: Sendable {
     }
 
     deinit { SSL_CTX_free(pointer) }
+
+    /// The root that a `stranger` has recognised by its digest; nil before its first handshake.
+    var pinnedRoot: Certificate? { pin?.root.withLock { $0 } }
 
     /// The end that connects: the other one must show a certificate of a root that is trusted.
     public static func client(_ credentials: NodeCredentials) -> TLSContext {
@@ -140,6 +144,7 @@ public final class TLSContext: Sendable {
     /// The root, for a node that knows only its digest.
     private final class Pin: Sendable {
         let isRoot: @Sendable ([UInt8]) -> Bool
+        let root = Mutex<Certificate?>(nil)
 
         init(isRoot: @escaping @Sendable ([UInt8]) -> Bool) { self.isRoot = isRoot }
 
@@ -148,6 +153,7 @@ public final class TLSContext: Sendable {
                 guard let pointer = cossl_presented(presented, index) else { break }
                 X509_up_ref(pointer)
                 guard let certificate = try? Certificate(owning: pointer), isRoot(certificate.digest) else { continue }
+                root.withLock { $0 = certificate }
                 X509_VERIFY_PARAM_set_depth(X509_STORE_CTX_get0_param(presented), 0)
                 return cossl_verify_presented(presented, pointer) == 1
             }

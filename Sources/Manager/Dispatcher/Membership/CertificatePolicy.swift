@@ -112,15 +112,15 @@ public enum CertificatePolicy {
         }
     }
 
-    /// A certificate for the key of a request (PKCS#10, DER).
+    /// A certificate (PEM) for the key of a request (PKCS#10, DER).
     ///
     /// - Throws: `HTTPError` 400 for a request that is none.
     public static func issue(
         _ request: [UInt8], to node: PeerIdentity, by authority: CertificateAuthority, in snapshot: Snapshot,
         now: Timestamp
-    ) throws(HTTPError) -> Certificate {
+    ) throws(HTTPError) -> [UInt8] {
         do throws(CertificateError) {
-            return try authority.issue(
+            return try authority.issuePEM(
                 CertificateRequest(der: request), to: node, validity: validity(in: snapshot), now: now)
         } catch {
             throw HTTPError(.badRequest, "invalid certificate request: \(error)")

@@ -27,11 +27,16 @@ package struct RootRotationLoop: Sendable {
     /// Until the task is cancelled: the term's end.
     package func run() async {
         var words = RenewalWords(looksBetween: Limits.looksBetweenWords)
+        // Each join starts a round, and a record decodes all roots.
+        var last: (wanted: RootRotation.Wanted, record: NodeCertificate)?
         let loop = ControlLoop(to: "continue the rotation of the root certificate", on: clock, rest: Limits.rest)
         await loop.run(watching: [Node.self, ClusterSecrets.self], in: store) {
             let snapshot = store.snapshot
             guard let secrets = snapshot.all(ClusterSecrets.self).first else { return nil }
-            let waiting = RootRotation.waiting(snapshot, for: try RootRotation.Wanted(secrets).record())
+            let wanted = RootRotation.Wanted(secrets)
+            let record = try last.flatMap { $0.wanted == wanted ? $0.record : nil } ?? wanted.record()
+            last = (wanted, record)
+            let waiting = RootRotation.waiting(snapshot, for: record)
             if waiting.isEmpty, secrets.rotation != nil { try await step() }
             await words.tell(waiting.map(\.id), by: dispatcher)
             return waiting.isEmpty && secrets.rotation == nil ? nil : .zero

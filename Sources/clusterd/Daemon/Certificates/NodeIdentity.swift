@@ -98,7 +98,7 @@ extension NodeIdentity {
             role: credentials.node.role == .manager ? .manager : .worker,
             credentials: String(decoding: credentials.pem, as: UTF8.self), advertiseAddress: advertiseAddress,
             dataPathAddress: dataPathAddress, dataPathPort: dataPathPort, managers: managers)
-        take(credentials)
+        incarnation = credentials.node.incarnation == 0 ? nil : credentials.node.incarnation
     }
 
     /// Where the node is.

@@ -92,13 +92,13 @@ extension ManagerRole {
             nodeID: node.nodeID, role: role, description: request.description,
             availability: request.availability, address: request.advertiseAddress,
             dataPathAddress: request.dataPathAddress,
-            certificate: try NodeCertificate(certificate, trusting: trusted))
+            certificate: NodeCertificate(node, of: authority.root, trusting: trusted))
         if let warning = try sites.place(&joiner, beside: request.neighbour) {
             log.warning("a node of another network joins without tunnels", ["node": node.nodeID, "effect": warning])
         }
         try await manager.admit(joiner)
         let answer = JoinAnswer(
-            certificate: String(decoding: certificate.pem, as: UTF8.self),
+            certificate: String(decoding: certificate, as: UTF8.self),
             rootCertificate: String(decoding: authority.root.pem, as: UTF8.self), roots: roots,
             dataPathPort: identity.dataPathPort, managers: members.endpoints(),
             sites: siteMap())
@@ -124,7 +124,8 @@ extension ManagerRole {
             guard CertificatePolicy.isSpreadingTrust(snapshot) else { throw error }
             return (nil, roots)
         }
-        return (try CertificatePolicy.issue(request, to: node, by: authority, in: snapshot, now: now), roots)
+        let issued = try CertificatePolicy.issue(request, to: node, by: authority, in: snapshot, now: now)
+        return (try Certificate(pem: issued), roots)
     }
 
     /// The node uses it.
@@ -157,16 +158,15 @@ extension NodeCertificate {
         guard let issuer = roots.first(where: certificate.isIssued) else {
             throw .untrusted("no known root certificate issued it")
         }
-        self.init(certificate, of: issuer, trusting: roots)
+        self.init(certificate.node, of: issuer, trusting: roots)
     }
 
     /// The record of these credentials.
     init(_ credentials: NodeCredentials) {
-        self.init(credentials.certificate, of: credentials.issuer, trusting: credentials.roots)
+        self.init(credentials.node, of: credentials.issuer, trusting: credentials.roots)
     }
 
-    private init(_ certificate: Certificate, of issuer: Certificate, trusting roots: [Certificate]) {
-        let node = certificate.node
+    fileprivate init(_ node: PeerIdentity?, of issuer: Certificate, trusting roots: [Certificate]) {
         self.init(
             issuer: Digest.base36(issuer.digest), trusted: roots.map { Digest.base36($0.digest) },
             role: node?.role == .manager ? .manager : .worker,

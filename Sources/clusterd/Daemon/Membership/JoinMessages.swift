@@ -1,3 +1,4 @@
+package import Channels
 package import FoundationEssentials
 package import Model
 package import Platform
@@ -62,6 +63,23 @@ package struct JoinAnswer: Codable, Sendable {
     package var managers: [ManagerEndpoint]
     /// Nil while no node needs a tunnel. It has the addresses that the node is to announce.
     package var sites: SiteMap?
+
+    /// The node's credentials, after checking that the certificate is for its key and of the token's root.
+    package func credentials(
+        key: PrivateKey, token: JoinToken, _ authentication: StrangerAuthentication
+    ) throws(CertificateError) -> NodeCredentials {
+        guard let root = try authentication.roots(pem: [UInt8](rootCertificate.utf8)).first,
+            Digest.base36(root.digest) == token.clusterDigest
+        else { throw .untrusted("the join token is for another root certificate") }
+        var trusted: [Certificate] = [root]
+        if let roots { trusted = try authentication.roots(pem: [UInt8](roots.utf8)) }
+        let credentials = try NodeCredentials(
+            key: key, certificate: Certificate(pem: [UInt8](certificate.utf8)), roots: trusted)
+        guard credentials.issuer == root else {
+            throw .untrusted("the root certificate of the join token did not issue it")
+        }
+        return credentials
+    }
 }
 
 extension JoinRequest {

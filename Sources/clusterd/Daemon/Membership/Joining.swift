@@ -12,6 +12,7 @@ struct Joining: Sendable {
     private let remotes: [String]
     private let request: JoinRequest
     private let key: PrivateKey
+    private let authentication: StrangerAuthentication
     /// Nil on a node that cannot have tunnels.
     private let site: JoiningSite?
     private let loop: EventLoop
@@ -38,6 +39,7 @@ struct Joining: Sendable {
             throw HTTPError(.badRequest, "missing address of a manager to join, such as 192.0.2.1:2377")
         }
         self.token = token
+        authentication = StrangerAuthentication { Digest.base36($0) == token.clusterDigest }
         remotes = swarmRequest.remoteAddresses.map {
             IPv6Address($0) != nil ? "[\($0)]:2377" : $0.contains(byte: ":") ? $0 : $0 + ":2377"
         }
@@ -164,29 +166,17 @@ struct Joining: Sendable {
 
     /// The node's new identity, after checking that the answer is for its key and of the token's root.
     private func identity(_ answer: JoinAnswer) throws -> NodeIdentity {
-        let root = try Certificate(pem: [UInt8](answer.rootCertificate.utf8))
-        guard Digest.base36(root.digest) == token.clusterDigest else {
-            throw CertificateError.untrusted("the join token is for another root certificate")
-        }
-        let roots = try answer.roots.map { try Certificate.all(pem: [UInt8]($0.utf8)) } ?? [root]
-        let credentials = try NodeCredentials(
-            key: key, certificate: Certificate(pem: [UInt8](answer.certificate.utf8)), roots: roots)
-        guard credentials.issuer == root else {
-            throw CertificateError.untrusted("the root certificate of the join token did not issue it")
-        }
-        return NodeIdentity(
-            credentials, advertiseAddress: request.advertiseAddress, dataPathAddress: request.dataPathAddress,
+        NodeIdentity(
+            try answer.credentials(key: key, token: token, authentication),
+            advertiseAddress: request.advertiseAddress, dataPathAddress: request.dataPathAddress,
             dataPathPort: answer.dataPathPort, managers: answer.managers)
     }
 
     /// Connects to the manager. One with another root is told nothing, not even the token.
     private func connect(to remote: SocketAddress) async throws -> Channel {
-        let digest = token.clusterDigest
         do {
             return try await Channel.connect(
-                to: remote, purpose: .join,
-                authentication: StrangerAuthentication { Digest.base36($0) == digest }, loop: loop,
-                timeout: Limits.connect)
+                to: remote, purpose: .join, authentication: authentication, loop: loop, timeout: Limits.connect)
         } catch TLSError.untrusted(let reason) {
             throw HTTPError(
                 .forbidden,

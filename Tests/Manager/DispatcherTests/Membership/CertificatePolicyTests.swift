@@ -74,8 +74,8 @@ import Testing
         let snapshot = store.snapshot
         #expect(snapshot.get(Cluster.self, "c1")?.spec.caConfig == .init(nodeCertificateExpiry: 3_600_000_000_000))
         let authority = try CertificatePolicy.authority(in: snapshot, now: Self.now)
-        let certificate = try CertificatePolicy.issue(
-            Self.request, to: Self.node, by: authority, in: snapshot, now: Self.now)
+        let certificate = try Certificate(
+            pem: CertificatePolicy.issue(Self.request, to: Self.node, by: authority, in: snapshot, now: Self.now))
         try certificate.verify(against: Self.authority.root, for: .client, at: Self.now)
         #expect(certificate.node == Self.node && certificate.notAfter.seconds == Self.now.seconds + 3600)
         let error = #expect(throws: HTTPError.self) {
