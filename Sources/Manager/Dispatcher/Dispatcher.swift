@@ -330,7 +330,11 @@ package actor Dispatcher {
             to: "update the state of nodes", on: clock, wokenBy: arrived,
             rest: .times(20, within: Limits.sweepInterval...(.seconds(1))),
             retry: Backoff(from: Limits.sweepInterval, to: Limits.sweepInterval))
+        var earliest = clock.monotonic
         await loop.run(watching: [Node.self, Cluster.self], in: store) {
+            // Joins wake the loop all the time. The checks get rarer as they get longer.
+            guard clock.monotonic >= earliest else { return .zero }
+            earliest = clock.monotonic + Limits.sweepPause * liveness.nodeCount - Limits.sweepInterval
             if exchange(&hasWaitingJoins, with: false) { signal.wake() }
             let snapshot = store.snapshot
             let (silent, cutOff, back) = liveness.look(snapshot, at: clock.monotonic) { sessions[$0] != nil }

@@ -10,6 +10,9 @@ struct SitePlan: Sendable {
         static let skippedNodes = 256
         /// The probes that a node gets if all others use it.
         static let probesPerSecond = 1_000
+        /// The seconds between two rounds of probes. There are few steps, because each one is a message to all nodes.
+        static let probePeriods: [Int] = [1, 2, 5]
+        static let longestProbePeriod = 10
     }
 
     private struct Entry: Sendable, Equatable {
@@ -58,7 +61,8 @@ struct SitePlan: Sendable {
         }
         let skipped = nodes.entries.filter(\.value.ignoresProbes).map(\.id)
         if skipped.count <= Limits.skippedNodes {
-            next.probing = .init(seconds: 1 + nodes.entries.count / Limits.probesPerSecond, skipped: skipped)
+            let seconds = Limits.probePeriods.first { nodes.entries.count < $0 * Limits.probesPerSecond }
+            next.probing = .init(seconds: seconds ?? Limits.longestProbePeriod, skipped: skipped)
         }
         guard next != map else { return }
         map = next

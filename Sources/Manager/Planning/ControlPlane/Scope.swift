@@ -36,7 +36,12 @@ extension Scope {
         case Service.table: add(change.id)
         case Node.table: add(change.before(Node.self), change.after(Node.self))
         case Network.table:
-            let (old, new) = (change.before(Network.self), change.after(Network.self))
+            var old = change.before(Network.self)
+            let new = change.after(Network.self)
+            // The ingress addresses of new nodes matter to no service.
+            if let new, new.ingress, new.nodeAddresses?.count ?? 0 > old?.nodeAddresses?.count ?? 0 {
+                old?.nodeAddresses = new.nodeAddresses
+            }
             guard old?.matters != new?.matters else { break }
             // Services do not name the ingress network.
             if (new ?? old)?.ingress == true { self = .all } else { networks.insert(change.id) }

@@ -12,22 +12,34 @@ package struct ProxyNodes: Sendable {
     package private(set) var lacking: [String] = []
     /// Changes when `ids` does.
     package private(set) var edition: UInt64 = 0
-    private var stamps: [UInt64] = []
+    private var settingsStamp: UInt64?
+    private var nodes = Projection<Node, Standing> { _ in .notChosen }
+
+    private enum Standing {
+        case notChosen, lacking, absent, present
+    }
 
     package init() {}
 
     package mutating func follow(_ snapshot: Snapshot) {
-        let stamps = [snapshot.stamp(of: Node.self), snapshot.stamp(of: ProxyConfiguration.self)]
-        guard stamps != self.stamps else { return }
-        // Constraints that cannot be read were refused by the API.
-        let constraints = snapshot.proxySettings.constraints.flatMap { try? ConstraintSet($0) }
-        let chosen = snapshot.all(Node.self) {
-            !$0.status.hasLeft && constraints?.isSatisfied(by: NodeTraits($0)) != false
+        var known: UInt64? = nodes.edition
+        if settingsStamp != snapshot.stamp(of: ProxyConfiguration.self) {
+            settingsStamp = snapshot.stamp(of: ProxyConfiguration.self)
+            known = nil
+            // Constraints that cannot be read were refused by the API.
+            let constraints = snapshot.proxySettings.constraints.flatMap { try? ConstraintSet($0) }
+            nodes = Projection { node in
+                if node.status.hasLeft || constraints?.isSatisfied(by: NodeTraits(node)) == false { return .notChosen }
+                guard node.features?.contains(.routes) == true, node.has(.haproxy) else { return .lacking }
+                return node.status.state == .down || node.status.isStopped ? .absent : .present
+            }
         }
-        let hasProxy = { (node: Node) in node.features?.contains(.routes) == true && node.has(.haproxy) }
-        let present = chosen.filter(hasProxy).map(\.id)
-        absent = chosen.filter { hasProxy($0) && ($0.status.state == .down || $0.status.isStopped) }.map(\.id)
-        if present != ids { edition += 1 }
-        (ids, lacking, self.stamps) = (present, chosen.filter { !hasProxy($0) }.map(\.id), stamps)
+        nodes.follow(snapshot)
+        guard nodes.edition != known else { return }
+        let proxies: [String] = nodes.entries.filter { $0.value == .present || $0.value == .absent }.map(\.id)
+        if proxies != ids { edition += 1 }
+        ids = proxies
+        absent = nodes.entries.filter { $0.value == .absent }.map(\.id)
+        lacking = nodes.entries.filter { $0.value == .lacking }.map(\.id)
     }
 }

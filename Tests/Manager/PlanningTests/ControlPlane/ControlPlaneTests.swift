@@ -199,6 +199,13 @@ import Testing
         let network = try await scope { try await $0.addNetwork("app", subnet: "10.1.0.0/24", vni: 9) }
         #expect(network.serviceIDs(cluster.snapshot) == [ClusterTask.noService, "shop"])
         #expect(try await scope { try await $0.change(Network.self, "ingressnet") { $0.vni = 10 } } == .all)
+        let joined = try await scope {
+            try await $0.change(Network.self, "ingressnet") {
+                $0.nodeAddresses = ["n1": "10.255.0.2/16", "n2": "10.255.0.3/16"]
+            }
+        }
+        let left = try await scope { try await $0.change(Network.self, "ingressnet") { $0.nodeAddresses = [:] } }
+        #expect(joined == .none && left == .all)
         #expect(
             try await scope { try await $0.change(Network.self, "app") { $0.rest(["10.1.0.5"], at: start) } } == .none)
         feed.cancel()
