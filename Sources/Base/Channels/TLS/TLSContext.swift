@@ -30,7 +30,7 @@ public final class TLSContext: Sendable {
     deinit { SSL_CTX_free(pointer) }
 
     /// The root that a `stranger` has recognised by its digest; nil before its first handshake.
-    var pinnedRoot: Certificate? { pin?.root.withLock { $0 } }
+    var pinnedRoot: Certificate? { pin.flatMap { pin in pin.root.withLock { $0 } } }
 
     /// The end that connects: the other one must show a certificate of a root that is trusted.
     public static func client(_ credentials: NodeCredentials) -> TLSContext {
