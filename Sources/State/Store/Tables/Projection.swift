@@ -59,19 +59,29 @@ public struct Projection<Object: ClusterObject, Value: Equatable & Sendable>: Se
         return true
     }
 
+    /// Copies the entries of unchanged chunks as blocks, and compares only the rows of the others.
     private mutating func rebuild(_ rows: SortedMap<Table.Entry>) {
-        var former = entries[...]
+        let starts: [UInt64: Int] = Dictionary(chunks.map { ($0.stamp, $0.start) }) { first, _ in first }
         edition += 1
         var new: [Entry] = []
         new.reserveCapacity(rows.count)
-        for row in rows.lazy.map(\.row) {
-            while let first = former.first, first.row !== row, first.id < row.id { former.removeFirst() }
-            if let known = former.first, known.row === row {
-                new.append(known)
-                former.removeFirst()
-            } else {
-                let value = read(TableSchema.typed(row, Object.self).object)
-                new.append(Entry(id: row.id, value: value, edition: edition, row: row))
+        var next = 0
+        for chunk in rows.chunks {
+            if let start = starts[chunk.stamp] {
+                next = start + chunk.count
+                new += entries[start..<next]
+                continue
+            }
+            for offset in 0..<chunk.count {
+                let row = chunk[offset].row
+                while next < entries.count, entries[next].row !== row, entries[next].id < row.id { next += 1 }
+                if next < entries.count, entries[next].row === row {
+                    new.append(entries[next])
+                    next += 1
+                } else {
+                    let value = read(TableSchema.typed(row, Object.self).object)
+                    new.append(Entry(id: row.id, value: value, edition: edition, row: row))
+                }
             }
         }
         entries = new
