@@ -155,6 +155,8 @@ extension StandInDaemon {
             state.withLock { $0.loaded = count }
             return HTTPResponse(.ok, body: HTTPBody("{\"stream\":\"Loaded image: demo:1\\n\"}\n"))
         }
+        router.get("/containers/json") { _ in try .json([String]()) }
+        router.get("/volumes") { _ in try .json(["Volumes": [String]()]) }
         router.get("/images/json") { _ in
             HTTPResponse(
                 .ok,

@@ -27,6 +27,13 @@ struct Session: Sendable {
 
     func show(_ listing: Listing) throws { console.write(try listing.text(format, width: console.width)) }
 
+    /// Prints the objects of one node. Below a table on a terminal, it names the command that lists those of all nodes.
+    func show(_ listing: Listing, allNodes command: String) throws {
+        try show(listing)
+        guard case .table = format, console.width != nil else { return }
+        console.warn("This list shows one node. For all nodes, run 'clusterctl \(command)'.")
+    }
+
     /// Prints objects as `inspect` does: an array of JSON, or a template's line for each.
     func show(_ objects: [JSONValue]) throws {
         switch format {

@@ -42,14 +42,14 @@ struct ArgumentParser {
     private mutating func take(long text: Substring) throws(UsageError) {
         let equals = text.firstIndex(byte: "=")
         let name = String(text[..<(equals ?? text.endIndex)])
-        guard let option = options.first(where: { $0.name == name }) else { throw unknown("--" + name) }
+        let option = try option("--" + name)
         try store(option, as: "--" + name, attached: equals.map { String(text[text.utf8.index(after: $0)...]) })
     }
 
     /// `-f`, `-n 5`, or several flags in one word: `-ft`.
     private mutating func take(short text: Substring) throws(UsageError) {
         for (index, letter) in text.enumerated() {
-            guard let option = options.first(where: { $0.short == letter }) else { throw unknown("-\(letter)") }
+            let option = try option("-\(letter)")
             let isLast = index == text.count - 1
             if syntax.passesOn, option.placeholder != nil, !isLast {
                 let attached = text.dropFirst(index + 1)
@@ -85,7 +85,7 @@ struct ArgumentParser {
         let least = syntax.positionals.count { $0.arity == .one || $0.arity == .many }
         let isOpen = syntax.positionals.contains { $0.arity == .many || $0.arity == .any }
         let count = arguments.positionals.count
-        if count < least { throw error("missing argument \(syntax.positionals[count].name)") }
+        if count < least { throw error("missing argument \(syntax.positionals[count].name)\(stackHint)") }
         for option in syntax.options where option.isRequired && arguments.values[option.name] == nil {
             throw error("missing required option --\(option.name) \(option.placeholder ?? "")")
         }
@@ -98,9 +98,30 @@ struct ArgumentParser {
 
     private var options: [Syntax.Option] { syntax.options + Syntax.globals }
 
-    private func unknown(_ spelled: String) -> UsageError {
-        let near = Suggestion.nearest(to: spelled, among: options.map { "--" + $0.name })
-        return error("unknown option \(spelled)" + (near.map { ". Did you mean \($0)?" } ?? ""))
+    /// In Compose, Heroku and Kamal, these commands of Docker need no argument and mean the whole application.
+    private var stackHint: String {
+        guard let verb = syntax.path.last, CommandTree.command([verb])?.syntax.path == syntax.path,
+            ["logs", "start", "stop", "restart", "kill", "rm", "pull", "build", "run", "exec"].contains(verb)
+        else { return "" }
+        return ". For a stack, use " + CommandHints.quoted(CommandHints.lines(for: ["stack", verb]))
+    }
+
+    private func option(_ spelled: String) throws(UsageError) -> Syntax.Option {
+        if let option = options.first(where: { $0.spellings.contains(spelled) }) { return option }
+        let message = "unknown option \(spelled)"
+        if let lines = CommandHints.listed(syntax.path + [spelled]) {
+            throw error("\(message). Use \(CommandHints.quoted(lines))")
+        }
+        let namesStack = ["-p", "--project-name", "-a", "--app", "--stack", "--name"].contains(spelled)
+        if syntax.positionals.contains(where: {
+            $0.name == "STACK" && namesStack || $0.name == "NAME" && spelled == "--name"
+        }) {
+            throw error("\(message). The name is an argument: \(HelpText.usage(syntax))")
+        }
+        let names = options.map { "--" + $0.name }
+        let near =
+            names.first { $0 == CommandHints.options[spelled] } ?? CommandHints.nearest(to: spelled, among: names)
+        throw error(message + (near.map { ". Did you mean \($0)?" } ?? (namesStack ? stackHint : "")))
     }
 
     private func error(_ message: String) -> UsageError { UsageError(message, path: syntax.path) }

@@ -1,34 +1,37 @@
-/// Commands of similar programs: words that mean a command here, and commands that need other arguments.
+import Platform
+
+/// Other names of commands, which take the same arguments. `CommandHints` has the guesses that need other arguments.
 enum CommandAliases {
-    private static let verbs = [
+    static let verbs: [String: String] = [
         "delete": "rm", "remove": "rm", "list": "ls", "show": "inspect", "describe": "inspect",
     ]
 
-    private static let commands: [[String]: [String]] = [
-        ["ps"]: ["container", "ls"], ["container", "ps"]: ["container", "ls"], ["images"]: ["image", "ls"],
-        ["rmi"]: ["image", "rm"], ["kv", "set"]: ["kv", "put"],
-        ["stack", "up"]: ["stack", "deploy"], ["stack", "down"]: ["stack", "rm"],
-        ["start"]: ["container", "start"], ["stop"]: ["container", "stop"], ["restart"]: ["container", "restart"],
-        ["kill"]: ["container", "kill"], ["rm"]: ["container", "rm"], ["job", "dispatch"]: ["job", "run"],
+    static let commands: [String: String] = [
+        "ps": "container ls", "container ps": "container ls", "images": "image ls", "rmi": "image rm",
+        "kv set": "kv put", "job dispatch": "job run", "job logs": "service logs", "app uninstall": "stack rm",
+        "stack up": "stack deploy", "stack down": "stack rm", "stack history": "stack releases",
+        "stack versions": "stack releases", "service history": "service versions",
+        "service releases": "service versions", "node cordon": "node pause", "node uncordon": "node activate",
     ]
 
-    private static let replacements: [[String]: String] = [
-        ["service", "create"]: "clusterctl service deploy NAME --image IMAGE",
-        ["create"]: "clusterctl container create IMAGE",
-        ["deploy"]: "clusterctl service deploy NAME --image IMAGE",
-        ["scale"]: "clusterctl service scale NAME=N",
-        ["swarm", "init"]: "clusterctl init", ["swarm", "join"]: "clusterctl join --token TOKEN HOST:PORT",
-        ["swarm", "leave"]: "clusterctl leave", ["swarm", "join-token"]: "clusterctl manager token worker",
-        ["swarm", "unlock"]: "clusterctl unlock",
+    /// The verbs that mean the same with their noun and without it.
+    static let optionalNouns: KeyValuePairs<String, [String]> = [
+        "container": ["start", "stop", "restart", "kill", "rm", "pause", "unpause", "rename", "wait", "port"],
+        "container": ["run", "exec", "attach", "cp", "top", "stats", "commit"],
+        "image": ["pull", "push", "tag", "save", "load", "build"], "service": ["exec", "port-forward", "explain"],
+        "task": ["exec"], "system": ["info", "events"], "cluster": ["init", "join", "status"],
     ]
 
-    /// The command that these words stand for; `nil` if they are no alias.
+    /// The command that these words may stand for; `nil` if they are no alias.
     static func command(for path: [String]) -> [String]? {
-        if let command = commands[path] { return command }
-        guard path.count == 2, let verb = verbs[path[1]] else { return nil }
-        return [path[0], verb]
+        if let command = commands[path.joined(separator: " ")] { return command.split(byte: " ").map(String.init) }
+        for (noun, verbs) in optionalNouns {
+            if path.count == 1, verbs.contains(path[0]) { return [noun, path[0]] }
+            if path.count == 2, path[0] == noun, verbs.contains(path[1]) { return [path[1]] }
+        }
+        guard path.count == 2 else { return nil }
+        // An installed application is a stack.
+        if path[0] == "app" { return command(for: ["stack", path[1]]) ?? ["stack", path[1]] }
+        return verbs[path[1]].map { [path[0], $0] }
     }
-
-    /// The command line to use instead.
-    static func replacement(for path: [String]) -> String? { replacements[path] }
 }

@@ -4,21 +4,21 @@ import Platform
 /// Every command, in the order the help shows them.
 enum CommandTree {
     static let commands: [any Command.Type] = [
-        Init.self, Join.self, Reconnect.self, Leave.self, Unlock.self, Status.self, DataList.self, Doctor.self,
+        Init.self, Join.self, Leave.self, Status.self, DataList.self, Doctor.self,
         Version.self,
         Completion.self,
         Login.self, Logout.self, DashboardCommand.self,
         ContainerRun.self, ContainerExec.self, PortForward.self, ContainerAttach.self, ContainerCopy.self, Logs.self,
         Top.self,
         Build.self, ContainerCommit.self,
-        ContainerStats.self, Events.self, TimelineCommand.self, Info.self,
+        ContainerStats.self, Events.self, TimelineCommand.self, Info.self, Unlock.self, Reconnect.self,
         ClusterCreate.self, ClusterUpgrade.self, ClusterRemove.self,
         ServiceDeploy.self, ServiceList.self, ServiceTasks.self, ServiceInspect.self, ServiceScale.self,
         ServiceUpdate.self, ServicePromote.self, ServiceRollback.self, ServiceVersions.self, ServiceDiff.self,
-        ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,
+        ServiceRestart.self, ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,
         StackDeploy.self, StackPlan.self, StackList.self, StackServices.self, StackTasks.self, StackLogs.self,
         StackReleases.self, StackDiff.self, StackRollback.self, StackRun.self, StackRestart.self, StackStop.self,
-        StackStart.self, StackPolicy.self,
+        StackStart.self, StackExec.self, StackPolicy.self,
         StackEnv.self, StackEdit.self, StackUpgradeCommand.self, StackConfigure.self, StackApprove.self,
         StackRebuild.self, StackOutdated.self, StackConfig.self,
         StackRemove.self,
@@ -84,7 +84,7 @@ enum CommandTree {
             leading.append(word)
             if word == "--version" || word == "-v" { return .help("clusterctl \(EngineAPI.product)\n") }
             let name = word.cut(byte: "=").before
-            let option = Syntax.globals.first { name == "--" + $0.name || $0.short.map { name == "-\($0)" } == true }
+            let option = Syntax.globals.first { $0.spellings.contains(String(name)) }
             if option?.name == "help" { return .help(try help(Array(rest))) }
             // Reported now: otherwise the value of the option would be taken for a command.
             guard option != nil else { throw unknownOption(String(name)) }
@@ -96,14 +96,11 @@ enum CommandTree {
         if noun == "help" { return .help(try helpCommand(leading + rest)) }
         if noun == NameCompletion.word { return .run(NameCompletion.self, NameCompletion.arguments(for: Array(rest))) }
         if let command = command([noun]) { return .run(command, leading + rest) }
-        if let replacement = CommandAliases.replacement(for: [noun] + rest.prefix(1)) { throw redirected(replacement) }
-        let verbs = syntaxes.filter { $0.path.count > 1 && $0.path[0] == noun }.map { $0.path[1] }
-        if verbs.isEmpty, let replacement = CommandAliases.replacement(for: [noun]) { throw redirected(replacement) }
-        guard !verbs.isEmpty else { throw unknown(noun, among: Set(syntaxes.map { $0.path[0] }).sorted(), path: []) }
+        guard !verbs(of: noun).isEmpty else { throw unknown([noun] + rest) }
         guard let verb = rest.popFirst(), verb != "--help", verb != "-h" else {
             return .help(HelpText.noun(noun, syntaxes))
         }
-        guard let command = command([noun, verb]) else { throw unknown(verb, among: verbs, path: [noun]) }
+        guard let command = command([noun, verb]) else { throw unknown([noun, verb]) }
         return .run(command, leading + rest)
     }
 
@@ -113,8 +110,9 @@ enum CommandTree {
         return CommandAliases.command(for: path).flatMap { path in commands.first { $0.syntax.path == path } }
     }
 
-    private static func redirected(_ command: String) -> UsageError {
-        UsageError("there is no such command. Use '\(command)'")
+    /// The verbs of a noun; empty for any other word.
+    static func verbs(of noun: String) -> [String] {
+        syntaxes.filter { $0.path.count > 1 && $0.path[0] == noun }.map { $0.path[1] }
     }
 
     /// `help COMMAND`, or `help --format man`, which prints the reference of all commands.
@@ -138,9 +136,7 @@ enum CommandTree {
         for length in [path.count, 1] {
             if let command = command(Array(path.prefix(length))) { return HelpText.command(command.syntax) }
         }
-        guard syntaxes.contains(where: { $0.path[0] == noun }) else {
-            throw unknown(noun, among: Set(syntaxes.map { $0.path[0] }).sorted(), path: [])
-        }
+        guard !verbs(of: noun).isEmpty else { throw unknown(path) }
         return HelpText.noun(noun, syntaxes)
     }
 
@@ -150,9 +146,12 @@ enum CommandTree {
         return UsageError("unknown option \(spelled)" + (near.map { ". Did you mean \($0)?" } ?? place))
     }
 
-    private static func unknown(_ word: String, among words: [String], path: [String]) -> UsageError {
-        let near = Suggestion.nearest(to: word, among: words).map { ". Did you mean '\($0)'?" } ?? ""
-        return UsageError(
-            "unknown command '\((["clusterctl"] + path + [word]).joined(separator: " "))'\(near)", path: path)
+    private static func unknown(_ words: [String]) -> UsageError {
+        let path = verbs(of: words[0]).isEmpty ? [] : [words[0]]
+        let message = "unknown command 'clusterctl \(words.prefix(path.count + 1).joined(separator: " "))'"
+        let known = path.isEmpty ? syntaxes.map { $0.path[0] } : verbs(of: words[0])
+        let near = CommandHints.nearest(to: words[path.count], among: known).map { ". Did you mean '\($0)'?" }
+        let lines = CommandHints.lines(for: words)
+        return UsageError(message + (lines.isEmpty ? near ?? "" : ". Use " + CommandHints.quoted(lines)), path: path)
     }
 }

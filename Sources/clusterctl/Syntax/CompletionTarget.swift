@@ -82,7 +82,7 @@ struct CompletionTarget: Equatable {
 
     private static func option(_ word: String, _ options: [Syntax.Option]) -> Syntax.Option? {
         let name = word.cut(byte: "=").before
-        return options.first { name == "--" + $0.name || $0.short.map { name == "-\($0)" } == true }
+        return options.first { $0.spellings.contains(String(name)) }
     }
 
     /// The kind of object that an option names.

@@ -6,9 +6,7 @@ struct CompletionWords {
     }
 
     /// Global options whose value may stand before the command.
-    static let valued = Syntax.globals.filter { $0.placeholder != nil }.flatMap { option in
-        ["--" + option.name] + (option.short.map { ["-\($0)"] } ?? [])
-    }
+    static let valued = Syntax.globals.filter { $0.placeholder != nil }.flatMap(\.spellings)
 
     /// Commands of one word, and nouns.
     let first: [Word]

@@ -2,6 +2,51 @@ import Platform
 
 /// The help texts, generated from the syntax of the commands.
 enum HelpText {
+    static let examples: [Syntax.Example] = [
+        .init("clusterctl init", "Make this host a cluster"),
+        .init("clusterctl stack deploy shop", "Deploy the compose.yaml of this folder as the stack shop"),
+        .init("clusterctl service deploy web --image nginx --publish 8080:80", "Run one image, on port 8080"),
+        .init("clusterctl stack logs shop --follow", "Watch the output of a stack"),
+    ]
+
+    /// The commands of daily work, with descriptions that fit one line.
+    static let daily: KeyValuePairs<String, String> = [
+        "status": "Show nodes, services and alerts at a glance",
+        "stack deploy": "Create or update a stack from Compose files",
+        "stack ls": "List stacks",
+        "stack ps": "Show where the tasks of a stack run, and their states",
+        "stack logs": "Show the logs of a stack",
+        "stack exec": "Run a command in a running service of a stack",
+        "stack env": "Set or list the variables of a stack",
+        "stack restart": "Restart the services of a stack",
+        "stack rollback": "Return a stack to an earlier release",
+        "service deploy": "Run an image as a service, without a Compose file",
+        "app install": "Install an application from a template",
+        "dashboard": "Open the web page of the cluster",
+    ]
+
+    /// The description of each noun.
+    static let nouns: [String: String] = [
+        "cluster": "Install, upgrade or remove Martlet on hosts through ssh",
+        "service": "Run replicas of one image across the nodes",
+        "stack": "Deploy and operate the services of a Compose project",
+        "app":
+            "Install applications from templates. Each is a stack, so ls, rm, logs and the other verbs of 'stack' work too",
+        "git": "Deploy with git push", "log": "Search the logs of all nodes",
+        "route": "Show host names and their requests", "proxy": "Set up the HTTPS proxy and its certificates",
+        "alert": "Show problems, and send them to people", "task": "Inspect the replicas of services on all nodes",
+        "job": "Run services that end, once or on a schedule", "node": "Add, drain and remove the hosts of the cluster",
+        "network": "Manage networks, and test connections", "secret": "Store passwords and keys for services",
+        "config": "Store files for services. For variables see 'stack env', and for Compose files 'stack config'",
+        "image": "Manage the images of this node", "container": "Manage the containers of this node",
+        "volume": "Create, move and snapshot volumes", "backup": "Back up and restore volumes and the cluster",
+        "system": "Show and free the disk space of this node", "kv": "Read and write the key-value store",
+        "catalog": "Find and register service instances", "watch": "Run a command when keys or services change",
+        "manager": "Manage managers, join tokens and the keys of the cluster", "user": "Manage users, and log in",
+        "token": "Manage API tokens for programs", "import": "Move in from Docker or Consul",
+        "context": "Switch between clusters",
+    ]
+
     /// Of one command.
     static func command(_ syntax: Syntax) -> String {
         var text = "Usage: \(usage(syntax))\n\n\(TextLayout.wrapped(syntax.summary))\n"
@@ -16,10 +61,7 @@ enum HelpText {
             text += "\nArguments:\n" + TextLayout.aligned(syntax.positionals.map { ($0.name, $0.help) })
         }
         if !syntax.options.isEmpty { text += "\nOptions:\n" + TextLayout.aligned(syntax.options.map(row)) }
-        if !syntax.examples.isEmpty {
-            text += "\nExamples:\n"
-            text += syntax.examples.map { "  # \($0.help)\n  \($0.command)\n" }.joined(separator: "\n")
-        }
+        if !syntax.examples.isEmpty { text += section(syntax.examples) }
         let globals = Syntax.globals.map { "--" + $0.name }.joined(separator: ", ")
         return text + "\n" + TextLayout.wrapped("Global options: \(globals). Run 'clusterctl --help' to describe them.")
             + "\n"
@@ -28,26 +70,21 @@ enum HelpText {
     /// Of a noun: its verbs.
     static func noun(_ noun: String, _ syntaxes: [Syntax]) -> String {
         let verbs = syntaxes.filter { $0.path.first == noun && $0.path.count > 1 }
-        return "Usage: clusterctl \(noun) COMMAND\n\nCommands:\n"
+        return "Usage: clusterctl \(noun) COMMAND\n\n\(TextLayout.wrapped(nouns[noun] ?? ""))\n\nCommands:\n"
             + TextLayout.aligned(verbs.map { ($0.path[1], $0.summary) })
             + "\nRun 'clusterctl \(noun) COMMAND --help' for help on a command.\n"
     }
 
-    /// Of the whole: single words first, then nouns with their verbs.
+    /// The help of the program: examples, the daily commands, the nouns, and the other commands of one word.
     static func overview(_ syntaxes: [Syntax]) -> String {
-        var nouns: [String] = []
-        for syntax in syntaxes where syntax.path.count > 1 && !nouns.contains(syntax.path[0]) {
-            nouns.append(syntax.path[0])
-        }
-        let words = syntaxes.filter { $0.path.count == 1 }.map { ($0.path[0], $0.summary) }
-        let rows = nouns.map { noun in
-            (
-                noun,
-                syntaxes.filter { $0.path.count > 1 && $0.path[0] == noun }.map { $0.path[1] }.joined(separator: ", ")
-            )
-        }
-        return "Usage: clusterctl [OPTIONS] COMMAND\n\nControl a Martlet cluster\n\nCluster commands:\n"
-            + TextLayout.aligned(words) + "\nManagement commands:\n" + TextLayout.aligned(rows)
+        let words = syntaxes.filter { $0.path.count == 1 && !daily.map(\.key).contains($0.path[0]) }
+        let sections: [(title: String, rows: [(String, String)])] = [
+            ("Daily", daily.map { ($0.key, $0.value) }),
+            ("Management", CompletionWords(syntaxes).verbs.map { ($0.noun, nouns[$0.noun] ?? "") }),
+            ("Other", words.map { ($0.path[0], $0.summary) }),
+        ]
+        let lists = sections.map { "\n\($0.title) commands:\n" + TextLayout.aligned($0.rows) }.joined()
+        return "Usage: clusterctl [OPTIONS] COMMAND\n\nControl a Martlet cluster\n\(section(examples))\(lists)"
             + "\nGlobal options:\n" + TextLayout.aligned(Syntax.globals.map(row))
             + "\nRun 'clusterctl COMMAND --help' for help on a command.\n"
     }
@@ -72,7 +109,8 @@ enum HelpText {
     static func row(_ option: Syntax.Option) -> (String, String) {
         let short = option.short.map { "-\($0), " } ?? "    "
         let value = option.placeholder.map { " " + $0 } ?? ""
-        return ("\(short)--\(option.name)\(value)", option.help + (option.isRepeated ? " (may be repeated)" : ""))
+        let help = option.help + (option.aliases.isEmpty ? "" : ". Also " + option.aliases.joined(separator: " or "))
+        return ("\(short)--\(option.name)\(value)", help + (option.isRepeated ? " (may be repeated)" : ""))
     }
 
     /// The paragraphs of a note, and between them the lines that begin with a space, as they were written.
@@ -94,6 +132,10 @@ enum HelpText {
         }
         end()
         return blocks
+    }
+
+    private static func section(_ examples: [Syntax.Example]) -> String {
+        "\nExamples:\n" + examples.map { "  # \($0.help)\n  \($0.command)\n" }.joined(separator: "\n")
     }
 
     private static func indented(_ lines: String) -> String {

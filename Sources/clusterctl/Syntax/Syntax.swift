@@ -63,6 +63,16 @@ struct Syntax: Sendable {
         var help: String
         var isRepeated = false
         var isRequired = false
+        /// Other spellings, with their dashes.
+        var aliases: [String] = []
+
+        var spellings: [String] { ["--" + name] + (short.map { ["-\($0)"] } ?? []) + aliases }
+
+        func also(_ aliases: String...) -> Option {
+            var option = self
+            option.aliases = aliases
+            return option
+        }
 
         static func flag(_ name: String, short: Character? = nil, _ help: String) -> Option {
             Option(name: name, short: short, placeholder: nil, help: help)

@@ -57,7 +57,7 @@ import Testing
 
     @Test(arguments: [
         ("servce ls", "Did you mean 'service'?"), ("service depoly", "Did you mean 'deploy'?"),
-        ("nodes", "Did you mean 'node'?"),
+        ("ndoe", "Did you mean 'node'?"), ("stak logs", "Did you mean 'stack'?"),
         ("frobnicate", "unknown command 'clusterctl frobnicate'"), ("help frobnicate", "unknown command"),
         ("--fromat json", "Did you mean --format?"),
     ])
@@ -75,8 +75,8 @@ import Testing
         #expect(!syntax.summary.isEmpty && !syntax.summary.hasSuffix("."))
         let options = syntax.options + Syntax.globals
         #expect(Set(options.map(\.name)).count == options.count, "two options of one name")
-        let shorts = options.compactMap(\.short)
-        #expect(Set(shorts).count == shorts.count, "two options of one letter")
+        let spellings = options.flatMap(\.spellings)
+        #expect(Set(spellings).count == spellings.count, "two options of one spelling")
         for line in help.split(separator: "\n") where !line.hasPrefix(" ") && !line.hasPrefix("Usage:") {
             #expect(line.count <= 80, "wider than a terminal: \(line)")
         }

@@ -11,7 +11,8 @@ enum Status: Command {
         notes: [
             "It ends with the alerts that 'clusterctl alert ls' lists.",
             "On a worker, and while the cluster has no leader, it shows what this node knows.",
-        ])
+        ],
+        examples: [.init("clusterctl --host ssh://admin@host1 status", "Check a cluster from another machine")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let info = try await session.engine.fetch(Fetched<SystemInfo>.self, ["info"])

@@ -27,7 +27,8 @@ enum ContainerList: Command {
         let containers = try await session.engine.fetch([JSONValue].self, ["containers", "json"], query: query)
         let listing = listing(
             containers, now: session.now, isTruncated: !arguments.flag("no-trunc"), hasSizes: arguments.flag("size"))
-        if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
+        if arguments.flag("quiet") { return session.console.write(listing.ids) }
+        try session.show(listing, allNodes: "task ls")
     }
 
     static func listing(_ containers: [JSONValue], now: Timestamp, isTruncated: Bool, hasSizes: Bool = false) -> Listing

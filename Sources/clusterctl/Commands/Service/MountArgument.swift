@@ -28,7 +28,8 @@ enum MountArgument {
             throw invalid(text, "use /HOST:/CONTAINER[:ro], VOLUME:/CONTAINER[:ro] or type=...,source=...,target=...")
         }
         return Mount(
-            type: parts[0].hasPrefix("/") ? .bind : .volume, source: parts[0], target: parts[1],
+            type: parts[0].hasPrefix("/") || parts[0].hasPrefix(".") ? .bind : .volume, source: parts[0],
+            target: parts[1],
             readOnly: parts.count == 3 && parts[2] == "ro" ? true : nil)
     }
 

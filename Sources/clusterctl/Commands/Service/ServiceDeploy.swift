@@ -32,7 +32,8 @@ enum ServiceDeploy: Command {
                 "Run another command than that of the image"),
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try given.readingEnvFiles(into: "env")
         try await MissingImageWarnings.deferring(arguments, session) { try await deploy(arguments, in: $0) }
     }
 
@@ -109,6 +110,18 @@ extension ServiceSpec {
     func imageLogin(_ session: Session) async -> HTTPHeaders {
         let image = PinnedImage(taskTemplate.containerSpec?.image ?? "").name
         return (try? await RegistryLogins(session.environment).headers(for: image)) ?? HTTPHeaders()
+    }
+}
+
+extension Arguments {
+    /// Adds the variables of `--env-file` to those of an option. The option wins over files, and a later line over an earlier one.
+    func readingEnvFiles(into option: String) throws -> Arguments {
+        var names = Set(values(option).map { Array($0.cut(byte: "=").before.utf8) })
+        let added = try ContainerArguments.environment(files: values("env-file"), []).reversed()
+            .filter { names.insert(Array($0.cut(byte: "=").before.utf8)).inserted }
+        var arguments = self
+        if !added.isEmpty { arguments.values[option] = added.reversed() + values(option) }
+        return arguments
     }
 }
 

@@ -27,6 +27,7 @@ extension ServiceSpec {
                 "endpoint-mode", "MODE",
                 "What the service name resolves to: vip, one virtual IP, or dnsrr, the IPs of all tasks (default vip)"),
             .repeated("env", short: "e", "KEY=VALUE", "Environment variable"),
+            .repeated("env-file", "FILE", "Read environment variables from a file"),
             .repeated("label", short: "l", "KEY=VALUE", "Service label"),
             .repeated("container-label", "KEY=VALUE", "Container label"),
             .repeated(
@@ -51,7 +52,8 @@ extension ServiceSpec {
             .value("restart-window", "DURATION", "Time window in which restarts count towards the maximum"),
             .repeated(
                 "mount", "MOUNT",
-                "Mount: /HOST:/CONTAINER[:ro], VOLUME:/CONTAINER[:ro] or type=tmpfs,target=/t,tmpfs-size=64M"),
+                "Mount: /HOST:/CONTAINER[:ro], VOLUME:/CONTAINER[:ro] or type=tmpfs,target=/t,tmpfs-size=64M"
+            ).also("-v", "--volume"),
             .value("hostname", "NAME", "Host name of the containers"),
             .value("user", short: "u", "USER[:GROUP]", "User to run as, by name or ID"),
             .value("workdir", short: "w", "PATH", "Working directory in the container"),

@@ -33,7 +33,8 @@ enum ServiceUpdate: Command {
                 "Show what would happen, without changing anything"),
         ])
 
-    static func run(_ arguments: Arguments, in session: Session) async throws {
+    static func run(_ given: Arguments, in session: Session) async throws {
+        let arguments = try given.readingEnvFiles(into: "env-add")
         try await MissingImageWarnings.deferring(arguments, session) { try await update(arguments, in: $0) }
     }
 

@@ -11,7 +11,8 @@ enum StackFileArguments {
         .repeated(
             "compose-file", short: "c", "FILE",
             "Compose file, or - for standard input. Later files are merged over earlier ones "
-                + "(default $COMPOSE_FILE or compose.yaml)"),
+                + "(default $COMPOSE_FILE or compose.yaml)"
+        ).also("-f", "--file"),
         .repeated("env-file", "FILE", "Variables for the Compose files (default .env beside the first one)"),
         .repeated("profile", "NAME", "Also the services of this profile, * for all ($COMPOSE_PROFILES)"),
     ]

@@ -7,7 +7,8 @@ import Stacks
 /// Lists stacks.
 enum StackList: Command {
     static let syntax = Syntax(
-        path: ["stack", "ls"], summary: "List stacks", options: [.flag("quiet", short: "q", "Print only names")])
+        path: ["stack", "ls"], summary: "List stacks", options: [.flag("quiet", short: "q", "Print only names")],
+        examples: [.init("clusterctl stack ls", "List all stacks, also installed applications")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
         let services = try await session.engine.fetch([Service].self, ["services"])

@@ -9,7 +9,8 @@ enum StackLogs: Command {
             StackFileArguments.optionalName,
             .init("SERVICE", "Service as the files name it (default all)", .any),
         ],
-        options: LogQuery.options + [.flag("raw", "Print lines without the task name")])
+        options: LogQuery.options + [.flag("raw", "Print lines without the task name")],
+        examples: [.init("clusterctl stack logs shop web --tail 20 --follow", "Watch the output of one service")])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)

@@ -13,7 +13,7 @@ enum StackRemove: Command {
         options: [
             .value("timeout", "DURATION", "How long to wait for tasks to end, so that networks can go (default 2m)"),
             .flag(
-                "volumes",
+                "volumes", short: "v",
                 "Also remove the stack's volumes with their data, and its kept logs, on all nodes. Lists them and asks first"
             ),
             .flag("plan", "List what would be removed, without removing anything"),

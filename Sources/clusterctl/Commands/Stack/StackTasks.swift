@@ -11,7 +11,8 @@ enum StackTasks: Command {
             .flag("all", short: "a", "Include tasks that were replaced by newer ones"),
             .flag("no-trunc", "Do not shorten IDs and messages"),
             .flag("quiet", short: "q", "Print only IDs"),
-        ])
+        ],
+        examples: [.init("clusterctl stack ps shop --all --no-trunc", "Show why earlier tasks have ended")])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         let arguments = try StackFileArguments.naming(given)

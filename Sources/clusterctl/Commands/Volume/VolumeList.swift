@@ -31,7 +31,8 @@ enum VolumeList: Command {
                 let name = volume["Name"]?.text ?? ""
                 return .init(cells: [volume["Driver"]?.text ?? "", name], object: volume, id: name)
             })
-        if arguments.flag("quiet") { session.console.write(listing.ids) } else { try session.show(listing) }
+        if arguments.flag("quiet") { return session.console.write(listing.ids) }
+        try session.show(listing, allNodes: "volume ls --cluster")
     }
 
     static func clusterListing(_ volumes: [Fetched<VolumeSummary>]) -> Listing {

@@ -11,7 +11,8 @@ enum StackRestart: Command {
         positionals: StackServiceEdit.positionals, options: ConvergenceWait.options,
         notes: [
             "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones."
-        ])
+        ],
+        examples: [.init("clusterctl stack restart shop web", "Restart one service of a stack")])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         var arguments = try StackFileArguments.naming(given)
