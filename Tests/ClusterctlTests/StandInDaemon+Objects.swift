@@ -156,6 +156,7 @@ extension StandInDaemon {
             return HTTPResponse(.ok, body: HTTPBody("{\"stream\":\"Loaded image: demo:1\\n\"}\n"))
         }
         router.get("/containers/json") { _ in try .json([String]()) }
+        router.post("/containers/shop/restart") { _ in throw HTTPError(.notFound, "No such container: shop") }
         router.get("/volumes") { _ in try .json(["Volumes": [String]()]) }
         router.get("/images/json") { _ in
             HTTPResponse(

@@ -66,6 +66,10 @@ enum Advice {
             return Failure(
                 message, hint: "This daemon or the leader is too old for the command. Upgrade clusterd on all managers."
             )
+        case nil where error.isNotFound && message.hasPrefix("No such container") && session.console.isInteractive:
+            return Failure(
+                message, hint: "For a stack or a service, see 'clusterctl stack --help' or 'clusterctl service --help'."
+            )
         case .wrongUnlockKey, .codeRequired, .unknownToken, .programNotFound, .programNotExecutable, .damagedBackup,
             nil:
             return Failure(message)

@@ -5,19 +5,19 @@ enum CommandHints {
     /// Our command lines, each with the guesses that lead to it.
     static let table: KeyValuePairs<String, String> = [
         "stack deploy":
-            "up, deploy, redeploy, apply, stack apply, stack create, stack update, app boot, accessory boot",
+            "up, compose, deploy, redeploy, apply, stack apply, stack create, stack update, app boot, accessory boot",
         "stack deploy --build": "stack build, stack watch",
         "stack plan": "diff, stack deploy --plan, stack deploy --dry-run",
         "stack ls": "ls, list, get",
         "stack ps":
             "details, stack status, stack info, stack inspect, stack images, app details, app containers, rollout status",
-        "stack stop": "down, compose down, stack kill, stack pause, maintenance on, app maintenance",
+        "stack stop": "down, compose down, compose rm, stack kill, stack pause, maintenance on, app maintenance",
         "stack start": "stack unpause, stack resume, maintenance off, app live",
         "stack restart": "rollout restart, ps restart, accessory reboot",
         "stack rm":
             "down, delete, remove, destroy, uninstall, undeploy, compose down, addons destroy, stack destroy, stack uninstall, stack undeploy",
         "stack upgrade": "upgrade, update, stack pull, stack update",
-        "stack releases": "history, rollout, rollout history",
+        "stack releases": "history, app version, rollout, rollout history",
         "stack rollback": "rollout undo, releases rollback, stack undo",
         "stack env ls STACK": "env, config get",
         "stack env set STACK NAME=VALUE": "env set, env push, set env, config set",
@@ -28,7 +28,7 @@ enum CommandHints {
         "service ls": "ls, list, get, stack port",
         "service ps": "service status, service tasks",
         "service scale": "stack scale, ps scale, service start",
-        "service scale SERVICE=0": "service stop, ps stop",
+        "service scale SERVICE=0": "service stop, service kill, service down, ps stop",
         "service update": "update, set, patch, label, annotate, service edit, service env, service upgrade",
         "service update SERVICE --image IMAGE": "set image",
         "service update SERVICE --route-add HOST:PORT": "expose, domains add, route add, route create",
@@ -36,6 +36,7 @@ enum CommandHints {
         "service update SERVICE --network-add NETWORK": "network connect",
         "service update SERVICE --network-rm NETWORK": "network disconnect",
         "service deploy NAME --image IMAGE --scale MIN-MAX": "autoscale",
+        "service update SERVICE --mount-add VOLUME:PATH": "volume attach, volume mount",
         "service inspect": "inspect, describe",
         "service rm": "delete, remove",
         "container rm --force CONTAINER": "task rm",
@@ -47,6 +48,7 @@ enum CommandHints {
         "exec": "shell, ssh, debug, ps exec",
         "image history": "history, image inspect",
         "image ls --format json": "image inspect",
+        "image import": "container import", "image save": "image export",
         "image push": "stack push",
         "app install": "addons create, addons add",
         "app search": "addons",
@@ -55,6 +57,7 @@ enum CommandHints {
         "proxy inspect": "proxy details, proxy status",
         "proxy update --accept-terms": "certs auto, proxy boot",
         "backup run": "backup create, backup now, backup capture, stack backup, volume backup",
+        "backup ls": "backup status",
         "backup restore": "restore, stack restore, volume restore",
         "task ls --node NODE": "node ps",
         "node pause": "cordon, taint",
@@ -81,7 +84,8 @@ enum CommandHints {
     private static let nouns: [String: String] = [
         "compose": "stack", "app": "stack", "accessory": "stack", "namespace": "stack", "ns": "stack", "pod": "task",
         "po": "task", "deployment": "service", "deploy": "service", "svc": "service", "statefulset": "service",
-        "daemonset": "service", "configmap": "config", "cronjob": "job", "ingress": "route", "domain": "route",
+        "daemonset": "service", "configmap": "config", "cm": "config", "cronjob": "job", "ingress": "route",
+        "domain": "route",
         "pv": "volume", "pvc": "volume", "server": "node", "swarm": "manager", "registry": "image", "buildx": "image",
     ]
 
@@ -97,21 +101,23 @@ enum CommandHints {
     static func lines(for typed: [String]) -> [String] {
         // Heroku writes `config:set`, and kubectl `deployment/web`.
         var words = typed.flatMap { $0.split(byte: ":") }.map { String($0.cut(byte: "/").before) }
+        if words.first == "docker" { words.removeFirst() }
         // Compose has options with values before its verb.
         while words.count > 2, words[0] == "compose", words[1].hasPrefix("-") {
             words.removeSubrange(1...(words[1].contains(byte: "=") ? 1 : 2))
         }
         if words.starts(with: ["pg", "backups"]) { words.removeFirst() }
         guard let first = words.first else { return [] }
+        // As the first word, `deploy` is a verb, and not kubectl's short form of a noun.
+        if first == "deploy" { return listed([first]) ?? [] }
         let second = words.dropFirst().first { !$0.hasPrefix("-") }
+        guard second != nil || CommandTree.verbs(of: first).isEmpty else { return [] }
         let verb = second.map { CommandAliases.verbs[$0] ?? $0 } ?? "ls"
-        var paths = [[first, second ?? verb], [noun(first), verb]]
+        var paths = [second.map { [first, $0] } ?? [first], [noun(first), verb]]
         if let second { paths.append([noun(second), first == "get" ? "ls" : CommandAliases.verbs[first] ?? first]) }
-        // `deploy` is also kubectl's short form of a noun.
-        if first == "deploy" { paths = [] }
         let found = paths.lazy.map { path in listed(path) ?? CommandTree.command(path).map { [usage($0.syntax)] } }
         if let lines = found.compactMap({ $0 }).first { return lines }
-        if first != "deploy", !CommandTree.verbs(of: noun(first)).isEmpty {
+        if !CommandTree.verbs(of: noun(first)).isEmpty {
             // These commands have no noun here. `unlock` is left out for `kv`, where it would mean another lock.
             return first == "kv" ? [] : CommandTree.syntaxes.filter { $0.path == [verb] }.map(usage)
         }

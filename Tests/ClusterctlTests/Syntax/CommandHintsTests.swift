@@ -11,7 +11,8 @@ import Testing
         ("stack exec -T shop db psql -l", "stack exec"), ("stack up -d -f a.yaml", "stack deploy"),
         ("stack plan --file a.yaml", "stack plan"), ("stack down -v", "stack rm"),
         ("service deploy db --image db -v data:/data --env-file .env", "service deploy"),
-        ("service update web -e A=1 -p 80:80", "service update"), ("pull nginx", "image pull"),
+        ("service update web -e A=1 -p 80:80", "service update"), ("stack run --rm shop web sh", "stack run"),
+        ("pull nginx", "image pull"),
         ("tag a b", "image tag"), ("container exec -it web sh", "exec"), ("image build .", "build"),
         ("system info", "info"), ("node cordon host1", "node pause"),
     ]
@@ -26,6 +27,7 @@ import Testing
         ("build", "stack deploy --build"), ("stack up --dry-run", "stack plan"),
         ("stack up -p shop", "stack deploy [STACK]"),
         // Docker
+        ("docker ps", "container ls"), ("docker compose up", "stack deploy"),
         ("inspect web", "container inspect"), ("search nginx", "image search"),
         ("service create nginx", "service deploy"), ("service stop web", "service scale SERVICE=0"),
         ("swarm init", "init"), ("swarm join", "join"), ("swarm leave", "leave"), ("swarm unlock", "unlock"),
@@ -106,7 +108,9 @@ import Testing
     @Test func everyHintIsReachedAndParses() throws {
         for (ours, guesses) in CommandHints.table {
             for guess in guesses.split(separator: ", ") {
-                let named = refusal(String(guess)).drop { $0 != "." }.matches(of: #/'clusterctl ([^'\[]+)/#).map {
+                // With a space, these commands of Heroku would be ours.
+                let typed = String(guess).replacing(#/^(ps|run)\s/#) { "\($0.1):" }
+                let named = refusal(typed).drop { $0 != "." }.matches(of: #/'clusterctl ([^'\[]+)/#).map {
                     String($0.1)
                 }
                 let line = try #require(named.first { $0.hasPrefix(ours) }, "\(guess)")
@@ -131,7 +135,7 @@ import Testing
     @Test(arguments: (HelpText.examples + CommandTree.syntaxes.flatMap(\.examples)).map(\.command))
     func everyExampleParses(_ example: String) throws {
         // In quotes, the command is a setting of another program, which adds arguments.
-        for call in example.matches(of: #/(?:^|[ (])clusterctl ([^|<>)]+)/#) {
+        for call in example.matches(of: #/(?:^|[ (])clusterctl ([^|&<>)]+)/#) {
             #expect(try !command(String(call.1)).isEmpty)
         }
     }

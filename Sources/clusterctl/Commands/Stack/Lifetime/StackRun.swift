@@ -23,6 +23,7 @@ enum StackRun: Command {
             .value("workdir", short: "w", "PATH", "Working directory in the container"),
             .value("timeout", "DURATION", "How long to wait for a node to prepare the container (default 5m)"),
             .flag("build", "Build the image of a service that is not deployed, although it exists"),
+            .flag("rm", "Accepted for users of Compose: the container is always removed"),
             ProjectFiles.option,
         ] + StackFileArguments.options, trailing: "COMMAND ARG...", passesOn: true,
         notes: [
