@@ -110,14 +110,23 @@ package final class ControlPlane: Sendable {
 
     private func reconcile() async {
         var reconciler = Reconciler()
+        var burst = ServiceBurst()
         let loop = ControlLoop(
             to: "commit scheduling decisions", on: clock, wokenBy: signal, rest: .fixed(Limits.pause),
             retry: Limits.retry)
         await loop.run {
+            // The tasks of a lost node do not wait for the end of a burst.
+            while inbox.withLock({ $0.wide == .none }),
+                let pause = burst.pause(services: store.snapshot.count(Service.self), at: clock.monotonic)
+            {
+                try await clock.pause(for: pause)
+            }
+            let services = store.snapshot.count(Service.self)
             let (scope, hasRoom) = take()
             let start = clock.monotonic
             defer { Self.roundSeconds.observe((clock.monotonic - start).seconds) }
-            try await round(&reconciler, scope, hasRoom)
+            let writes = try await round(&reconciler, scope, hasRoom)
+            burst.noteRound(writes: writes, services: services, at: clock.monotonic)
             if scope.isAll { await convertTasks() }
             return inbox.withLock { $0.nextDue } - clock.monotonic
         }
@@ -147,9 +156,9 @@ package final class ControlPlane: Sendable {
         }
     }
 
-    /// Plans and commits. What could not be committed is planned again.
-    private func round(_ reconciler: inout Reconciler, _ scope: Scope, _ hasRoom: Bool) async throws {
-        guard scope != .none else { return }
+    /// Plans, commits, and returns the number of writes. What could not be committed is planned again.
+    private func round(_ reconciler: inout Reconciler, _ scope: Scope, _ hasRoom: Bool) async throws -> Int {
+        guard scope != .none else { return 0 }
         // In this order: should time pass between the two, services are looked at too early, and then again. Never too late.
         let (monotonic, now) = (clock.monotonic, clock.wall)
         let draft = Phase.schedule.measure {
@@ -168,13 +177,15 @@ package final class ControlPlane: Sendable {
         }
         guard !draft.transaction.isEmpty else {
             if scope.isWide { restFromWide(since: monotonic) } else { restFromProgress(since: monotonic) }
-            return
+            return 0
         }
         do {
             try await store.commit(draft.transaction, through: proposer)
             if scope.isWide { restFromWide(since: monotonic) }
+            return draft.transaction.count
         } catch let error as StoreError where error.code == .conflict {
             retry(scope, hasRoom)
+            return 0
         } catch {
             retry(.all, true)
             throw error
