@@ -60,7 +60,17 @@ struct JSONWriter {
         raw(flag ? "true" : "false")
     }
 
-    mutating func value(_ number: some BinaryInteger) { raw(String(number)) }
+    mutating func value(_ number: some BinaryInteger) {
+        begin()
+        if number < 0 { bytes.append(UInt8(ascii: "-")) }
+        digits(UInt64(number.magnitude))
+    }
+
+    /// Faster than `String(number)`, which is not specialised.
+    private mutating func digits(_ number: UInt64) {
+        if number >= 10 { digits(number / 10) }
+        bytes.append(UInt8(ascii: "0") + UInt8(number % 10))
+    }
 
     /// JSON as it is.
     mutating func raw(_ json: String) {

@@ -20,16 +20,15 @@ struct Loops: Sendable {
 
     private enum Limits {
         static let discoveryWorkers = 8
-        /// From so many on each it is mostly many who are told the same: 10,000 watchers on two processors have it after 0.14 s
-        /// by two threads, after 0.21 s by one; 64 clients that read are answered by one as quickly.
-        static let discoveryCrowd = 512
+        /// The connections on each thread from which all processors serve them. One thread would bound the rate of reads.
+        static let discoveryCrowd = 32
     }
 
     init(time: any TimeSource) throws {
         self.time = time
         api = try EventLoop(name: "api", time: time)
         discovery = try EventLoop(name: "discovery", time: time)
-        // Half of the processors: on two, a second thread only takes time from the first, and from raft. All where many are served.
+        // A few clients are served by half of the processors, which leaves the others to Raft.
         let workers = max(1, min(Limits.discoveryWorkers, sysconf(Int32(_SC_NPROCESSORS_ONLN))))
         discoveryWorkers = LoopPool(
             try [discovery] + (1..<workers).map { try EventLoop(name: "discovery-\($0)", time: time) },
