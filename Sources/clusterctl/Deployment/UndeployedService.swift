@@ -34,6 +34,10 @@ enum UndeployedService {
         let state = try await StackState.load(session.engine)
         _ = try await StackBuilds.run(stack, state, all: arguments.flag("build"), session)
         stack.services.removeAll { $0.key != key }
+        // Other services of its profile may have secrets and configs of their own.
+        let container = stack.services[0].spec.taskTemplate.containerSpec
+        let used: [FileReference] = (container?.secrets ?? []) + (container?.configs ?? [])
+        stack.files.removeAll { file in !used.contains { $0.name == file.spec.name } }
         try await keepAtProject(&stack, paths: projectPaths, beside: present, session)
         try await files.send(for: &stack, session)
         await StackFolders.create(for: stack, session)

@@ -71,7 +71,9 @@ extension Snapshot {
         let tasks = tasks(ofService: service.id).sorted { $0.createdAt < $1.createdAt }
         // The history of tasks is shorter than that of releases.
         let task = tasks.last { $0.createdAt <= release.endedAt ?? release.updatedAt } ?? tasks.first
-        return task?.isFinal == true && tasks.last?.isFinal == true
+        guard let task, let last = tasks.last else { return false }
+        // A failed task that is restarted would repeat the work of the undone release for ever.
+        return task.hasDoneItsWork && (last.hasDoneItsWork || last.runsOnce && last.status.state.isTerminal)
     }
 
     /// The override of a stack, which its newest release has.
@@ -245,5 +247,15 @@ extension ReleaseSpec {
             over: snapshot.services(of: stack.name),
             readsTraefikLabels: snapshot.proxySettings.readsTraefikLabels == true,
             returnsData: returnsData)
+    }
+}
+
+extension ClusterTask {
+    fileprivate var runsOnce: Bool { spec.restartPolicy?.condition == RestartPolicy.Condition.none }
+
+    /// Whether the task has ended by itself with status 0, and is not restarted.
+    fileprivate var hasDoneItsWork: Bool {
+        let staysEnded = runsOnce || spec.restartPolicy?.condition == .onFailure
+        return isFinal == true || staysEnded && status.state == .complete && status.reason != .stopped
     }
 }

@@ -10,21 +10,32 @@ enum StackRestart: Command {
         summary: "Replace the tasks of a stack, following the update policy of each service",
         positionals: StackServiceEdit.positionals, options: ConvergenceWait.options,
         notes: [
-            "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones."
+            "Jobs, stopped services and services that are not restarted when they end are left alone. Use 'clusterctl stack start' for stopped ones.",
+            "A completed service without 'restart' runs again only if you name it.",
         ],
         examples: [.init("clusterctl stack restart shop web", "Restart one service of a stack")])
 
     static func run(_ given: Arguments, in session: Session) async throws {
         var arguments = try StackFileArguments.naming(given)
+        let completed =
+            arguments.positionals.count > 1 ? [] : try await completed(in: arguments.positionals[0], session)
         arguments.positionals += try await dependents(
             of: arguments.positionals.dropFirst(), in: arguments.positionals[0], session)
         let ids = try await StackServiceEdit.run(arguments, session, verb: "restarted") { spec in
             let runsOnce =
-                spec.isJob || spec.group?.role == .before
+                spec.isJob || spec.group?.role == .before || completed.contains(spec.name ?? "")
                 || spec.taskTemplate.restartPolicy?.condition == RestartPolicy.Condition.none
             if !runsOnce, !spec.isStopped { spec.taskTemplate.forceUpdate = (spec.taskTemplate.forceUpdate ?? 0) &+ 1 }
         }
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
+    }
+
+    /// The names of the services without `restart` that have done their work, such as migrations.
+    private static func completed(in stack: String, _ session: Session) async throws -> Set<String> {
+        let ids = try await session.engine.services(inStack: stack).map(\.id)
+        let readings = try await ServiceReading.load(ids, of: stack, session.engine).values
+        let done = readings.filter { $0.tasks.max { $0.createdAt < $1.createdAt }?.isFinal == true }
+        return Set(done.compactMap(\.service.name))
     }
 
     /// The services that restart with the named ones, by `restart: true` in their `depends_on`.

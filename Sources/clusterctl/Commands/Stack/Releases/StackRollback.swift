@@ -97,7 +97,7 @@ enum StackRollback: Command {
 
     /// The limits of a rollback without data.
     static func notes(on release: ReleaseSpec) -> [String] {
-        let jobs = release.oneTimeServices
+        let jobs = release.stack.services.map(\.name).filter(release.spared.contains)
         return ["No data is restored: volumes stay as they are."]
             + (jobs.isEmpty ? [] : ["Jobs do not run again: \(jobs.joined(separator: ", "))."])
     }
