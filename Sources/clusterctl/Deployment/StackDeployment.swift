@@ -98,10 +98,8 @@ struct StackDeployment {
     private func withLoginsAndFiles(_ session: Session) async throws -> (release: ReleaseSpec, layers: ProjectFiles) {
         var release = draft
         if arguments.flag("ignore-unsupported") { release.stack.ignoresUnsupported = true }
-        release.logins = await session.logins(for: release.stack)
-        for image in release.stack.services.map(\.spec.pinnedImage) {
-            if let login = logins[RegistryName.of(image: image.name)] { release.logins[image.familiarName] = login }
-        }
+        release.logins.merge(await session.logins(for: stack)) { _, own in own }
+        release.use(logins: logins)
         let layers = try await ProjectFiles(in: &release.stack, files, getsData: getsData, session)
         return (release, layers)
     }

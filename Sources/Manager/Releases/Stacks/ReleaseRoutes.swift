@@ -117,6 +117,9 @@ struct ReleaseRoutes: Sendable {
         var spec = try await request.decode(ReleaseSpec.self, upTo: ReleaseSpec.Limits.requestBytes)
         spec.automatic = nil
         spec.keptSource = nil
+        if spec.compose != nil, let logins = try? await writer.engine.settings(of: stack).stack.logins {
+            spec.use(logins: logins)
+        }
         return try await writer.add(spec, origin: nil)
     }
 

@@ -40,6 +40,8 @@ package struct StackDefinition: Sendable {
     /// Nil if the managers keep none.
     private let override: StackOverride?
     private var variableNames: Set<String>
+    /// The stack's logins, as `StackSettings.logins` has them.
+    package let logins: [String: String]
 
     /// - Parameters:
     ///   - given: the source, which was read with the stack's variables.
@@ -55,6 +57,7 @@ package struct StackDefinition: Sendable {
             override = own
         }
         self.override = override
+        logins = settings?.stack.logins ?? [:]
         var sources = sources
         sources.sharesDigests = settings?.sharesDigests == true
         stack = try Stack(name, of: project, from: sources)
@@ -121,6 +124,7 @@ package struct StackDefinition: Sendable {
     /// The release that deploys it.
     package func release(prunes: Bool) -> ReleaseSpec {
         var release = ReleaseSpec(stack, prunes: prunes)
+        release.use(logins: logins)
         guard let override else {
             // Earlier managers refuse a release with members that they do not know.
             for index in stack.services.indices {

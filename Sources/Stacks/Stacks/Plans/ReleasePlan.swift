@@ -49,6 +49,8 @@ package struct ReleasePlan: Codable, Sendable {
         }
         spec.note(changes, built: []) { _ in false }
         spec.compose = text.compose
+        // Plans are not audited, so they show no logins. The leader adds them again when it gets the release.
+        spec.logins = [:]
         release = spec
     }
 

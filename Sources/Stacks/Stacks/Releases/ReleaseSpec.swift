@@ -1,5 +1,6 @@
 package import APIClient
 package import Compose
+import DockerAPI
 package import HTTP
 package import Model
 import Platform
@@ -191,6 +192,13 @@ package struct ReleaseSpec: Codable, Sendable {
         stack.services.removeAll { keys.contains($0.key) }
         for index in stack.services.indices { for key in keys { stack.services[index].dependencies[key] = nil } }
         return stack
+    }
+
+    /// Gives each image the login at its registry, in place of one that it has.
+    package mutating func use(logins byRegistry: [String: String]) {
+        for image in stack.services.map(\.spec.pinnedImage) {
+            if let login = byRegistry[RegistryName.of(image: image.name)] { logins[image.familiarName] = login }
+        }
     }
 
     /// The header with the author's login at the registry of a service's image; none without a login.

@@ -40,6 +40,7 @@ enum StackDeploy: Command {
             var deployment = StackDeployment(release, files: files, arguments)
             deployment.buildsAll = arguments.flag("build")
             deployment.buildsOnWorker = arguments.flag("bundle")
+            if deployment.buildsOnWorker { deployment.logins = definition.logins }
             deployment.refreshesImages = refreshesImages
             try await deployment.run(in: session)
         }

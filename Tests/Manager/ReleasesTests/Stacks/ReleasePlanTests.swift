@@ -1,4 +1,5 @@
 import Compose
+import DockerAPI
 import HTTP
 import Model
 import Platform
@@ -40,6 +41,19 @@ import Testing
         let text = ComposeText(compose: Self.file("command: $A $B"), variables: ["B": "given"])
         let service = try await plan(text).release?.stack.services.first
         #expect(service?.spec.taskTemplate.containerSpec?.args == ["stored", "given"])
+    }
+
+    @Test func textIsDeployedWithTheLoginOfItsStackWhichThePlanHides() async throws {
+        let login = RegistryCredentials(username: "ann", password: "secret").headerValue
+        let other = RegistryCredentials(username: "bob", password: "other").headerValue
+        try await test.engine().editSettings(of: "shop") { $0.logins = ["docker.io": login, "ghcr.io": other] }
+        var text = ComposeText(compose: Self.file())
+        #expect(try await plan(text).release?.logins == [:])
+        try await deploy(text)
+        let stored = test.cluster.snapshot.all(ServiceLogin.self).map(\.credentials.bytes)
+        #expect(stored == [Array(login.utf8)])
+        text.settings = try await test.engine().settings(of: "shop")
+        #expect(try text.definition(of: "shop").release(prunes: false).logins == ["web:1": login])
     }
 
     @Test func planChangesNothingAndItsReleaseDeploysTheText() async throws {
