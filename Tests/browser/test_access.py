@@ -38,7 +38,8 @@ class AccessTests(PageTest):
         for address, text in {
             "stacks/shop": "shop_app", "services/shop_app": "shop_app.1", "services/shop_report": "Runs",
             "nodes/host1": "linux", "volumes/shop_db-data": "shop_db.1", "stacks/shop/timeline": "Release",
-            "logs?service=shop_redis": "Ready to accept connections",
+            "logs?service=shop_redis": "Ready to accept connections", "backups": "Next backup",
+            "setup": "This needs an administrator",
         }.items():
             self.open(address)
             expect(self.main).to_contain_text(text)

@@ -33,13 +33,20 @@ class ViewTests(PageTest):
             "configs/greeting": "hello, config", "keys": "shop/", "keys/shop%2Fcolour": "blue", "catalog": "shop_app",
             "catalog/shop_app": "Passing", "timeline": "shop", "logs?stack=shop&q=ready": "shop_db.1",
             "routes/shop.test": "shop_app.1", "audit": "POST /configs/create greeting",
-            "deploy": "paste its Compose file",
+            "deploy": "paste its Compose file", "setup": "Receivers of alerts",
             "services/absent": "There is no service", "absent": "names no view",
         }.items():
             with self.subTest(address):
                 self.open(address)
                 expect(self.main).to_contain_text(text)
                 self.inspect(f"view-{address}")
+
+    def test_named_images_come_first(self):
+        images = [{"Id": f"sha256:{index}", "RepoTags": tags, "Size": 1, "Nodes": []}
+                  for index, tags in enumerate([[], ["web:1"], ["db:1"]])]
+        self.page.route("**/api/cluster/images", lambda route: route.fulfill(json=images))
+        self.open("images", "Images")
+        expect(self.main.locator("td:first-child")).to_have_text(["db:1", "web:1", "no name"])
 
     def test_failing_task_shows_its_exit_code_and_last_lines(self):
         self.deploy("crashes", script="echo 'cannot open /etc/app.conf'; exit 3", wait=False)

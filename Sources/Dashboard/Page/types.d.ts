@@ -60,6 +60,7 @@ declare namespace Api {
       Platform: { OS?: string; Architecture?: string };
       Resources: { NanoCPUs?: number; MemoryBytes?: number };
       Engine: { EngineVersion: string };
+      SiteEnd?: { LocalAddr?: string; Hosts: string[] };
     };
     Status: { State: string; Message?: string; Addr?: string };
     ManagerStatus?: { Leader?: boolean; Reachability: string };
@@ -129,7 +130,7 @@ declare namespace Api {
   }
   interface Variable { Value: string; Secret: boolean }
   interface StackSettings {
-    Stack: { Variables: Record<string, Variable>; Upstream?: { URL: string; Problem?: string } };
+    Stack: { Variables: Record<string, Variable>; Logins?: Labels; Upstream?: { URL: string; Problem?: string } };
     Override?: { Text: string }; EditableServices?: string[];
   }
   interface Template { ID: string; Name?: string; Version?: string; Description?: string; Tags?: string[] }
@@ -159,6 +160,9 @@ declare namespace Api {
     Object: { Type: string; ID: string; Name: string; Stack?: string };
     Action?: string; Command?: string; SilencedUntil?: string;
   }
+
+  interface Receiver { Name: string; Type: string; URL: string; To?: string[]; Failure?: string }
+  interface ProxySettings { Directory: string; AcceptTerms?: boolean; Email?: string; Challenge?: string }
 
   interface Usage {
     ID: string; NanoCPUs?: number; CPULimit?: number; MemoryBytes?: number; MemoryLimit?: number;
@@ -190,11 +194,11 @@ declare namespace Api {
   }
   interface Backup {
     ID: string; CreatedAt: string; Phase: string; Volumes: number; Size: number; Failures: string[]; LeftOut?: string[];
-    Only?: string;
+    Only?: string; Warnings?: string[];
   }
   interface Backups {
-    Settings?: { Enabled?: boolean; Schedule?: string; WeeklyDrills?: boolean };
-    NextAt?: string; Backups: Backup[]; Warnings: string[];
+    Settings?: { Enabled?: boolean; Target?: { URL?: string }; Schedule?: string; TimeZone?: string; WeeklyDrills?: boolean };
+    NextAt?: string; Backups: Backup[]; Steps: { Subject: string }[]; Warnings: string[];
   }
   interface Drill {
     ID: string; Stack: string; KeptAs?: string; BackupID?: string; Phase: string; Time: string; Result?: string;

@@ -2,7 +2,7 @@
 
 import { markChanged } from '../cluster/state.js';
 import { closeDialog, openDialog } from '../ui/dialog.js';
-import { redraw } from '../ui/draw.js';
+import { drawNow, redraw } from '../ui/draw.js';
 import { h, withText } from '../ui/element.js';
 import { capitalized, errorText } from '../ui/format.js';
 import { button, command, loading, notice, select, status, warnings } from '../ui/parts.js';
@@ -23,6 +23,8 @@ import { button, command, loading, notice, select, status, warnings } from '../u
  * @property {string} [value]
  * @property {[value: string, title: string][]} [options]
  * @property {Record<string, unknown>} [input] Attributes of its input element. With `rows`, it takes several lines.
+ * @property {(values: Labels) => boolean} [when] Whether it is shown. A hidden field counts as empty.
+ * @property {boolean} [isHalf] Whether it shares its row with another field.
  */
 /**
  * @typedef {object} Plan
@@ -34,6 +36,30 @@ import { button, command, loading, notice, select, status, warnings } from '../u
 /** @typedef {State & {view?: Child}} Progress It is computed in each draw. The tone is `busy` until the end. */
 
 const TYPING_PAUSE_MS = 250;
+
+export const PASSWORD = { type: 'password', autocomplete: 'new-password' };
+/** Some browsers send text to a server to check its spelling. */
+export const TEXT_FILE = { rows: 2, spellcheck: 'false' };
+
+/**
+ * The texts that are not empty, without the space around them.
+ * @param {Labels} texts
+ * @returns {Labels}
+ */
+export const filled = (texts) =>
+  Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, text.trim()]).filter(([, text]) => text));
+
+/**
+ * The plan of an action that has ended when its requests are answered.
+ * @param {string} effect
+ * @param {(values: Labels) => Promise<unknown>} request
+ * @param {string} outcome
+ * @returns {Action['plan']}
+ */
+export const simplePlan = (effect, request, outcome) => async (values) => ({
+  view: h('p', effect),
+  apply: () => request(values).then(() => () => ({ tone: 'good', text: `done: ${outcome}` })),
+});
 
 /** @param {Action} action */
 export function openAction(action) {
@@ -63,8 +89,9 @@ class ActionRun {
     /** @type {(() => Progress) | undefined} */
     this.progress = undefined;
     this.problem = '';
-    /** While a plan is made or applied, the one that is shown cannot be applied. */
+    /** While a plan is made, the one that is shown cannot be applied. */
     this.isBusy = true;
+    this.isApplying = false;
     this.timer = 0;
     /** The hazards that the user has agreed to. A plan with others needs a new agreement. */
     this.agreed = '';
@@ -76,23 +103,34 @@ class ActionRun {
     clearTimeout(this.timer);
     this.isBusy = true;
     const timer = setTimeout(async () => {
-      const outcome = await this.action.plan({ ...this.values })
+      const outcome = await this.action.plan(this.shownValues)
         .then((plan) => ({ plan, problem }), (error) => ({ plan: undefined, problem: errorText(error) }));
       if (timer === this.timer) Object.assign(this, outcome, { isBusy: false });
-      redraw();
+      drawNow();
+      if (problem) document.querySelector('.action [role=alert]')?.scrollIntoView({ block: 'nearest' });
     }, delayMs);
     this.timer = timer;
     redraw();
   }
 
+  get fields() {
+    return this.action.fields?.filter(({ when }) => when?.(this.values) ?? true) ?? [];
+  }
+
+  get shownValues() {
+    return Object.fromEntries(Object.entries(this.values).map(([name, value]) =>
+      [name, this.fields.some((field) => field.name === name) ? value : '']));
+  }
+
   get isReady() {
     const hazards = this.plan?.hazards?.join('\n');
-    return !this.isBusy && (!hazards || hazards === this.agreed);
+    return !this.isBusy && !this.isApplying && (!hazards || hazards === this.agreed);
   }
 
   async apply() {
     if (!this.isReady || !this.plan?.apply) return;
-    this.isBusy = true;
+    this.isApplying = true;
+    this.problem = '';
     redraw();
     try {
       this.progress = await this.plan.apply();
@@ -101,6 +139,7 @@ class ActionRun {
       // The object may have changed since the plan, so the user gets a new one.
       this.replan(0, errorText(error));
     }
+    this.isApplying = false;
   }
 
   view() {
@@ -114,14 +153,15 @@ class ActionRun {
     return h('form.action', { onsubmit },
       h('h2', { id: 'dialog-title' }, action.title),
       h('div.body', { tabindex: 0 }, progress ? progressView(progress) : [
-        action.fields?.map((field) => this.field(field)),
+        this.fields.map((field) => this.field(field)),
         h('div', { role: 'alert' }, this.problem && notice('bad', capitalized(this.problem))),
-        plan ? h('div', { 'aria-busy': `${this.isBusy}` },
+        plan ? h('div', { 'aria-busy': `${this.isBusy || this.isApplying}` },
           h('h3', 'Plan'), this.agreement(plan.hazards ?? []), plan.view, warnings(plan.warnings))
           : this.isBusy && loading(),
       ]),
-      action.command && command(action.command(this.values)),
+      action.command && command(action.command(this.shownValues)),
       h('footer',
+        this.isApplying && h('span.muted', 'Waiting for the cluster…'),
         !progress && button('Cancel', closeDialog),
         progress?.tone === 'busy' && h('span.muted', 'It goes on if you close this.'),
         // The same element in both phases, and never `disabled`, so that it keeps the focus.
@@ -143,7 +183,7 @@ class ActionRun {
   }
 
   /** @param {Field} field */
-  field({ name, label, options, input }) {
+  field({ name, label, options, input, isHalf }) {
     const accept = (/** @type {string} */ value) => {
       this.values[name] = value;
       this.replan(options ? 0 : TYPING_PAUSE_MS);
@@ -151,8 +191,9 @@ class ActionRun {
     const props = { value: this.values[name], name };
     const onfocus = (/** @type {{target: HTMLInputElement}} */ { target }) =>
       target.type === 'number' && target.select();
-    return h('label.field', h('span', label), options ? select(props, options, accept)
+    return h('label.field', { key: name, class: isHalf && 'half' }, h('span', label), options
+      ? select(props, options, accept)
       : h(input?.rows ? 'textarea' : 'input',
-        { ...props, ...input, autocomplete: 'off', onfocus, oninput: withText(accept) }));
+        { ...props, autocomplete: 'off', ...input, onfocus, oninput: withText(accept) }));
   }
 }

@@ -9,6 +9,7 @@ import { clusterctl, count } from '../ui/format.js';
 import { lines, link } from '../ui/parts.js';
 import { addresses } from '../views/parts/service-table.js';
 import { planCommand, runCommand } from './command.js';
+import { TEXT_FILE } from './dialog.js';
 import { planList } from './plan.js';
 import { releaseProgress } from './progress.js';
 import { changeList, startRelease } from './stack.js';
@@ -16,6 +17,8 @@ import { changeList, startRelease } from './stack.js';
 /** @typedef {import('./dialog.js').Action} Action */
 
 const DOMAIN = { name: 'domain', label: 'Domain', input: { placeholder: 'app.example.com', autofocus: true } };
+const VARIABLES =
+  { name: 'variables', label: 'Variables (optional)', input: { ...TEXT_FILE, placeholder: 'NAME=VALUE' } };
 
 /** @param {string} value */
 const nameField = (value) => ({ name: 'name', label: 'Stack', value, input: { required: true } });
@@ -35,10 +38,7 @@ export const installTemplate = ({ ID, Name = ID }) => ({
   verb: 'Install',
   fields: [
     DOMAIN, nameField(ID.replaceAll('.', '-')),
-    {
-      name: 'variables', label: 'Variables (optional)',
-        input: { rows: 2, placeholder: 'NAME=VALUE', spellcheck: 'false' },
-    },
+    VARIABLES,
   ],
   command: ({ name, domain, variables }) =>
     clusterctl('app', 'install', ID, '--name', name, domain && '--domain', domain,
@@ -71,30 +71,54 @@ export const deployImage = () => ({
   title: 'Run an image',
   verb: 'Deploy',
   fields: [
-    { name: 'image', label: 'Image', input: { placeholder: 'nginx:1.27', required: true } },
-    { ...DOMAIN, input: { placeholder: 'app.example.com' } },
-    { name: 'port', label: 'Port of the container', input: { placeholder: 'The one that the image exposes' } },
-    { name: 'name', label: 'Stack', input: { placeholder: 'The name of the image' } },
+    { name: 'image', label: 'Image', isHalf: true, input: { placeholder: 'nginx:1.27', required: true } },
+    { name: 'name', label: 'Stack', isHalf: true, input: { placeholder: 'The name of the image' } },
+    { ...DOMAIN, isHalf: true, input: { placeholder: 'app.example.com' } },
+    { name: 'port', label: 'Port of the container', isHalf: true, input: { placeholder: 'The one that it exposes' } },
+    VARIABLES,
+    { name: 'volumes', label: 'Volumes (optional)', input: { ...TEXT_FILE, placeholder: '/PATH or NAME:/PATH' } },
   ],
   command: (values) => clusterctl('stack', 'deploy', nameOf(values), '-c', 'compose.yaml'),
   async plan(values) {
-    const [name, { image, domain, port }] = [nameOf(values), values];
-    if (!image) return { view: h('p', 'Enter the name of an image.') };
+    const name = nameOf(values);
+    if (!values.image) return { view: h('p', 'Enter the name of an image.') };
     checkNew(name);
-    const target = JSON.stringify(domain.trim() + (port && `:${port}`));
-    const route = domain && `    labels:\n      martlet.route: ${target}\n`;
-    const Compose = `services:\n  web:\n    image: ${JSON.stringify(image.trim())}\n${route}`;
     /** @type {Api.StackPlan} */
-    const { Errors, Warnings, Changes = [], Release } =
-      await exactly('POST', path`/cluster/stacks/${name}/plan`, { Compose });
+    const { Errors, Hazards, Warnings, Changes = [], Release } =
+      await exactly('POST', path`/cluster/stacks/${name}/plan`, { Compose: composeFile(values) });
     if (Errors?.length) throw new Error(Errors.map((error) => error.Message).join('\n'));
     return {
+      hazards: Hazards,
       view: changeList(Changes),
       warnings: Warnings?.map((warning) => warning.Message),
       apply: async () => withResult(name, await startRelease(path`/cluster/stacks/${name}/releases`, Release)),
     };
   },
 });
+
+/** @param {Labels} values The fields of `deployImage`. */
+function composeFile({ image, domain, port, variables, volumes }) {
+  const entries = (/** @type {string} */ text) => text.match(/^[ \t]*[^\s#].*/gm)?.map((line) => line.trim()) ?? [];
+  // Compose would read a single dollar sign as a variable.
+  const literal = (/** @type {string} */ text) => JSON.stringify(text).replaceAll('$', () => '$$');
+  const environment = entries(variables).map((line, index) => {
+    const [, name, , value] = /^(?:export +)?([^\s=]+)=(["']?)(.*)\2$/.exec(line) ?? [];
+    if (!name) throw new Error(`variable ${index + 1} is not NAME=VALUE`);
+    return `${name}=${value}`;
+  });
+  const mounts = entries(volumes).map((line) => {
+    if (!/^([^:]+:)?\/./.test(line)) throw new Error(`the volume “${line}” is neither /PATH nor NAME:/PATH`);
+    return line.includes(':/') ? line : `${line.split(':')[0].match(/[a-z\d]+/gi)?.join('-') ?? 'data'}:${line}`;
+  });
+  const names = [...new Set(mounts.flatMap((line) => /^\w[^:]*/.exec(line) ?? []))];
+  const labels = domain ? [`martlet.route=${domain.trim()}${port && `:${port}`}`] : [];
+  return [
+    'services:', '  web:', `    image: ${literal(image.trim())}`,
+    ...Object.entries({ labels, environment, volumes: mounts }).flatMap(([key, items]) =>
+      (items.length ? [`    ${key}:`, ...items.map((item) => `      - ${literal(item)}`)] : [])),
+    ...(names.length ? ['volumes:', ...names.map((name) => `  ${literal(name)}:`)] : []), '',
+  ].join('\n');
+}
 
 /** @returns {Action} */
 export const followRepository = () => ({

@@ -19,6 +19,9 @@ export const routes = (everyMs = MINUTE_MS) => query('/cluster/routes', { on: ['
 /** @returns {Query<Api.Volume[]>} */
 export const volumes = () => query('/cluster/volumes', { on: ['volume', 'node'] });
 
+/** @returns {Query<Api.Backups>} */
+export const backups = () => query('/cluster/backups', { on: ['volume'] });
+
 /** @returns {Query<Api.Job[]>} */
 export const jobs = () => query('/cluster/jobs', { on: ['service'] });
 

@@ -30,6 +30,7 @@ const sections = [
   { name: 'configs', title: 'Configs', group: 'Data', isAllowed: readsSome('config') },
   { name: 'logs', title: 'Logs', group: 'History', key: '8', isAllowed: readsSome('service') },
   { name: 'timeline', title: 'Timeline', group: 'History', key: '9', isAllowed: () => true },
+  { name: 'setup', title: 'Set-up', group: 'Cluster', isAllowed: () => may('admin', 'cluster') },
   { name: 'keys', title: 'Keys', group: 'Cluster', isAllowed: readsAll('key') },
   { name: 'catalog', title: 'Catalog', group: 'Cluster', isAllowed: readsAll('catalog') },
   { name: 'users', title: 'Users', group: 'Cluster', isAllowed: () => may('admin', 'cluster') },

@@ -15,6 +15,7 @@ import { nodeView } from '../views/node.js';
 import { routesView, routeView } from '../views/routes.js';
 import { serviceView } from '../views/service.js';
 import { servicesView } from '../views/services.js';
+import { setupView } from '../views/setup.js';
 import { stackView } from '../views/stack.js';
 import { stacksView } from '../views/stacks.js';
 import { taskView } from '../views/task.js';
@@ -23,8 +24,9 @@ import { accountView, usersView, userView } from '../views/users.js';
 import { volumeView } from '../views/volume.js';
 import { volumesView } from '../views/volumes.js';
 
-export { applicationChoices, productionSection } from '../views/new-application.js';
+export { applicationChoices } from '../views/new-application.js';
 export { remedies } from '../views/parts/remedies.js';
+export { productionSection } from '../views/setup.js';
 
 /**
  * By the name of their section: the view at `#/NAME`, and the one at `#/NAME/ID/PART`.
@@ -48,6 +50,7 @@ export const views = {
   timeline: { list: timelineView },
   // The address of the page that the timeline has replaced.
   events: { list: timelineView },
+  setup: { list: setupView },
   users: { list: usersView, detail: userView },
   account: { list: accountView },
   audit: { list: auditView },

@@ -63,6 +63,10 @@ export function tabs(base, present, parts) {
 /** @param {string} title @param {Children} content */
 export const section = (title, ...content) => h('section', { key: title }, h('h2', title), content);
 
+/** @param {string} title @param {Child} tools @param {Children} content */
+export const toolSection = (title, tools, ...content) =>
+  h('section', { key: title }, h('div.heading', h('h2', title), h('div.tools', tools)), content);
+
 /**
  * Labelled values. Those without a value are left out.
  * @param {[string, Child][]} entries

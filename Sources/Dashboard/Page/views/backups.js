@@ -1,20 +1,35 @@
 // The backups of the cluster. A single volume is restored from its own view.
 
-import { query } from '../cluster/query.js';
+import { actionButton } from '../actions/dialog.js';
+import { backUpCluster, configureBackups } from '../actions/setup/backups.js';
+import { backups } from '../cluster/lists.js';
+import { may } from '../cluster/rights.js';
 import { h } from '../ui/element.js';
 import { bytes } from '../ui/format.js';
-import { command, empty, facts, header, loaded, status, time, warnings } from '../ui/parts.js';
+import { empty, facts, header, loaded, status, time, warnings } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { drills } from './parts/drills.js';
 
+/** @param {Api.Backups} listing */
+export const backupTools = ({ Settings }) => [
+  Settings?.Enabled && may('write', 'volume') && actionButton('Back up now', backUpCluster),
+  may('admin', 'cluster')
+    && actionButton(Settings?.Enabled ? 'Change backups' : 'Set up backups', () => configureBackups(Settings)),
+];
+
+/** @param {Api.Backups} listing */
+export const backupFacts = ({ Settings, NextAt, Warnings }) => (Settings ? [warnings(Warnings), facts([
+  ['Target', Settings.Target?.URL], ['Schedule', `${Settings.Schedule} (${Settings.TimeZone})`],
+  ['Next backup', Settings.Enabled ? time(NextAt) : 'None, backups are off'],
+])] : empty('Backups are not set up.'));
+
 export function backupsView() {
-  /** @type {Query<Api.Backups>} */
-  const listing = query('/cluster/backups', { on: ['volume'] });
-  return [header('Backups'), loaded(listing, ({ Settings, NextAt, Backups, Warnings }) => {
-    if (!Settings) return empty(h('p', 'Backups are not set up.'), command('clusterctl backup configure --help'));
+  const { value } = backups();
+  return [header('Backups', { tools: value && backupTools(value) }), loaded(backups(), (listing) => {
+    const { Settings, Backups } = listing;
+    if (!Settings) return backupFacts(listing);
     return [
-      warnings(Warnings),
-      facts([['Schedule', Settings.Schedule], ['Next backup', time(NextAt)]]),
+      backupFacts(listing),
       table({
         name: 'Backups', rows: [...Backups].reverse(), key: ({ ID }) => ID, whenEmpty: 'No backup was made yet.',
         columns: [

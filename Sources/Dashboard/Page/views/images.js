@@ -6,9 +6,12 @@ import { query } from '../cluster/query.js';
 import { may } from '../cluster/rights.js';
 import { cluster } from '../cluster/state.js';
 import { h } from '../ui/element.js';
-import { bytes } from '../ui/format.js';
+import { bytes, compareText } from '../ui/format.js';
 import { facts, filterField, header, loaded, muted, section } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+
+/** @param {Api.Image} a @param {Api.Image} b */
+const namedFirst = ({ RepoTags: [a = ''] }, { RepoTags: [b = ''] }) => Number(!a) - Number(!b) || compareText(a, b);
 
 export function imagesView() {
   /** @param {Api.Image} image */
@@ -17,7 +20,8 @@ export function imagesView() {
   return [
     header('Images', { tools: filterField() }),
     loaded(images(), (rows) => table({
-      name: 'Images', rows, key: ({ Id, RepoTags }) => `${Id} ${RepoTags}`, whenEmpty: 'There are no images.',
+      name: 'Images', rows: [...rows].sort(namedFirst), key: ({ Id, RepoTags }) => `${Id} ${RepoTags}`,
+      whenEmpty: 'There are no images.',
       text: ({ Id, RepoTags, Nodes }) => `${RepoTags} ${Id} ${Nodes.map(nodeName)}`,
       columns: [
         {

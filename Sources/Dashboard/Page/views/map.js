@@ -1,7 +1,10 @@
 // The map of the cluster: each node with its load and its tasks.
 
+import { actionButton } from '../actions/dialog.js';
+import { addNode } from '../actions/setup/join.js';
 import { usage } from '../cluster/lists.js';
 import { isLive, nodeState, rank, roleOf, taskName, tasksOn, taskState } from '../cluster/objects.js';
+import { may } from '../cluster/rights.js';
 import { cluster } from '../cluster/state.js';
 import { href, parameter } from '../ui/address.js';
 import { h } from '../ui/element.js';
@@ -13,8 +16,9 @@ const MOST_CHIPS = 30;
 
 export function mapView() {
   const waiting = tasksOn(undefined).filter(isLive);
+  const tools = [filterField('Filter tasks'), may('admin', 'cluster') && actionButton('Add a node', addNode)];
   return [
-    header('Nodes', { tools: filterField('Filter tasks') }),
+    header('Nodes', { tools }),
     !cluster.node.all().length && empty('There are no nodes that you may see.'),
     h('div.map',
       cluster.node.all().map(nodeCard),

@@ -6,14 +6,11 @@ import { deployImage, deployProject, followRepository, installTemplate } from '.
 import { path } from '../cluster/client.js';
 import { query } from '../cluster/query.js';
 import { may } from '../cluster/rights.js';
-import { cluster } from '../cluster/state.js';
 import { href, parameter } from '../ui/address.js';
 import { redraw, retain } from '../ui/draw.js';
 import { h } from '../ui/element.js';
 import { bytes, count, errorText } from '../ui/format.js';
-import {
-  button, command, empty, filterField, header, link, loaded, muted, notice, section, status,
-} from '../ui/parts.js';
+import { button, empty, filterField, header, link, loaded, muted, notice } from '../ui/parts.js';
 
 /** Each shown template costs a request for its picture. */
 const PAGE = 30;
@@ -101,20 +98,4 @@ function templateCard(template) {
     h('span.title', logo && h('img', { src: `data:${logo.Type};base64,${logo.Data}`, alt: '' }),
       h('strong', template.Name ?? template.ID), muted(template.Version)),
     muted(template.Description));
-}
-
-/** What a cluster still lacks for production. */
-export function productionSection() {
-  if (!may('admin', 'cluster')) return undefined;
-  /** @type {Query<Api.Backups>} */
-  const backups = query('/cluster/backups');
-  const receivers = query('/cluster/alerts/receivers');
-  const managers = cluster.node.all().filter((node) => node.ManagerStatus).length;
-  const missing = [
-    backups.value && !backups.value.Settings?.Enabled && ['Backups are off', 'clusterctl backup configure --help'],
-    receivers.value?.length === 0 && ['No receiver gets the alerts', 'clusterctl alert receiver add --help'],
-    managers < 3 && [`${count(managers, 'manager')}: three keep working when one fails`, 'clusterctl node add --help'],
-  ].flatMap((row) => (row ? [row] : []));
-  return missing.length > 0 && section('Missing for production', h('ul.concerns.card', missing.map(([text, line]) =>
-    h('li', h('div.what', status({ tone: 'warning', text })), command(line)))));
 }

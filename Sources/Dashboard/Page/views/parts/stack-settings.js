@@ -1,15 +1,16 @@
-// The domains, the variables and the override of a stack.
+// The domains, the variables, the override and the registry logins of a stack.
 
 import { changeDomain, setVariables, unsetVariable } from '../../actions/stack-settings.js';
 import { actionButton } from '../../actions/dialog.js';
 import { editOverride } from '../../actions/override.js';
+import { addLogin, mayTestLogins, removeLogin, testLogin } from '../../actions/setup/logins.js';
 import { path } from '../../cluster/client.js';
 import { routes } from '../../cluster/lists.js';
 import { servicesOf } from '../../cluster/objects.js';
 import { query } from '../../cluster/query.js';
 import { redraw, retain } from '../../ui/draw.js';
 import { h } from '../../ui/element.js';
-import { button, loaded, preformatted, section } from '../../ui/parts.js';
+import { button, loaded, preformatted, section, toolSection } from '../../ui/parts.js';
 import { table } from '../../ui/table.js';
 import { routeLink } from './service-table.js';
 
@@ -18,17 +19,30 @@ export const stackSettings = (stack) =>
   query(path`/cluster/stacks/${stack}/settings`, { on: ['release'], everyMs: Infinity });
 
 /** @param {string} stack */
-export const settingsPart = (stack) => loaded(stackSettings(stack), ({ Stack: { Variables }, Override }) => [
+export const settingsPart = (stack) => loaded(stackSettings(stack), ({ Stack: { Variables, Logins }, Override }) => [
   section('Domains', domainTable(stack, Variables)),
-  h('section', { key: 'Variables' },
-    h('div.heading', h('h2', 'Variables'),
-      actionButton('Add, or paste a .env file', () => setVariables(stack, Variables))),
+  toolSection('Variables', actionButton('Add, or paste a .env file', () => setVariables(stack, Variables)),
     variableTable(stack, Variables)),
-  Override && h('section', { key: 'Override' },
-    h('div.heading', h('h2', 'Override'), actionButton('Edit the override', () => editOverride(stack, Override.Text))),
+  Override && toolSection('Override', actionButton('Edit the override', () => editOverride(stack, Override.Text)),
     Override.Text ? preformatted(Override.Text)
       : h('p.muted', 'An override adds settings, volumes or services. Deployments and upgrades keep it.')),
+  toolSection('Registry logins', actionButton('Add a login', () => addLogin(stack)), loginTable(stack, Logins)),
 ]);
+
+/** @param {string} stack @param {Labels} logins */
+const loginTable = (stack, logins = {}) => table({
+  name: 'Logins', rows: Object.keys(logins).sort(), key: String, whenEmpty: 'Only private images need a login.',
+  columns: [
+    { title: 'Registry', cell: String },
+    {
+      title: 'Action', width: 11, class: 'number',
+      cell: (registry) => [
+        mayTestLogins() && actionButton('Test', () => testLogin(registry, logins[registry])), ' ',
+        actionButton('Remove', () => removeLogin(stack, registry)),
+      ],
+    },
+  ],
+});
 
 /** @param {string} stack @param {Record<string, Api.Variable>} variables */
 function domainTable(stack, variables) {
