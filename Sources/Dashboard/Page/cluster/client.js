@@ -32,7 +32,9 @@ export async function send(method, target, { body, signal } = {}) {
   });
   if (response.ok) return response;
   // Every known caller may ask who it is, so a refusal of that means that its token is gone.
-  const hasEnded = response.status === 401 || (response.status === 403 && target === '/cluster/caller');
+  // The 401 of `/auth` is that of a registry.
+  const hasEnded = response.status === 401 ? target !== '/auth'
+    : response.status === 403 && target === '/cluster/caller';
   if (hasEnded && secret === session.secret) forgetSession('Your session has ended.');
   const text = await response.text();
   const message = text.startsWith('{') ? JSON.parse(text).message : text;

@@ -14,7 +14,6 @@ export const addNode = (value) => ({
   title: 'Add a node',
   verb: 'Show the join command',
   fields: [{ name: 'role', label: 'Role', value, options: [['worker', 'Worker'], ['manager', 'Manager']] }],
-  command: ({ role }) => clusterctl('manager', 'token', role),
   plan: async ({ role }) => ({
     view: [
       h('p', 'To install Martlet on a host through ssh and join it, run this on your own machine:'),
