@@ -55,7 +55,7 @@ const receiverTable = (rows) => table({
       cell: ({ Failure }) => status({ tone: Failure ? 'bad' : 'good', text: Failure ?? 'OK' }),
     },
     {
-      title: 'Action', width: 10, class: 'number',
+      title: 'Action', width: 11, class: 'number wrap',
       cell: ({ Name }) =>
         [actionButton('Test', () => testReceiver(Name)), ' ', actionButton('Remove', () => removeReceiver(Name))],
     },

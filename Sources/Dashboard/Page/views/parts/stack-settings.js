@@ -35,7 +35,7 @@ const loginTable = (stack, logins = {}) => table({
   columns: [
     { title: 'Registry', cell: String },
     {
-      title: 'Action', width: 11, class: 'number',
+      title: 'Action', width: 11, class: 'number wrap',
       cell: (registry) => [
         mayTestLogins() && actionButton('Test', () => testLogin(registry, logins[registry])), ' ',
         actionButton('Remove', () => removeLogin(stack, registry)),
