@@ -87,4 +87,11 @@ import Testing
         #expect(await test.send(.get, "/api/first", as: secret).status == answer)
         #expect(await test.send(.get, "/api/second", as: secret).status == later)
     }
+
+    @Test func refusedRegistryLoginKeepsTheSession() async throws {
+        let test = TestSite { HTTPResponse($0.path == "/auth" ? .unauthorized : .ok) }
+        let secret = try await test.logIn()
+        #expect(await test.send(.post, "/api/auth", as: secret).status == .unauthorized)
+        #expect(await test.send(.get, "/api/info", as: secret).status == .ok)
+    }
 }

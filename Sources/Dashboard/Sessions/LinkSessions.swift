@@ -62,7 +62,8 @@ package final class LinkSessions: SessionKeeper {
     /// The session ends if the API no longer knows the connection's certificate or token.
     package func send(_ request: HTTPRequest, as secret: String?) async throws -> HTTPResponse {
         let response = try await api(request)
-        if let secret, response.status == .unauthorized { close(secret, from: request.peer) }
+        // `/auth` answers 401 when a registry refuses a login.
+        if let secret, response.status == .unauthorized, request.path != "/auth" { close(secret, from: request.peer) }
         return response
     }
 
