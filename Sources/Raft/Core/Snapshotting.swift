@@ -108,12 +108,14 @@ extension RaftCore {
         if isNext { send(.snapshot(chunk), to: peer) }
     }
 
-    /// The snapshot that `Effects.snapshotReads` asked for is gone: the follower starts over with the newest.
+    /// The snapshot that `Effects.snapshotReads` asked for is gone or damaged: the follower starts over with the newest after the next
+    /// heartbeat. An immediate attempt would read the same piece for ever, and no new snapshot would be written.
     public mutating func snapshotUnavailable(for peer: NodeID) {
         guard let position = leadership?.position(of: peer), var progress = leadership?.followers[position] else {
             return
         }
         progress.becomeProbe(next: progress.match + 1)
+        progress.state = .probe(sent: true)
         leadership?.followers[position] = progress
     }
 

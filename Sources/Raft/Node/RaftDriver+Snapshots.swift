@@ -78,7 +78,7 @@ extension RaftDriver {
         try snapshots.finish(job.writer)
         batchedCommands -= min(batchedCommands, batchedCommandsInSnapshot)
         shortage = nil
-        isSnapshotDamaged = false
+        if exchange(&isSnapshotDamaged, with: false) { hasRepairedSnapshot = true }
         core.snapshotTaken(job.metadata, bytes: snapshots.latestBytes)
         try compactLog()
     }

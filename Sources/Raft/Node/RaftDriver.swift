@@ -62,6 +62,8 @@ package final class RaftDriver {
     var compactedIndex: LogIndex = 0
     /// The newest snapshot does not check: another is due.
     var isSnapshotDamaged = false
+    /// Whether a damaged snapshot was replaced since the node last logged that.
+    var hasRepairedSnapshot = false
     var snapshotRetryAt = MonotonicInstant(nanoseconds: 0)
     static let snapshotRetryInterval: Duration = .seconds(10)
     /// The space that a snapshot had on a full disk, and when it is tried again even if there is no more.

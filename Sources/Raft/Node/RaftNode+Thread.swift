@@ -124,6 +124,9 @@ extension RaftNode {
         } else if wasFull, !driver.isDiskFull {
             log.info("the disk has space again", ["member": id.description])
         }
+        if exchange(&driver.hasRepairedSnapshot, with: false) {
+            log.warning("the snapshot was damaged or missing, and was written again", ["member": id.description])
+        }
         for news in states { tell(news) }
         for change in changes {
             log.debug(

@@ -97,6 +97,14 @@ import Testing
         try simulation.heal()
     }
 
+    @Test func unreadableSnapshotIsNotReadAgainInTheSameTurn() throws {
+        let (simulation, member) = try midway(window: 0)
+        var core = try #require(try leader(simulation).driver).core
+        core.snapshotUnavailable(for: member.id)
+        let reads = core.takeEffects().snapshotReads
+        #expect(reads.isEmpty)
+    }
+
     @Test(arguments: [0, 1_300, 1 << 20]) func aSnapshotWithLostPiecesArrives(window: Int) throws {
         let simulation = try group(3) { $0.snapshotWindowBytes = window }
         let member = try #require(simulation.members.first { $0.id != simulation.leader?.id })
