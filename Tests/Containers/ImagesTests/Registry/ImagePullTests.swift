@@ -225,6 +225,13 @@ struct ImagePullTests {
         #expect(time.sleeps == [.seconds(1), .seconds(2)])
     }
 
+    @Test func maintenancePageIsNoNewBuild() async throws {
+        registry.intercept { $0.path.contains("/manifests/") ? HTTPResponse(.ok, body: HTTPBody("\n<html>")) : nil }
+        let reference = try ImageReference("\(registry.host)/web:1")
+        let error = await #expect(throws: ImageError.self) { try await registries.digest(of: reference) }
+        #expect(error?.code == .unavailable && error?.message.contains("web page") == true)
+    }
+
     @Test func missingImageIsNamed() async throws {
         try await withStore { store, _ in
             let message = await failure { try await pull("web:9", into: store) }

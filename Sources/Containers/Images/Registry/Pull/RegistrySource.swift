@@ -20,6 +20,10 @@ struct RegistrySource: ImageSource {
                 "/v2/\(repository)/manifests/\(reference.manifestName)", scope: .pull(repository),
                 accept: Self.manifestTypes)
             switch response.status {
+            case 200 where response.body.first(where: { $0 > UInt8(ascii: " ") }) == UInt8(ascii: "<"):
+                // The digest of a maintenance page would count as a new build.
+                throw ImageError(
+                    .unavailable, "\(reference) cannot be pulled: \(client.endpoint.name) answers with a web page")
             case 200: break
             case 404:
                 throw ImageError(
