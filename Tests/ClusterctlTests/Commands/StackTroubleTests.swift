@@ -65,7 +65,7 @@ import Testing
         daemon.state.withLock { $0.tasks[0].spec.containerSpec?.image = "web:1@sha256:old" }
         let command = ["stack", "outdated", "shop", "--format", "{{.State}} {{.Running}}"]
         let known = await daemon.run(command)
-        #expect(known.output == "outdated sha256:old\n", "\(known)")
+        #expect(known.output == "outdated old\n", "\(known)")
         daemon.state.withLock { $0.leaderlessAnswers = 1 }
         let unknown = await daemon.run(command)
         #expect(unknown.output.hasPrefix("unknown: the tasks cannot be listed"), "\(unknown)")
