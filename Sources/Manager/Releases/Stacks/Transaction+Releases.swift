@@ -69,8 +69,9 @@ extension Snapshot {
     /// Whether a service was a one-time service in a release, and has not become a server since.
     private func hasCompleted(_ service: Service, in release: StackRelease) -> Bool {
         let tasks = tasks(ofService: service.id).sorted { $0.createdAt < $1.createdAt }
-        // The history of tasks is shorter than that of releases.
-        let task = tasks.last { $0.createdAt <= release.endedAt ?? release.updatedAt } ?? tasks.first
+        let end = release.endedAt ?? release.updatedAt
+        // The release may be a rollback that has left a failed task. The history of tasks is shorter than that of releases.
+        let task = tasks.last { $0.createdAt <= end && $0.status.state != .failed } ?? tasks.first
         guard let task, let last = tasks.last else { return false }
         // A failed task that is restarted would repeat the work of the undone release for ever.
         return task.hasDoneItsWork && (last.hasDoneItsWork || last.runsOnce && last.status.state.isTerminal)
