@@ -42,6 +42,8 @@ package final class SnapshotStore {
                 } catch let error as RaftError where error.code == .corrupted {
                     // The one before it may still be there, and the log may go on from that.
                     store.damage = store.damage ?? error
+                } catch let error as RaftError where error.code == .wrongKey && store.damage != nil {
+                    // A loss of power has brought back a removed snapshot, whose key was given up since.
                 }
             }
             for name in older { try disk.remove(name) }

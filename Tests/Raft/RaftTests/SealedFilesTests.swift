@@ -307,6 +307,19 @@ import Testing
         #expect(plain(on: disk).isEmpty == (to != nil))
     }
 
+    @Test func formerSnapshotWithAForgottenKeyDoesNotHideTheDamageOfTheNewest() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try write(5, to: SnapshotStore.open(disk: disk, sealing: Self.sealing(Self.key(1))))
+        let former = try #require(disk.snapshots.first)
+        try disk.rename(former, to: "aside")
+        let sealing = try Self.sealing(Self.key(2))
+        try write(6, to: SnapshotStore.open(disk: disk, sealing: sealing))
+        disk.modify(try #require(disk.snapshots.first)) { $0[0] ^= 16 }
+        try disk.rename("aside", to: former)
+        let store = try SnapshotStore.open(disk: disk, sealing: sealing)
+        #expect(store.latest == nil && store.damage?.code == .corrupted)
+    }
+
     @Test func damageToASnapshotIsCalledThat() throws {
         let disk = SimulatedDisk(seed: 1)
         let sealing = try Self.sealing(Self.key(1))
