@@ -126,11 +126,17 @@ package struct ServiceGroups: Sendable {
     func hasLocalVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
         task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder
             || membersHaveLocalVolumes(task.serviceID, snapshot)
-            // Only nodes know of anonymous volumes, which an image may declare.
-            || task.jobIteration == nil && (task.slot == 1 || task.slot != nil && task.passesAnonymousVolumes)
-                && (!snapshot.volumes(boundTo: task.slotName).isEmpty
-                    || !snapshot.volumes(ownedBy: task.slotName).isEmpty
-                        && snapshot.read(Service.self, task.serviceID, \.spec.isBoundByAnonymousVolumes) == true)
+            || Self.hasAnonymousVolume(task, snapshot)
+    }
+
+    /// Only nodes know of anonymous volumes, which an image may declare.
+    private static func hasAnonymousVolume(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+        guard task.jobIteration == nil, task.slot != nil, snapshot.count(ClusterVolume.self) > 0 else { return false }
+        // The only replica may be in any slot, if the service had more before.
+        let isBound = snapshot.read(Service.self, task.serviceID) { $0.spec.isBoundByAnonymousVolumes } == true
+        guard isBound || task.slot == 1 || task.passesAnonymousVolumes else { return false }
+        return !snapshot.volumes(boundTo: task.slotName).isEmpty
+            || isBound && !snapshot.volumes(ownedBy: task.slotName).isEmpty
     }
 
     /// Whether a service that runs beside this one mounts a local volume.

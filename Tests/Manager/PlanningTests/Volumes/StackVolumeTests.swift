@@ -201,6 +201,21 @@ import Testing
         #expect(world.running("db").count == Int(replicas))
     }
 
+    @Test func anonymousVolumeKeepsTheOnlyReplicaInAnySlot() throws {
+        var world = try World(seed: 3, nodes: 3)
+        try world.deploy("db", volumes: [], replicas: 2)
+        let first = try #require(world.running("db").first { $0.slot == 1 })
+        try world.commit { $0.delete(ClusterTask.self, first.id) }
+        try world.updateService("db") { $0.mode = .replicated(1) }
+        try world.settle()
+        let home = world.nodes("db")[0]
+        try world.report([NodeVolume(name: "anonymous", owner: "db.2")], from: home)
+        try world.set(home, .drain)
+        try world.settle()
+        try world.fail("db")
+        #expect(world.running("db").map(\.slot) == [2] && world.nodes("db") == [home])
+    }
+
     @Test func aSingleTaskIsNotToldToStartBeforeItsNodeHasCreatedItsContainer() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.add("db", labels: stack)
