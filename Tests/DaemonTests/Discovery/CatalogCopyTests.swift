@@ -63,6 +63,45 @@ import Testing
         #expect(keeper.current.index(of: .service("web")) == 9 && keeper.current.revision == 9)
     }
 
+    @Test func aStartWithoutAManagerUsesTheSavedCopyWithTheLastRules() async throws {
+        let clock = HandClock()
+        let loop = try EventLoop(name: "copy", time: clock)
+        defer { loop.stop() }
+        let folder = try TemporaryDirectory()
+        let file = CatalogFile(dataDirectory: folder.path, nodeID: "n1")
+        let manager = Manager(loop)
+        manager.keeper.apply([Self.node("n1")] + (0..<3_000).map { Self.service("i\($0)") }, at: 5)
+        let policy = Mutex<AccessPolicy?>(nil)
+        let first = CatalogCopy(in: CatalogKeeper(loop: loop), loop: loop, file: file) { request in
+            try await manager.feed.respond(to: HTTPRequest(.get, request.path)) { policy.withLock { $0 } }
+        }
+        try await first.update()
+        let closed = AccessPolicy(rules: [])
+        policy.withLock { $0 = closed }
+        try await first.update()
+        clock.advance(by: .seconds(90))
+
+        let keeper = CatalogKeeper(loop: loop)
+        let second = CatalogCopy(
+            in: keeper, loop: loop, file: file,
+            onStanding: { standing in #expect(standing.anonymous == closed && keeper.current.revision == 0) },
+            ask: { _ in throw ManagerReach.noLeader })
+        let whole = try Files.read(file.path)
+        for damaged in [[], Array(whole.dropLast()), [2] + Array(whole.dropFirst())] as [[UInt8]] {
+            try Files.write(file.path, damaged)
+            await second.restore()
+            #expect(second.standing == nil && keeper.current.revision == 0)
+        }
+        try Files.write(file.path, whole)
+        await second.restore()
+        #expect(second.standing == .init(anonymous: closed))
+        #expect(keeper.current.instances(of: "web").count == 3_000)
+        #expect(!second.knowsLeader && second.lastContact == .seconds(90))
+        try file.remove()
+        let names = try Files.list(folder.path)
+        #expect(names.isEmpty)
+    }
+
     /// Former nodes read it as it is.
     @Test func theWholeCatalogIsCompressedForThoseWhoSaySo() async throws {
         let loop = try EventLoop(name: "copy", time: HandClock())

@@ -5,7 +5,7 @@ import Platform
 import Synchronization
 
 /// Keeps a worker's copy of the catalog: whole when it begins, then what changes, by questions that a manager answers once something
-/// has. Without a manager the copy stays as it is.
+/// has. Without a manager the copy stays as it is, or is read from the disk after a start.
 final class CatalogCopy: LeaderContact {
     /// Has a manager answer.
     typealias Ask = @Sendable (HTTPRequest) async throws -> HTTPResponse
@@ -14,6 +14,8 @@ final class CatalogCopy: LeaderContact {
         /// How long a manager waits for a change before it says that there is none.
         static let waitSeconds = 20
         static let retry = Backoff(from: .milliseconds(100), to: .seconds(5))
+        /// Between two saves of a changing catalog.
+        static let saveRest = ControlLoop.Rest.times(200, within: .seconds(30)...(.seconds(600)))
     }
 
     /// The last message of a manager, beside the catalog.
@@ -32,27 +34,34 @@ final class CatalogCopy: LeaderContact {
         var policyDigest: String?
         /// When the first attempt failed after which none has succeeded, in monotonic time.
         var lostAt: Duration?
+        /// Whether a manager has sent changes since the last save.
+        var isUnsaved = false
     }
 
     private let keeper: CatalogKeeper
     private let loop: EventLoop
     private let ask: Ask
+    /// Locked during a save, so that former access rules never overwrite later ones.
+    private let file: Mutex<CatalogFile?>
+    private let saves = Signal()
     private let onStanding: @Sendable (Standing) -> Void
     private let state = Mutex(State())
     private let log = Logger("catalog")
 
     /// - Parameter onStanding: told whenever the standing is another one than before.
     init(
-        in keeper: CatalogKeeper, loop: EventLoop, onStanding: @escaping @Sendable (Standing) -> Void = { _ in },
+        in keeper: CatalogKeeper, loop: EventLoop, file: CatalogFile? = nil,
+        onStanding: @escaping @Sendable (Standing) -> Void = { _ in },
         ask: @escaping Ask
     ) {
         self.keeper = keeper
         self.loop = loop
+        self.file = Mutex(file)
         self.onStanding = onStanding
         self.ask = ask
     }
 
-    /// Nil until a manager has answered for the first time.
+    /// Nil until a manager has answered for the first time, or the saved copy is in use.
     var standing: Standing? { state.withLock { $0.standing } }
 
     /// Whether a manager answers.
@@ -66,18 +75,64 @@ final class CatalogCopy: LeaderContact {
 
     /// Follows the managers' catalog until the task is cancelled.
     func run() async {
+        async let _: Void = ControlLoop(to: "save the catalog", on: loop.time, wokenBy: saves, rest: Limits.saveRest)
+            .run {
+                await self.save()
+                return nil
+            }
         var retry = Limits.retry
         while !Task.isCancelled {
             do {
                 try await update()
                 retry.reset()
             } catch {
-                if Task.isCancelled { return }
+                if Task.isCancelled { break }
+                if knowsLeader, standing == nil { await restore() }
                 lose(error)
                 // Thousands of nodes lose the same manager.
                 try? await loop.time.sleep(for: retry.next() * Double.random(in: 0.5...1.5))
             }
         }
+        await save()
+    }
+
+    private func save() async {
+        guard state.withLock({ $0.isUnsaved }) else { return }
+        await write()
+    }
+
+    /// Writes the present copy. After a failure there is no file, because the former one may allow too much.
+    private func write() async {
+        do {
+            try await runOnThread(named: "catalog") { [self] in
+                try file.withLock { file in
+                    state.withLock { $0.isUnsaved = false }
+                    guard let file, let standing else { return }
+                    do {
+                        try file.save(
+                            .init(catalog: keeper.current, standing: standing, savedAt: loop.time.wall - lastContact))
+                    } catch {
+                        state.withLock { $0.isUnsaved = true }
+                        try file.remove()
+                        throw error
+                    }
+                }
+            }
+        } catch { log.warning("cannot save the catalog", ["error": "\(error)"]) }
+    }
+
+    /// Answers from the saved copy until a manager sends the whole catalog.
+    func restore() async {
+        do {
+            let saved = try await runOnThread(named: "catalog") { [self] in try file.withLock { try $0?.load() } }
+            guard let saved else { return }
+            // The DNS server must have the rules before it has the names.
+            onStanding(saved.standing)
+            keeper.replace(by: saved.catalog)
+            let lostAt = loop.time.monotonic - max(.zero, loop.time.wall - saved.savedAt)
+            state.withLock { $0 = State(standing: saved.standing, lostAt: lostAt) }
+            log.info("no manager sends the catalog, using the saved copy", ["from": saved.savedAt])
+        } catch { log.warning("ignoring the saved catalog", ["error": "\(error)"]) }
     }
 
     private func lose(_ error: any Error) {
@@ -152,7 +207,11 @@ final class CatalogCopy: LeaderContact {
         if head.isWhole { keeper.replace(by: next) }
         keeper.advance(to: head.revision)
         state.withLock { $0.origin = response.headers[CatalogFeed.originField] }
+        let hasNewRules = standing != Standing(anonymous: head.anonymous) || areQueriesRead
         note(Standing(anonymous: head.anonymous), at: head.revision)
+        if batches > 0 { state.withLock { $0.isUnsaved = true } }
+        // New access rules are on the disk before the next request confirms them.
+        if hasNewRules { await write() } else { saves.wake() }
         state.withLock { $0.policyDigest = response.headers[CatalogFeed.anonymousField] }
     }
 

@@ -46,9 +46,10 @@ extension DiscoveryNode {
     // MARK: The copy of the catalog
 
     /// Begins to keep a copy: the node is a worker.
-    func follow() {
+    func follow(savingTo file: CatalogFile? = nil) {
         let copy = CatalogCopy(
-            in: catalog, loop: loop, onStanding: { [weak self] in _ = self?.review(anonymous: $0.anonymous) },
+            in: catalog, loop: loop, file: file,
+            onStanding: { [weak self] in _ = self?.review(anonymous: $0.anonymous) },
             ask: { [weak self] in
                 guard let reach = self?.worker.reach else { throw ManagerReach.noLeader }
                 return try await reach.send($0, as: .copy)

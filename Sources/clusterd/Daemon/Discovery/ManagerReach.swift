@@ -79,7 +79,7 @@ final class ManagerReach: Sendable {
     static let noLeader = HTTPError(
         .internalServerError,
         "No cluster leader: this node reaches no manager, or too few managers are online. A node that has received "
-            + "the catalog since its start still finds services, except with ?consistent.")
+            + "the catalog still finds services, except with ?consistent.")
 
     private static let formerVersion = HTTPError(
         .internalServerError,

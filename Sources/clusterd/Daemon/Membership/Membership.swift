@@ -49,6 +49,9 @@ actor Membership {
     private(set) var isOver = false
     let log = Logger("membership")
     var time: any TimeSource { environment.time }
+    private var catalogFile: CatalogFile {
+        CatalogFile(dataDirectory: environment.configuration.dataDirectory, nodeID: identity.nodeID)
+    }
     var links: ClusterLinks {
         ClusterLinks(credentials, loop: environment.loops.cluster, own: environment.ownPort(credentials))
     }
@@ -86,6 +89,7 @@ actor Membership {
             openWorkerPort()
         }
         if identity.role == .manager {
+            try catalogFile.remove()
             let role = try await ManagerRole.open(identity, credentials, environment, isFounder: found != nil)
             manager = role
             try await found?(role)
@@ -103,7 +107,7 @@ actor Membership {
             // Apart from the agent's session, which it ends.
             onCopy: { [weak self] address in Task { await self?.becomeCopy(of: address) } })
         if exclusionNotices != nil { await agent?.removeTasksAndNetworks() }
-        if identity.role != .manager, !isOver { environment.discovery.follow() }
+        if identity.role != .manager, !isOver { environment.discovery.follow(savingTo: catalogFile) }
         // Lives as long as the membership, which no scope encloses.
         renewal = Task { await certificates.run() }
         // The same.
@@ -167,11 +171,12 @@ actor Membership {
             if identity.role != .manager {
                 try environment.identityFile.open()
                 openWorkerPort()
-                environment.discovery.follow()
+                environment.discovery.follow(savingTo: catalogFile)
             }
             if identity.role == .manager, manager == nil {
                 closeWorkerPort()
                 await environment.discovery.stopFollowing()
+                try catalogFile.remove()
                 let role = try await ManagerRole.open(identity, credentials, environment, isFounder: false)
                 if isOver { return await role.stop() }
                 manager = role
@@ -325,6 +330,7 @@ actor Membership {
         environment.managerFolder(of: identity).prepareRemoval()
         try environment.identityFile.remove()
         try forgetCopy()
+        try catalogFile.remove()
         try await sites.remove()
         try ManagerFolder.removeAll(of: identity, in: environment.configuration.dataDirectory)
     }
