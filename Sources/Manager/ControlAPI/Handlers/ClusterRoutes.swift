@@ -28,7 +28,7 @@ struct ClusterRoutes: Sendable {
             return HTTPResponse(.accepted)
         }
         leader.get("/swarm/unlockkey", .admin(.cluster, .all)) { api, _ in
-            try .json(SwarmUnlockKey(unlockKey: try Self.objects(api.snapshot).1.unlockKey ?? ""))
+            try Self(api: api).unlockKey()
         }
     }
 
@@ -38,6 +38,27 @@ struct ClusterRoutes: Sendable {
             throw HTTPError(.serviceUnavailable, "the cluster is still being created. Try again in a moment")
         }
         return (cluster, secrets)
+    }
+
+    /// Sends the unlock key, and only then lets the managers seal their keys with a new one.
+    private func unlockKey() throws -> HTTPResponse {
+        let sent = try Self.objects(api.snapshot).1
+        let answer = SwarmUnlockKey(unlockKey: sent.unlockKey ?? "")
+        guard sent.isUnlockKeyUnread == true else { return try .json(answer) }
+        return HTTPResponse(
+            .ok, headers: ["Content-Type": "application/json"],
+            body: .stream(length: nil) { writer in
+                try await writer.write(try JSON.encode(answer))
+                // The task outlives a client that leaves. If it fails, the managers stop waiting by themselves.
+                _ = await Task {
+                    try await api.update { transaction in
+                        var secrets = try Self.objects(transaction.snapshot).1
+                        guard secrets.unlockKey == sent.unlockKey else { return }
+                        secrets.isUnlockKeyUnread = nil
+                        try transaction.put(secrets)
+                    }
+                }.result
+            })
     }
 
     /// Has another manager lead. Answered once it is begun: the answer would not get past the end of this one's lead.
@@ -91,6 +112,7 @@ struct ClusterRoutes: Sendable {
             try transaction.put(cluster)
             try Autolock.apply(
                 cluster.spec, isRotating: rotatesKey, offered: request.headers[UnlockKey.field], to: &secrets)
+            if !api.proposer.reaches(level: CommandLevel.unreadUnlockKeys) { secrets.isUnlockKeyUnread = nil }
             if query.flag("rotateWorkerToken") {
                 secrets.joinTokens.worker = try Self.rotated(secrets.joinTokens.worker)
             }

@@ -15,6 +15,7 @@ package enum Autolock {
                 throw HTTPError(.badRequest, "the unlock key cannot be rotated because autolock is off")
             }
             secrets.unlockKey = nil
+            secrets.isUnlockKeyUnread = nil
             return
         }
         guard isRotating || secrets.unlockKey == nil else { return }
@@ -23,5 +24,6 @@ package enum Autolock {
                 .badRequest, "the header \(UnlockKey.field) must be SWMKEY-1- and 32 bytes in Base64")
         }
         secrets.unlockKey = key.text
+        secrets.isUnlockKeyUnread = offered == nil ? true : nil
     }
 }

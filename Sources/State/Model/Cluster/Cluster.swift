@@ -172,6 +172,8 @@ public struct ClusterSecrets: ClusterObject {
     public var rootKey: String
     /// The key that seals the managers' keys, as `UnlockKey` writes it; nil without autolock.
     public var unlockKey: String?
+    /// True while the leader has chosen `unlockKey`, and has sent it to nobody.
+    public var isUnlockKeyUnread: Bool?
     /// The change to another root that is under way.
     public var rotation: RootRotation?
 
@@ -195,6 +197,7 @@ public struct ClusterSecrets: ClusterObject {
         case rootCertificate = "RootCertificate"
         case rootKey = "RootKey"
         case unlockKey = "UnlockKey"
+        case isUnlockKeyUnread = "UnlockKeyUnread"
         case rotation = "RootRotation"
     }
 

@@ -97,6 +97,8 @@ public enum CommandLevel {
     public static let imageChecks = 15
     /// Tasks as binary records, and writes that add addresses of nodes to a network.
     public static let taskRecords = 15
+    /// `ClusterSecrets.isUnlockKeyUnread`.
+    public static let unreadUnlockKeys = 15
     /// The level of managers that announce none.
     public static let first = 1
 }

@@ -12,14 +12,24 @@ extension ManagerRole {
         static let dataKeys = 8
         /// Between two checks whether a former key is still needed.
         static let check: Duration = .seconds(1)
+        /// How long sealing waits for somebody to read a new unlock key.
+        static let unreadKey: Duration = .seconds(60)
     }
 
     /// Keeps the node's keys on its disk as the state says, now and later.
     nonisolated func keepKeysSealed() async {
         let loop = ControlLoop(to: "change the encryption of this node's keys", on: time)
+        var awaited: (key: UnlockKey?, until: Duration) = (nil, .zero)
         await loop.run(watching: [ClusterSecrets.self], in: store) {
             guard let secrets = store.snapshot.all(ClusterSecrets.self).first else { return nil }
             let key = secrets.unlockKey.flatMap { UnlockKey($0) }
+            if secrets.isUnlockKeyUnread == true {
+                if awaited.key != key { awaited = (key, time.monotonic + KeyLimits.unreadKey) }
+                if time.monotonic < awaited.until { return awaited.until - time.monotonic }
+                log.warning(
+                    "nobody has read the unlock key, which the next start needs",
+                    ["next": "clusterctl manager unlock-key"])
+            }
             if let added = try environment.identityFile.lock(with: key, version: secrets.version.index) {
                 keys.add(added)
                 keyChanges.wake()

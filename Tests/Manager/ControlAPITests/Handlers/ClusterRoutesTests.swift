@@ -132,7 +132,10 @@ import Testing
             api.cluster.members.set(level: CommandLevel.autolock)
             #expect(try await update(off, rotating: true) == 400)
             #expect(try await update(on) == 200)
+            var isUnread: Bool? { api.cluster.store.snapshot.all(ClusterSecrets.self).first?.isUnlockKeyUnread }
+            #expect(isUnread == true)
             let first = try #require(try await key())
+            #expect(isUnread == nil)
             #expect(try await update(on) == 200)
             #expect(try await update("") == 200, "who says nothing of it changes nothing of it")
             #expect(try await key() == first)
@@ -163,6 +166,7 @@ import Testing
             #expect(stored == first)
             #expect(try await update(offering: second, rotating: true) == 200)
             #expect(stored == second)
+            #expect(api.cluster.store.snapshot.all(ClusterSecrets.self).first?.isUnlockKeyUnread == nil)
         }
     }
 
