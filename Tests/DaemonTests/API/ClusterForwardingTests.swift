@@ -38,6 +38,13 @@ extension HTTPResponse {
         #expect(try await response.text() == "led")
     }
 
+    @Test func anUnconfirmedReadGoesToTheNextLeader() async throws {
+        let deposed = ClusterAuthority.here { _ in throw ClusterForwarding.Unconfirmed() }
+        let forwarding = Self.authorities([deposed, .unknown, .here(Self.router("next").respond)])
+        let response = try await forwarding.respond(to: HTTPRequest(.get, "/services"))
+        #expect(try await response.text() == "next")
+    }
+
     @Test func aCallFailsOnceItHasWaitedFiveSecondsForALeader() async throws {
         let clock = HandClock()
         let start = clock.monotonic

@@ -25,6 +25,11 @@ struct ClusterForwarding: Sendable {
         self.authority = authority
     }
 
+    /// The error of a leader that cannot confirm a read. The read goes to the next leader.
+    struct Unconfirmed: Error, CustomStringConvertible {
+        let description = "this manager is no longer the leader, or too few managers are online"
+    }
+
     enum Limits {
         static let leaderWait: Duration = .seconds(5)
         static let leaderPoll: Duration = .milliseconds(20)
@@ -36,7 +41,8 @@ struct ClusterForwarding: Sendable {
         let deadline = time.monotonic + leaderWait
         while true {
             switch try await authority() {
-            case .here(let handler): return try await handler(request)
+            case .here(let handler):
+                do { return try await handler(request) } catch is Unconfirmed { break }
             case .leader(let client) where request.peer.nodeID == nil:
                 do {
                     return try await whileLeading(client) { try await HTTPProxy.forward(request, to: client) }

@@ -313,7 +313,15 @@ actor ManagerRole {
 
     /// The manager that answers for the cluster's state at this moment.
     func authority() -> ClusterAuthority {
-        if isLeading { return .here(servers.router.respond) }
+        if isLeading, let term = leadingTerm {
+            return .here { [raft, router = servers.router] request in
+                // Another manager may have been elected, and may have acknowledged changes.
+                if request.method.isSafe, !raft.holdsLease(in: term), (try? await raft.readIndex()) == nil {
+                    throw ClusterForwarding.Unconfirmed()
+                }
+                return try await router.respond(to: request)
+            }
+        }
         guard let leader = members.leader(), leader.nodeID != identity.nodeID else { return .unknown }
         if let leaderClient, leaderClient.manager == leader { return .leader(leaderClient.client) }
         let client = links.apiClient(to: leader)
