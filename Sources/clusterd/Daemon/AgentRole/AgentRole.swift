@@ -24,6 +24,7 @@ actor AgentRole {
     private let search: ManagerSearch
     private let whereabouts: Whereabouts
     private let time: any TimeSource
+    private let onRemoval: @Sendable () -> Void
     private var tasks: [Task<Void, Never>] = []
     /// Under way, or done, once the cluster has removed this node.
     private var removal: Task<Void, Never>?
@@ -49,11 +50,13 @@ actor AgentRole {
     ///   - onManagers: told who the managers are whenever that changes.
     ///   - onRenewal: told that the node is to ask for a certificate now.
     ///   - onCopy: told the address of another machine that is running as this node.
+    ///   - onRemoval: told that the cluster has removed this node.
     static func open(
         _ identity: NodeIdentity, links: ClusterLinks, sites: SiteTunnels, _ environment: MembershipEnvironment,
         managers: @escaping @Sendable () -> [ManagerEndpoint],
         onManagers: @escaping @Sendable ([ManagerEndpoint]) async -> Void,
-        onRenewal: @escaping @Sendable () -> Void, onCopy: @escaping @Sendable (String) -> Void
+        onRenewal: @escaping @Sendable () -> Void, onCopy: @escaping @Sendable (String) -> Void,
+        onRemoval: @escaping @Sendable () -> Void
     ) async throws -> AgentRole {
         let configuration = environment.configuration
         let engine = environment.agent.engine
@@ -119,7 +122,8 @@ actor AgentRole {
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
-            proxy: proxy, floating: floating, search: search, whereabouts: whereabouts, time: links.loop.time)
+            proxy: proxy, floating: floating, search: search, whereabouts: whereabouts, time: links.loop.time,
+            onRemoval: onRemoval)
         await role.connectTransfers(of: environment, through: links)
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
@@ -153,8 +157,9 @@ actor AgentRole {
     private init(
         worker: Worker, agent: NodeAgent, network: NodeNetwork, resolver: ResolverClient, session: DispatcherSession,
         proxy: NodeProxy, floating: FloatingHolder, search: ManagerSearch, whereabouts: Whereabouts,
-        time: any TimeSource
+        time: any TimeSource, onRemoval: @escaping @Sendable () -> Void
     ) {
+        self.onRemoval = onRemoval
         self.time = time
         self.floating = floating
         self.proxy = proxy
@@ -204,6 +209,7 @@ actor AgentRole {
     /// The cluster has removed this node: nothing of its tasks and networks stays. It knows who it was until it leaves.
     func removeTasksAndNetworks() {
         guard removal == nil else { return }
+        onRemoval()
         for task in tasks { task.cancel() }
         // Goes on to its end whoever is cancelled; `leave` waits for it.
         removal = Task { [agent, network, resolver, proxy] in
@@ -244,8 +250,10 @@ actor AgentRole {
     }
 
     /// Why the node does not reach its managers, and what to do about it; nil if it does.
-    func advice() -> String? {
-        removal == nil
+    ///
+    /// - Parameter wasRemoved: whether an earlier daemon has heard of the node's removal.
+    func advice(wasRemoved: Bool) -> String? {
+        removal == nil && !wasRemoved
             ? search.advice
             : "this node was removed from the cluster. Run 'clusterctl join' to join again, or 'clusterctl leave --force'"
     }

@@ -80,6 +80,18 @@ extension Membership {
     /// Removes the mark of a copy that leaves.
     func forgetCopy() throws { if Files.exists(copyMark) { try Files.unlinkDurably(copyMark) } }
 
+    /// The file with the ID of a node that has heard of its removal.
+    nonisolated var removalMark: String { environment.configuration.dataDirectory + "/removed-node" }
+
+    /// Whether the last answer of a manager was that the cluster has removed this node.
+    var isMarkedAsRemoved: Bool { (try? Files.readText(removalMark, limit: 4_096)) == identity.nodeID }
+
+    nonisolated func markAsRemoved(_ nodeID: String) {
+        do { try Files.replace(removalMark, with: Array(nodeID.utf8), mode: 0o600) } catch {
+            log.warning("cannot note that this node was removed", ["error": "\(error)"])
+        }
+    }
+
     /// Asks a member again whether the cluster has removed this manager. Another manager may have its address, such as one that was
     /// restored from a backup.
     func checkRemoval(by member: NodeID, at address: String) async {

@@ -24,7 +24,7 @@ extension Membership {
     func endsByJoining(with token: String) async -> Bool {
         // The node may have started a moment ago.
         await waitUntilReady()
-        guard await agent?.isRemoved == true else { return false }
+        guard await agent?.isRemoved == true || isMarkedAsRemoved else { return false }
         return manager == nil || JoinToken(token)?.isOf(credentials.value.roots.map(\.digest)) == true
     }
 }

@@ -105,7 +105,8 @@ actor Membership {
             identity, links: links, sites: sites, environment, managers: { [seat] in seat.endpoints() },
             onManagers: { [weak self] in await self?.remember($0) }, onRenewal: { certificates.renewSoon() },
             // Apart from the agent's session, which it ends.
-            onCopy: { [weak self] address in Task { await self?.becomeCopy(of: address) } })
+            onCopy: { [weak self] address in Task { await self?.becomeCopy(of: address) } },
+            onRemoval: { [weak self, nodeID = identity.nodeID] in self?.markAsRemoved(nodeID) })
         if exclusionNotices != nil { await agent?.removeTasksAndNetworks() }
         if identity.role != .manager, !isOver { environment.discovery.follow(savingTo: catalogFile) }
         // Lives as long as the membership, which no scope encloses.
@@ -291,6 +292,8 @@ actor Membership {
 
     /// Writes down who the managers are, so that the daemon finds one after a restart, however many were replaced since.
     private func remember(_ managers: [ManagerEndpoint]) {
+        // Managers that were restored from a backup may have the node again.
+        if exclusionNotices == nil { try? Files.unlink(removalMark) }
         guard !isOver, Set(managers) != Set(identity.managers) else { return }
         identity.managers = managers
         do {
@@ -330,6 +333,7 @@ actor Membership {
         environment.managerFolder(of: identity).prepareRemoval()
         try environment.identityFile.remove()
         try forgetCopy()
+        try Files.unlink(removalMark)
         try catalogFile.remove()
         try await sites.remove()
         try ManagerFolder.removeAll(of: identity, in: environment.configuration.dataDirectory)
@@ -367,7 +371,7 @@ actor Membership {
         info.remoteManagers = await managers().map { SystemInfo.RemoteManager(nodeID: $0.nodeID, address: $0.address) }
         if let manager { await manager.describe(&info) }
         if let problem = environment.whereabouts.problem { info.error = problem }
-        if let advice = await agent?.advice() { info.error = advice }
+        if let advice = await agent?.advice(wasRemoved: isMarkedAsRemoved) { info.error = advice }
         if let waiting = await agent?.waitingWork() {
             info.error += (info.error.isEmpty || info.error.hasSuffix(".") ? " " : ". ") + waiting
             info.error = info.error.trimmed
