@@ -173,7 +173,7 @@ public struct DiscoveryAPI: Sendable {
         let routes = KeyValueRoutes(cluster: cluster)
         switch request.method {
         case .get where request.query.contains("watch"): return try watch(key, request.query)
-        case .get, .head: return try await read(try KeyValueRoutes.read(key, request.query), request)
+        case .get, .head: return try await read(try KeyValueRoutes.read(key, request.query, for: rights), request)
         case .put: return try await onLeader(request) { try await routes.put(key, request) }
         case .delete: return try await onLeader(request) { try await routes.delete(key, request) }
         default: throw HTTPError.methodNotAllowed(request)

@@ -6,9 +6,9 @@ enum DiscoveryRead: Hashable, Sendable {
     /// One key, its value as it is where `isRaw`.
     case entry([UInt8], isRaw: Bool)
     /// All keys that begin so, with their values.
-    case entries(prefix: [UInt8])
+    case entries(prefix: [UInt8], rights: CatalogRights = .all)
     /// Their names, each once up to the first separator behind the prefix.
-    case keys(prefix: [UInt8], separator: [UInt8])
+    case keys(prefix: [UInt8], separator: [UInt8], rights: CatalogRights = .all)
     case session(String)
     case sessions
     case sessionsOnNode(String)
@@ -19,7 +19,7 @@ enum DiscoveryRead: Hashable, Sendable {
     var topic: WatchTopic {
         switch self {
         case .entry(let key, _): .key(key)
-        case .entries(let prefix), .keys(let prefix, _): .prefix(prefix)
+        case .entries(let prefix, _), .keys(let prefix, _, _): .prefix(prefix)
         case .session, .sessions, .sessionsOnNode, .readable: .sessions
         }
     }
@@ -28,7 +28,7 @@ enum DiscoveryRead: Hashable, Sendable {
     func isLarge(in snapshot: Snapshot) -> Bool {
         switch self {
         case .entry, .session: false
-        case .entries(let prefix), .keys(let prefix, _):
+        case .entries(let prefix, _), .keys(let prefix, _, _):
             snapshot.part(KeyValueState.self).hasMore(than: LargeReads.bytes, below: prefix[...])
         case .sessions, .sessionsOnNode, .readable: snapshot.part(SessionState.self).count > LargeReads.sessions
         }
@@ -39,9 +39,10 @@ enum DiscoveryRead: Hashable, Sendable {
         switch self {
         case .entry(let key, let isRaw):
             KeyValueReading.entry(snapshot.part(KeyValueState.self), key[...], isRaw: isRaw)
-        case .entries(let prefix): KeyValueReading.entries(snapshot.part(KeyValueState.self), prefix[...])
-        case .keys(let prefix, let separator):
-            KeyValueReading.keys(snapshot.part(KeyValueState.self), prefix[...], separator: separator)
+        case .entries(let prefix, let rights):
+            KeyValueReading.entries(snapshot.part(KeyValueState.self), prefix[...], for: rights)
+        case .keys(let prefix, let separator, let rights):
+            KeyValueReading.keys(snapshot.part(KeyValueState.self), prefix[...], separator: separator, for: rights)
         case .session, .sessions, .sessionsOnNode: listed(snapshot.part(SessionState.self), for: .all)
         case .readable(let read, let rights): read.listed(snapshot.part(SessionState.self), for: rights)
         }

@@ -11,16 +11,16 @@ struct KeyValueRoutes {
 
     let cluster: any DiscoveryCluster
 
-    static func read(_ key: String, _ query: HTTPQuery) throws(HTTPError) -> DiscoveryRead {
+    static func read(_ key: String, _ query: HTTPQuery, for rights: CatalogRights) throws(HTTPError) -> DiscoveryRead {
         let bytes = Array(key.utf8)
         if query.contains("keys") {
             try checkLength(key)
             let separator = query["separator"] ?? query["seperator"] ?? ""
-            return .keys(prefix: bytes, separator: Array(separator.utf8))
+            return .keys(prefix: bytes, separator: Array(separator.utf8), rights: rights)
         }
         if query.contains("recurse") {
             try checkLength(key)
-            return .entries(prefix: bytes)
+            return .entries(prefix: bytes, rights: rights)
         }
         try check(key)
         return .entry(bytes, isRaw: query.contains("raw"))

@@ -310,6 +310,8 @@ public struct LocalServicesSettings: Sendable {
     public var datacenter: String
     /// Where the node's DNS server answers, `IP:PORT`, for who asks; nil if there is none.
     public var dnsAddress: String?
+    /// This node's cluster port. The catalog does not have those of workers, so it is shown for them.
+    public var clusterPort: UInt16 = 2377
     /// The IDs of the cluster's managers, for who asks.
     public var servers: @Sendable () async -> Set<String>
     /// The leader that has this node registered; nil while there is none.

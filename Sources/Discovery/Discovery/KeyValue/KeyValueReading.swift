@@ -19,23 +19,32 @@ enum KeyValueReading {
         return answer
     }
 
-    static func entries(_ part: KeyValueState, _ prefix: ArraySlice<UInt8>) -> DiscoveryAnswer {
+    static func entries(_ part: KeyValueState, _ prefix: ArraySlice<UInt8>, for rights: CatalogRights)
+        -> DiscoveryAnswer
+    {
         var answer = DiscoveryAnswer(index: part.forgotten)
         var json = EntryJSON()
         part.forEach(prefix: prefix) { version in
             answer.index = max(answer.index, version.modify)
-            if !version.isDeleted { json.append(version) }
+            guard !version.isDeleted else { return }
+            if rights.canRead(key: version.key) { json.append(version) } else { answer.hasGaps = rights.showsGaps }
         }
         if json.isEmpty { answer.status = .notFound } else { answer.body = json.finished }
         return answer
     }
 
-    static func keys(_ part: KeyValueState, _ prefix: ArraySlice<UInt8>, separator: [UInt8]) -> DiscoveryAnswer {
+    static func keys(_ part: KeyValueState, _ prefix: ArraySlice<UInt8>, separator: [UInt8], for rights: CatalogRights)
+        -> DiscoveryAnswer
+    {
         var answer = DiscoveryAnswer(index: part.forgotten)
         var keys: [String] = []
         part.forEach(prefix: prefix) { version in
             answer.index = max(answer.index, version.modify)
             guard !version.isDeleted else { return }
+            guard rights.canRead(key: version.key) else {
+                answer.hasGaps = rights.showsGaps
+                return
+            }
             var key = version.key
             if !separator.isEmpty, let range = key.dropFirst(prefix.count).firstRange(of: separator) {
                 key = key[..<range.upperBound]

@@ -15,6 +15,7 @@ extension LocalNode {
                 allowsScripts: configuration.allowsScriptChecks, datacenter: configuration.names.datacenter,
                 dnsAddress: configuration.servesNames ? "\(configuration.names.address)" : nil,
                 servers: { [discovery] in await discovery.managerIDs })
+            if let port = configuration.listenAddress.port { settings.clusterPort = port }
             settings.leader = { [discovery] in await discovery.worker.reach?.leader()?.endpoint }
             settings.isTaskHealthy = { [containers = agent.engine.containers] taskID in
                 let record = try? await containers.record(Worker.containerID(taskID))

@@ -328,7 +328,7 @@ import Testing
             #expect(own.contains(#""Datacenter":"dc1""#) && own.contains(#""NodeName":"host1""#))
             #expect(own.contains(#""Server":true"#) && own.contains(#""Meta":{"rack":"a"}"#))
             let members = await agent.ask(.get, "members").text
-            #expect(members.contains(#""Addr":"10.0.0.1""#) && members.contains(#""Name":"host2","Port":0,"#))
+            #expect(members.contains(#""Addr":"10.0.0.1""#) && members.contains(#""Name":"host2","Port":2377,"#))
             #expect(members.contains(#""Status":1"#) && members.contains(#""Status":4"#))
             #expect(await agent.ask(.get, "self?pretty").text.hasPrefix("{\n    \"Config\": {"))
             Metrics.shared.counter("agent_test_total", "For this test.", labels: ["a": "b\"c"]).increment()

@@ -2,7 +2,7 @@ public import HTTP
 public import Model
 internal import Platform
 
-/// The rights of a caller that may read or change only some services, nodes, prepared queries or sessions. Its policy does not allow the
+/// The rights of a caller that may read or change only some services, nodes, prepared queries, sessions or keys. Its policy does not allow the
 /// call as a whole, so the routes hold the call to the names that it is about.
 public struct CatalogRights: Codable, Hashable, Sendable {
     /// Nil if the call is allowed whatever names it is about.
@@ -17,6 +17,14 @@ public struct CatalogRights: Codable, Hashable, Sendable {
 
     /// Nil if names make no difference: the policy has no rules with names, or the call is about something else.
     public init?(_ policy: AccessPolicy, for request: HTTPRequest, isAnonymous: Bool) {
+        showsGaps = !isAnonymous
+        if request.path.hasPrefix(bytes: "/v1/kv/") {
+            let rules = policy.rules.filter { $0.allows(.read, .key) }
+            let isList = request.query.contains("recurse") || request.query.contains("keys")
+            guard request.method == .get, isList, !request.query.contains("watch"), !rules.isEmpty else { return nil }
+            self.policy = AccessPolicy(rules: rules)
+            return
+        }
         let isAboutNames =
             CatalogAPI.hasPath(of: request) || request.path.hasPrefix(bytes: "/v1/agent/")
             || request.path.hasPrefix(bytes: "/v1/session/")
@@ -25,13 +33,16 @@ public struct CatalogRights: Codable, Hashable, Sendable {
         // Other rules may change while a call waits, which makes no difference to it.
         let rules = policy.rules.filter { $0.part != nil || $0.allows(.read, .catalog) || $0.allows(.read, .session) }
         self.policy = AccessPolicy(rules: rules)
-        showsGaps = !isAnonymous
     }
 
     var isAll: Bool { policy == nil }
 
     func allows(_ access: AccessPolicy.Access, _ part: AccessPolicy.Part, _ name: String) -> Bool {
         policy?.allows(access, part, named: name) ?? true
+    }
+
+    func canRead(key: ArraySlice<UInt8>) -> Bool {
+        policy?.allows(.read, .key, key: String(decoding: key, as: UTF8.self), isSingle: true) ?? true
     }
 
     /// - Throws: `HTTPError` 403 in Consul's words.

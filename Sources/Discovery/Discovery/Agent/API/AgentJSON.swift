@@ -86,7 +86,7 @@ struct AgentMemberJSON: Encodable {
 
     var name: String
     var address: String
-    /// Serf's, which is not spoken here.
+    /// The cluster port, in the place of Serf's.
     var port = 0
     var tags: [String: String]
     var status: Status

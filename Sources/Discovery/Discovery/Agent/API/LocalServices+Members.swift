@@ -27,8 +27,9 @@ extension LocalServices {
         let entry = CatalogEntry(service: LocalRegistry.node, check: CatalogName(exactly: CatalogCheck.nodeHealth))
         var isDown = false
         if case .check(let check)? = catalog.record(of: entry, node: node.name) { isDown = check.status == .critical }
+        let manager = catalog.instance(onNode: node.name, id: CatalogService.managers)?.service
         return AgentMemberJSON(
-            name: node.name, address: node.address,
+            name: node.name, address: node.address, port: manager?.port ?? Int(settings.clusterPort),
             tags: [
                 "dc": settings.datacenter, "id": node.id,
                 "role": servers.contains(node.id) ? AgentMemberJSON.serverRole : "node",

@@ -136,6 +136,27 @@ import Testing
         #expect(try await member.ask(.delete, "/v1/query/" + front, within: rights).status == 200)
     }
 
+    @Test func listsOfKeysLeaveOutWhatTheTokenMayNotRead() async throws {
+        let member = try await CatalogMember()
+        for key in ["bank/pin", "motd", "motd2", "shop/a"] { _ = try await member.ask(.put, "/v1/kv/" + key, "1") }
+        let policy = try ConsulRules.policy(
+            of: #"key_prefix "shop/" { policy = "write" } key "motd" { policy = "read" }"#)
+        func rights(_ method: HTTPMethod, _ path: String) -> CatalogRights? {
+            CatalogRights(policy, for: HTTPRequest(method, "/v1/kv/" + path), isAnonymous: false)
+        }
+        let listing = try #require(rights(.get, "?keys"))
+        let names = try await member.ask(.get, "/v1/kv/?keys&separator=/", within: listing)
+        #expect(names.text == #"["motd","shop/"]"# && Self.isFiltered(names))
+        for path in ["/v1/kv/?recurse", "/v1/kv/?recurse&index=1"] {
+            #expect(try await member.ask(.get, path).text.contains("bank"))
+            let entries = try await member.ask(.get, path, within: listing)
+            #expect(entries.text.contains("shop/a") && !entries.text.contains("bank") && Self.isFiltered(entries))
+        }
+        #expect(try await member.ask(.get, "/v1/kv/bank?recurse", within: listing).status == 404)
+        #expect(rights(.get, "bank/pin") == nil && rights(.get, "?recurse&watch") == nil)
+        #expect(rights(.delete, "?recurse") == nil && rights(.put, "bank/pin?keys") == nil)
+    }
+
     /// Metrics, keys and events have no names that a rule could give.
     @Test func rulesWithNamesMatterOnlyForCallsAboutNames() throws {
         let policy = try ConsulRules.policy(of: #"service "web" { policy = "write" }"#)
