@@ -26,7 +26,12 @@ struct ManagerFolder: Sendable {
     ///
     /// - Throws: `ConfigurationError` where it has none any more.
     func checkPresence() throws {
-        guard !Files.exists(Self.vote(in: path)) else { return }
+        if Files.exists(Self.vote(in: path)) {
+            if !Files.exists(path + "/state.db") {
+                Logger("manager").warning("the state database is missing, rebuilding it from the log", ["folder": path])
+            }
+            return
+        }
         let known = try? Files.readText(Self.marker(in: dataDirectory), limit: 4_096).trimmed
         if known == Self.beginning + name { return }
         // Earlier versions made no marker. What is missing beside a log is said by who reads it.
