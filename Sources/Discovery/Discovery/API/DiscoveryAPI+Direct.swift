@@ -41,7 +41,7 @@ extension DiscoveryAPI {
     }
 
     private func readDirectly(_ key: String, _ query: HTTPQuery) throws -> DirectAnswer {
-        let read = try KeyValueRoutes.read(key, query)
+        let read = try KeyValueRoutes.read(key, query, for: rights)
         let mayBeStale = query.contains("stale")
         if !mayBeStale {
             guard cluster.isLeading, cluster.holdsLease else { return .declined }

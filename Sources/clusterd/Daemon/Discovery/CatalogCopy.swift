@@ -110,7 +110,9 @@ final class CatalogCopy: LeaderContact {
                     guard let file, let standing else { return }
                     do {
                         try file.save(
-                            .init(catalog: keeper.current, standing: standing, savedAt: loop.time.wall - lastContact))
+                            .init(
+                                catalog: keeper.current, standing: standing, savedAt: loop.time.wall + lastContact * -1)
+                        )
                     } catch {
                         state.withLock { $0.isUnsaved = true }
                         try file.remove()
