@@ -16,7 +16,8 @@ struct CommitDeployment {
     /// The command's arguments, which may have `--yes`.
     var arguments = Arguments(path: [])
 
-    /// Deploys a commit, and begins again if the stack gets another release or other variables during the builds.
+    /// Deploys a commit, and begins again if the stack gets another release or other variables during the builds, or if the
+    /// release fails because its builder is lost.
     ///
     /// - Parameter choose: returns the commit to deploy, given the stack's releases, or throws if these forbid the deployment.
     func run(
@@ -49,8 +50,29 @@ struct CommitDeployment {
                 session.console.line("\(stack) was changed during the build")
             } catch let error as EngineError where (502...504).contains(error.status) {
                 throw Failure(error.plainMessage, hint: "Try again.", exitStatus: GitHost.interruptedStatus)
+            } catch let failure as Failure where attempt == 1 {
+                guard (try? await hasLostImage(of: source, in: stack, after: releases.last)) == true else {
+                    throw failure
+                }
+                session.console.warn(Terminal.harmlessLines(failure.message))
+                session.console.line("The builder was lost before another node had its image. Building again")
             }
         }
+    }
+
+    /// Whether the release of this deployment has failed, and no connected node has one of the images that were built for it.
+    private func hasLostImage(of source: StackRelease.Source, in stack: String, after former: StackRelease?)
+        async throws -> Bool
+    {
+        let release = try await session.engine.releases(of: stack).first { $0.number > former?.number ?? 0 }
+        guard let release, release.source == source, release.state == .failed else { return false }
+        for image in release.builtImages.map({ PinnedImage($0) }) where image.digest != nil {
+            let found = try await session.engine.fetch(
+                ImageLookup.self, ["cluster", "images", "lookup"],
+                query: [("name", image.name), ("digest", image.digest)])
+            if found.byDigest.isEmpty { return true }
+        }
+        return false
     }
 
     /// Refuses the commit of a pull request on a copy of the data, unless a user has approved it. The branch or the settings may have

@@ -17,10 +17,38 @@ enum WorkerBuilds {
         var exposedPorts: [UInt16] = []
     }
 
-    /// Builds all images of a stack.
+    /// A build whose node could not be reached, or has stopped answering.
+    private struct Interruption: Error {
+        let node: BuildNode?
+        let reason: String
+
+        var failure: Failure {
+            Failure(
+                "the build on \(node?.name ?? "the manager") was interrupted: \(reason)",
+                hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
+        }
+    }
+
+    /// Builds all images of a stack. If a builder is lost, all builds begin again on another one, because its images are lost too.
+    /// That happens once: the build itself may be what brings nodes down.
     ///
     /// - Parameter logins: `X-Registry-Auth` by registry, for the base images.
     static func run(_ stack: Stack, logins: [String: String], _ session: Session) async throws -> Result {
+        var lost: Interruption?
+        while true {
+            do {
+                return try await buildAll(of: stack, logins: logins, after: lost, session)
+            } catch let interruption as Interruption {
+                guard lost == nil, let node = interruption.node else { throw interruption.failure }
+                session.console.line(Terminal.harmless("\(node.name) does not answer. Looking for another builder"))
+                lost = interruption
+            }
+        }
+    }
+
+    private static func buildAll(
+        of stack: Stack, logins: [String: String], after lost: Interruption?, _ session: Session
+    ) async throws -> Result {
         var result = Result()
         guard stack.services.contains(where: { $0.build != nil }) else { return result }
         // A preview must not fill the caches of its stack.
@@ -33,7 +61,9 @@ enum WorkerBuilds {
         for (keys, given) in builds.all {
             let build = try builds.prepared(given)
             let services = keys.joined(separator: ", ")
-            let nodes = try await builders(of: builds.names(needing: given), for: services, in: stack, session)
+            let nodes = try await builders(
+                of: builds.names(needing: given), for: services, in: stack, avoiding: lost?.node, session)
+            if let lost, nodes.contains(where: { $0 == nil || $0?.id == lost.node?.id }) { throw lost.failure }
             var digests: [String] = []
             for node in nodes {
                 let target = node?.architecture.map { " for \($0)" } ?? ""
@@ -56,13 +86,14 @@ enum WorkerBuilds {
 
     /// One node for each architecture that these images may run on. Nil stands for the manager that was asked.
     private static func builders(
-        of images: Set<String>, for services: String, in stack: Stack, _ session: Session
+        of images: Set<String>, for services: String, in stack: Stack, avoiding lost: BuildNode?, _ session: Session
     ) async throws -> [BuildNode?] {
         let users = stack.services.filter { $0.spec.namesImage(among: images) }
         let placements = try users.map {
             String(decoding: try JSON.encode($0.spec.taskTemplate.placement ?? Placement()), as: UTF8.self)
         }
-        let query: [(String, String?)] = [("stack", stack.name)] + Set(placements).sorted().map { ("placement", $0) }
+        var query: [(String, String?)] = [("stack", stack.name)] + Set(placements).sorted().map { ("placement", $0) }
+        if let lost { query.append(("avoid", lost.id)) }
         let nodes = try await session.engine.fetch([BuildNode].self, ["cluster", "builders"], query: query)
         guard nodes.first?.architecture != nil else { return [nodes.first] }
         let (able, missing) = (nodes.filter { $0.isUnavailable != true }, nodes.filter { $0.isUnavailable == true })
@@ -95,17 +126,17 @@ enum WorkerBuilds {
                 arguments, secrets: secrets, headers: headers,
                 at: node.map { ["cluster", "builders", $0.id, "build"] } ?? ["build"], in: session)
         } catch let error as HTTPError {
-            throw Failure(
-                "the build on \(node?.name ?? "the manager") was interrupted: \(error.message)",
-                hint: "Nothing was changed. Try again.", exitStatus: GitHost.interruptedStatus)
+            throw Interruption(node: node, reason: error.message)
+        } catch let error as EngineError where (502...504).contains(error.status) {
+            throw Interruption(node: node, reason: error.plainMessage)
+        } catch let failure as Failure where failure.isOutcomeUnknown {
+            throw Interruption(node: node, reason: failure.message)
         } catch let failure as Failure {
             let advice =
                 "If the cause is the architecture \(node?.architecture ?? ""), limit its services with 'platform' in a Compose file."
             let hints = [failure.hint, isOneOfSeveral ? advice : nil].compactMap(\.self)
             // A step's own exit status must not look like an interruption.
-            throw Failure(
-                failure.message, hint: hints.isEmpty ? nil : hints.joined(separator: " "),
-                exitStatus: failure.isOutcomeUnknown ? GitHost.interruptedStatus : 1)
+            throw Failure(failure.message, hint: hints.isEmpty ? nil : hints.joined(separator: " "), exitStatus: 1)
         }
     }
 

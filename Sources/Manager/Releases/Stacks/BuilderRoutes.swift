@@ -18,10 +18,11 @@ enum BuilderRoutes {
             let placements = try request.query.values(of: "placement").map {
                 try HTTPJSON.decode(Placement.self, from: Array($0.utf8))
             }
+            let lost = request.query["avoid"]
             guard !placements.isEmpty, snapshot.hasSeveralArchitectures else {
-                return try .json(builders(in: snapshot, for: stack))
+                return try .json(builders(in: snapshot, for: stack).filter { $0.id != lost })
             }
-            let found = builders(in: snapshot, for: stack, placements: placements)
+            let found = builders(in: snapshot, for: stack, placements: placements, avoiding: lost)
             try checkNoDataIsLeftOut(by: found, of: stack, try api.view(for: request))
             return try .json(found)
         }
@@ -50,7 +51,11 @@ enum BuilderRoutes {
 
     /// One node for each architecture that services with these placements may run on, also after a drain. Managers
     /// that are drained are meant to run nothing. A manager builds only where no worker is ready.
-    static func builders(in snapshot: Snapshot, for stack: String, placements: [Placement]) -> [BuildNode] {
+    ///
+    /// - Parameter lost: the ID of a node that is chosen only if no other of its role can build.
+    static func builders(
+        in snapshot: Snapshot, for stack: String, placements: [Placement], avoiding lost: String? = nil
+    ) -> [BuildNode] {
         let kinds = Dictionary(grouping: snapshot.all(Node.self) { !$0.status.hasLeft }, by: \.architecture)
         let rules = placements.map { (platforms: $0.platforms, constraints: try? ConstraintSet($0.constraints)) }
         let wanted = kinds.sorted { $0.key < $1.key }.compactMap { architecture, nodes -> BuildNode? in
@@ -64,7 +69,8 @@ enum BuilderRoutes {
             guard let host else { return nil }
             let able = ranked(nodes.filter { $0.status.state == .ready }, for: stack)
             let workers = able.filter { $0.spec.role != .manager }
-            let node = workers.first(where: \.isActive) ?? workers.first ?? able.first ?? host
+            let choices = workers.isEmpty ? able : workers.filter(\.isActive) + workers
+            let node = choices.first { $0.id != lost } ?? choices.first ?? host
             var builder = BuildNode(id: node.id, name: node.description.hostname, architecture: architecture)
             builder.isUnavailable = able.isEmpty ? true : nil
             return builder

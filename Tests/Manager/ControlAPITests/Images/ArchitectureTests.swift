@@ -89,6 +89,12 @@ import Testing
             BuilderRoutes.builders(in: world.snapshot, for: "shop", placements: [placement])
                 .map { "\($0.architecture ?? "") \($0.isUnavailable == true ? "none" : $0.name)" }
         }
+        try world.change(Node.self, "node1") { $0.spec.role = .worker }
+        for (lost, other) in [("node1", "node2"), ("node2", "node1")] {
+            let found = BuilderRoutes.builders(
+                in: world.snapshot, for: "shop", placements: [Placement()], avoiding: lost)
+            #expect(found.first?.id == other)
+        }
         try world.change(Node.self, "node1") { $0.spec.role = .manager }
         #expect(builders(world, Placement()) == ["amd64 node2", "arm64 node3"])
         #expect(builders(world, Placement(constraints: ["node.role==manager"])) == ["amd64 node2"])
