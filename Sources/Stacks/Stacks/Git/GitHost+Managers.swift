@@ -22,15 +22,17 @@ extension GitHost {
         }
     }
 
-    /// Fetches a commit from another manager, unless this one has it. The caller holds the stack's lock.
+    /// Adds a missing commit to the repository, from `sources` or from another manager. The caller holds the stack's lock.
     func obtain(_ commit: String, of stack: String) async throws {
         let repository = repository(of: stack)
         guard await repository.git.commit(commit) == nil else { return }
-        let response = try await engine(as: .daemon).open(.get, ["cluster", "stacks", stack, "commits", commit])
+        let path = ["cluster", "stacks", stack, "commits", commit]
+        let pack =
+            if let copy = sources.body(of: commit) { copy } else { try await engine(as: .daemon).open(.get, path).body }
         let file = repository.path + "/incoming.pack"
         defer { try? Files.unlink(file) }
         try Files.write(file, [], mode: 0o600)
-        for try await piece in response.body { try await runOnThread(named: "git") { try Files.append(file, piece) } }
+        for try await piece in pack { try await runOnThread(named: "git") { try Files.append(file, piece) } }
         try await repository.add(commit, fromPackAt: file)
     }
 
@@ -38,15 +40,18 @@ extension GitHost {
     private func pack(_ request: HTTPRequest) async throws -> HTTPResponse {
         let (stack, commit) = (try request.capture("name"), try request.capture("id"))
         if let body = sources.body(of: commit) { return HTTPResponse(body: body) }
-        guard Stack.isName(stack), GitRepository.isCommit(commit), await repository(of: stack).git.commit(commit) != nil
+        guard Stack.isName(stack), GitRepository.isCommit(commit), case let git = repository(of: stack).gitWithIncoming,
+            await git.commit(commit) != nil
         else {
             throw HTTPError(.notFound, "this manager does not have the commit")
         }
-        let script = #"git rev-list --objects --no-walk "$0" | git pack-objects --quiet --stdout"#
+        // The parents are not read, because a push from a shallow clone lacks them.
+        let script =
+            #"{ echo "$0"; git rev-list --objects "$0^{tree}" || echo failed; } | git pack-objects --quiet --stdout"#
         return HTTPResponse(
             body: .stream { writer in
-                var command = ChildProcess.Command("/bin/sh", ["-c", script, commit], workingDirectory: "/")
-                command.environment = self.repository(of: stack).git.environment
+                var command = ChildProcess.Command("/bin/sh", ["-c", script, commit], workingDirectory: git.directory)
+                command.environment = git.environment
                 command.isSessionLeader = true
                 let (child, stream) = try ChildProcess.spawnConnected(command, loop: self.loop)
                 defer {

@@ -168,8 +168,10 @@ extension GitHost {
         Task {
             do {
                 let status = try await exclusively(turn ?? stack) {
-                    try await runChild(words, for: stack, as: caller, upstream: upstream, input: input) { piece in
-                        if case .dropped = continuation.yield(piece) {
+                    var report = words.starts(with: Self.receivePack) ? PushReport() : nil
+                    return try await runChild(words, for: stack, as: caller, upstream: upstream, input: input) { raw in
+                        let piece = report?.feed(raw) ?? raw
+                        if !piece.isEmpty, case .dropped = continuation.yield(piece) {
                             continuation.finish(throwing: Failure("the client is too slow"))
                         }
                     }

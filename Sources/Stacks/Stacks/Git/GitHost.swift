@@ -30,7 +30,10 @@ package final class GitHost: Sendable {
                 grouping: releases.filter { $0.state == .done && !previews.contains($0.stack) }, by: \.stack
             )
             .values.compactMap { $0.max { $0.number < $1.number } }
-            let files = releases.map { ($0.sourceID, $0.stack) } + running.map { ($0.source?.commit, $0.stack) }
+            // A release goes on without the manager that has its push, so the others copy its commit when it begins.
+            let starting = releases.filter { $0.isUnderWay && !previews.contains($0.stack) }
+            let commits = (running + starting).map { ($0.source?.commit, $0.stack) }
+            let files = releases.map { ($0.sourceID, $0.stack) } + commits
             sources = Dictionary(
                 files.compactMap { name, stack in name.flatMap { SourceFiles.isName($0) ? ($0, stack) : nil } }
             ) { $1 }

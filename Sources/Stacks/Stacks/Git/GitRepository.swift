@@ -62,6 +62,14 @@ struct GitRepository: Sendable {
         }
     }
 
+    /// Git that also reads the objects of a push whose hook still runs. They are in a quarantine folder until then.
+    var gitWithIncoming: Git {
+        let folders = ((try? Files.list(path + "/objects")) ?? []).filter { $0.hasPrefix(bytes: "tmp_objdir-") }
+        var git = git
+        git.environment?["GIT_ALTERNATE_OBJECT_DIRECTORIES"] = folders.map { "objects/" + $0 }.joined(separator: ":")
+        return git
+    }
+
     static func isCommit(_ text: String) -> Bool {
         text.utf8.count == 40 && text.utf8.allSatisfy(\.isLowercaseHexDigit)
     }

@@ -17,7 +17,7 @@ actor GitUpkeep {
         static let sweep: Duration = .seconds(3_600)
         /// Stacks that are worked on at once. Pushes need places too.
         static let atOnce = 4
-        /// Between two attempts to fetch a source. Git hands a commit out only after the end of its push.
+        /// Between two attempts to fetch a source.
         static let fetchPauses = Backoff(from: .seconds(1), to: .seconds(600))
     }
 

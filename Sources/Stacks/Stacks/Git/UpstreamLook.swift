@@ -19,6 +19,9 @@ struct UpstreamLook {
     private var upstream: StackSettings.Upstream
     /// The state as it is stored.
     private var stored: StackSettings.Upstream
+    /// The status of a commit whose deployment has no result yet. It is stored as unsent, so that the next look of any leader sends
+    /// it, unless that look deploys the commit again.
+    private var interruption: StackSettings.CommitStatus?
 
     private var stack: String { settings.id }
     private var branch: String { settings.branch ?? "main" }
@@ -141,12 +144,19 @@ struct UpstreamLook {
     private mutating func deploy(_ commit: String, as name: String, _ options: [String]) async throws -> String? {
         let start = StackSettings.CommitStatus(.pending, of: commit, text: "Deploying \(name)", at: host.loop.time.wall)
         let (api, stack) = (api, stack)
+        if api != nil, upstream.apiToken != nil {
+            let text = "The deployment of \(name) was interrupted"
+            interruption = .init(.failure, of: commit, text: text, at: start.createdAt)
+            upstream.unsentStatuses?.removeAll { $0.commit == commit }
+            try await save()
+        }
         // It is not sent again, because the result replaces it.
         async let announced = api?.report([start], stack: stack)
         let failure = try await host.run(
             ["git", "deploy", "--reason=follow"] + options + ["--", stack, commit], for: stack, as: caller,
             upstream: upstream)
         _ = await announced
+        interruption = nil
         // Everybody who can read the repository sees the status. The reason may have the output of a build or of a task.
         let text =
             failure == nil
@@ -183,6 +193,8 @@ struct UpstreamLook {
 
     /// Stores the state, unless the stack follows something else by now.
     private mutating func save() async throws {
+        var upstream = upstream
+        if let interruption { upstream.unsentStatuses = [interruption] + (upstream.unsentStatuses ?? []) }
         guard !Task.isCancelled, upstream != stored else { return }
         try await host.engine(as: .daemon).editSettings(of: stack) { [upstream, settings] present in
             guard present.upstream?.url == upstream.shownURL, present.branch == settings.branch else { return }
