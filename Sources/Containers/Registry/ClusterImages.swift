@@ -119,6 +119,21 @@ package final class ClusterImages: Sendable {
         }
     }
 
+    /// The error of a registry that is too busy to send an image which no node has. Docker Hub answers a `HEAD` beyond its limit of
+    /// pulls, so only a download shows this.
+    func downloadRefusal(of reference: ImageReference, _ credentials: RegistryCredentials?, within limit: Duration)
+        async -> ImageError?
+    {
+        do {
+            try await withTimeLimit(limit, on: time) { [self] in
+                if await has(reference.description) { return }
+                if await isAnywhere(reference) { return }
+                _ = try await registries.answering(within: limit).describe(reference, credentials)
+            }
+            return nil
+        } catch { return (error as? ImageError).flatMap { $0.isRegistryBusy ? $0 : nil } }
+    }
+
     /// Whether another node has the image, or is pulling it.
     private func isAnywhere(_ reference: ImageReference) async -> Bool {
         do { _ = try await NodeImageSource(reference, through: nodes, time: time).manifest(reference) } catch {

@@ -62,7 +62,8 @@ extension Manager {
         guard let dispatcher else { return ImageLookup() }
         await dispatcher.awaitImageReports()
         return ImageLookup(
-            named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests))
+            named: clusterImages(named: name), byDigest: dispatcher.images.directory.all(withDigests: digests),
+            absent: dispatcher.absentBuild(of: name))
     }
 
     /// Whether all nodes that are up have said which images they have; a new leader hears it within a moment.

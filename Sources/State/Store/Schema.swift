@@ -127,6 +127,7 @@ public struct Schema: Sendable {
             of: StackSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases,
             indexes: [ReleaseIndex.parent: { [$0.parent].compactMap(\.self) }]),
         TableSchema(of: ImageOwner.self, wakes: [], uniqueNames: false, level: CommandLevel.stackOwners),
+        TableSchema(of: NewestBuild.self, wakes: [], uniqueNames: false, level: CommandLevel.imageChecks),
         TableSchema(of: GitSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.releases),
         TableSchema(of: AppSettings.self, wakes: [], uniqueNames: false, level: CommandLevel.apps),
         TableSchema(of: LogRemoval.self, wakes: [], uniqueNames: false, level: CommandLevel.keptLogs),

@@ -1,3 +1,4 @@
+import HTTP
 import Images
 import Model
 import Platform
@@ -21,6 +22,8 @@ struct ImageChoice {
     var named: [ClusterImage] = []
     /// The images of `current` and `others`, as far as a connected node has them.
     var running: [ClusterImage] = []
+    /// The newest build of the name, if the node that made it is not connected.
+    var absent: NewestBuild?
     /// The digest that the deployed service has had so far.
     var current: String?
     /// The digests of other services with this image name, the last updated first.
@@ -85,6 +88,19 @@ struct ImageChoice {
     /// A stranger who owns that name at the registry must not replace it.
     var handBuild: String? { isBuiltByStack || isBuiltForOthers ? nil : buildAfterRegistry }
 
+    /// Refuses to give a new service an older build than one whose node is down.
+    ///
+    /// - Throws: `HTTPError` 409.
+    func refuseOlderBuild(_ chosen: String?) throws {
+        guard let absent, let chosen, chosen == build, chosen != absent.digest, current == nil, !isJustBuilt,
+            ([own?.namedAt(name)] + named.map(\.namedAt)).allSatisfy({ $0 ?? .zero < absent.namedAt })
+        else { return }
+        throw HTTPError(
+            .conflict,
+            "the newest \(name) is on \(absent.hostname), which is not connected. Start that node, or build or load the "
+                + "image again. To run the older one, use \(name)@\(chosen)")
+    }
+
     /// Advice for users who meant the build.
     private func advice(insteadOf digest: String) -> String? {
         guard let build, build != digest else { return nil }
@@ -107,8 +123,8 @@ struct ImageChoice {
         return outcome
     }
 
-    /// The choice if the registry has named no image.
-    func registryFails(_ error: any Error) -> Outcome {
+    /// The choice if the registry has named no image, or with `isDownload` refuses to send it.
+    func registryFails(_ error: any Error, isDownload: Bool = false) -> Outcome {
         if let build = buildAfterRegistry {
             var outcome = outcome(build, isBuild: true)
             // A refusal or a missing network is normal for a build. A slow or busy registry may well have the name.
@@ -131,10 +147,11 @@ struct ImageChoice {
                     + "\(name), and its registry does not provide it: \(error). If it exists on another "
                     + "machine, load it on any node with 'clusterctl image load'", isUnresolved: isTemporary)
         }
+        let failure = isDownload ? "does not send the" : "did not say whether there is a"
         return Outcome(
             digest: digest,
             warning:
-                "The registry did not say whether there is a newer \(name), so the one that the cluster already has is used: "
+                "The registry \(failure) newer \(name), so the one that the cluster already has is used: "
                 + "\(error)" + (advice(insteadOf: digest).map { ". \($0)" } ?? ""), isUnresolved: isTemporary)
     }
 

@@ -110,6 +110,15 @@ package struct ServiceImageNames: Sendable {
             isUnresolved: outcome?.isUnresolved == true)
     }
 
+    /// Whether no node has an image with a digest, and its registry is too busy to send it.
+    ///
+    /// - Parameter headers: with the user's login.
+    package func isDownloadRefused(_ image: String, headers: HTTPHeaders) async throws -> Bool {
+        guard let reference = try? ImageReference(image), reference.digest != nil else { return false }
+        let credentials = try PushPullRoutes.credentials(HTTPRequest(.get, "/", headers: headers))
+        return await images.downloadRefusal(of: reference, credentials, within: Limits.registry) != nil
+    }
+
     /// The digest of a name, as docker's client asks for it before it creates a service (`GET
     /// /distribution/{name}/json`). Images that were built or loaded in the cluster are in no registry.
     package func describe(_ name: String, _ credentials: RegistryCredentials?) async throws -> Registries.Description {
@@ -138,6 +147,7 @@ package struct ServiceImageNames: Sendable {
                 build = digest
             }
         }
+        try choice.refuseOlderBuild(build)
         guard build != choice.own?.digest, let digest = build.flatMap({ ContentDigest($0) }) else {
             return try await images.describe(full)
         }
@@ -168,7 +178,7 @@ package struct ServiceImageNames: Sendable {
             if fetches { images.pullSoon(reference, credentials) }
             return (request, nil)
         }
-        let (image, outcome) = await resolve(
+        let (image, outcome) = try await resolve(
             name, reference.withDefaultTag, of: service, spec, credentials, fetches: fetches,
             isJustBuilt: request.query.flag("justBuilt"))
         request.headers[PinnedImage.field] = image.description
@@ -179,7 +189,7 @@ package struct ServiceImageNames: Sendable {
     private func resolve(
         _ name: String, _ reference: ImageReference, of service: String?, _ spec: Spec,
         _ credentials: RegistryCredentials?, fetches: Bool, isJustBuilt: Bool
-    ) async -> (PinnedImage, ImageChoice.Outcome?) {
+    ) async throws -> (PinnedImage, ImageChoice.Outcome?) {
         let full = reference.description
         if let digest = await pushed(reference) { return (PinnedImage(name: full, digest: digest), nil) }
         let own = await images.image(named: name)
@@ -197,12 +207,20 @@ package struct ServiceImageNames: Sendable {
                 }
                 outcome = choice.registryHas(digest.description)
                 if fetches, outcome?.digest == digest.description {
-                    images.pullSoon(reference.with(digest: digest), credentials)
+                    let pinned = reference.with(digest: digest)
+                    if let running = choice.current ?? choice.others.first, running != digest.description,
+                        let refusal = await images.downloadRefusal(of: pinned, credentials, within: Limits.registry)
+                    {
+                        outcome = choice.registryFails(refusal, isDownload: true)
+                    } else {
+                        images.pullSoon(pinned, credentials)
+                    }
                 }
             } catch {
                 outcome = choice.registryFails(error)
             }
         }
+        try choice.refuseOlderBuild(outcome?.digest)
         return (PinnedImage(name: full, digest: outcome?.digest), outcome)
     }
 
@@ -229,6 +247,7 @@ package struct ServiceImageNames: Sendable {
         let query: [(String, String?)] = [("name", name)] + digests.prefix(Limits.digests).map { ("digest", $0) }
         if let lookup: ImageLookup = await ask(ImageLookup.path, query) {
             (choice.named, choice.running) = (lookup.named, lookup.byDigest)
+            choice.absent = lookup.absent
         } else {
             // The leader is of an earlier version.
             choice.named = await ask("/cluster/images", [("name", name)]) ?? []

@@ -7,6 +7,8 @@ package struct ImageDirectory {
     enum Limits {
         /// Images of one node; others are not known of.
         static let ofNode = 120_000
+        /// Names whose newest build is stored.
+        static let newestBuilds = 500
     }
 
     /// By node, then by digest.
@@ -106,6 +108,32 @@ package struct ImageDirectory {
         // A user who removes the name where it was given takes it from the copies too.
         let isRemoved = images[naming.nodeID] != nil && named[naming.nodeID]?[name] == nil
         return isRemoved ? nil : naming
+    }
+
+    /// The rows to store: the newest build of each name that has had several. Rows of disconnected nodes stay until there is a later build.
+    ///
+    /// - Parameter hostname: of a node's ID; nil for a node that was removed.
+    func newestBuilds(after stored: [NewestBuild], hostname: (String) -> String?) -> [NewestBuild] {
+        var builds: [String: [(digest: String, naming: ImageNaming)]] = [:]
+        for row in stored where images[row.nodeID] == nil {
+            builds[row.id] = [(row.digest, ImageNaming(nodeID: row.nodeID, time: row.namedAt))]
+        }
+        for (node, held) in images {
+            for image in held.values {
+                for name in image.names + (image.serviceNames ?? [:]).keys {
+                    guard let naming = naming(of: image, on: node, as: name) else { continue }
+                    builds[name, default: []].append((image.digest, naming))
+                }
+            }
+        }
+        let known = Set(stored.map(\.id))
+        let rows = builds.compactMap { name, all -> NewestBuild? in
+            guard let (digest, naming) = all.max(by: { $0.naming.time < $1.naming.time }),
+                known.contains(name) || all.contains(where: { $0.digest != digest }), let host = hostname(naming.nodeID)
+            else { return nil }
+            return NewestBuild(of: name, digest: digest, nodeID: naming.nodeID, hostname: host, namedAt: naming.time)
+        }
+        return Array(rows.sorted { ($0.namedAt, $0.id) > ($1.namedAt, $1.id) }.prefix(Limits.newestBuilds))
     }
 
     /// The digest that a name with a tag stands for, or an image's ID. Of several images with one name, the newest counts.

@@ -43,6 +43,8 @@ extension Dispatcher {
         var requests = CopyRequests()
         let loop = ControlLoop(to: "plan copies of images", on: clock, wokenBy: images.changes)
         await loop.run(watching: [Service.self, RepositoryManifest.self, ReleaseContent.self], in: store) {
+            // A failure must not hold up the copies. The next round tries again.
+            try? await storeNewestBuilds()
             try await clock.sleep(for: ImageLimits.pause)
             // The silent node either reports its images or is marked down.
             guard hasHeardOfAllImages else { return .zero }
@@ -58,6 +60,27 @@ extension Dispatcher {
             for session in members { await send(plan[session.nodeID] ?? [], to: session) }
             return ImageLimits.interval
         }
+    }
+
+    /// The newest build of a name, if its node is a member of the cluster and not connected.
+    package nonisolated func absentBuild(of name: String) -> NewestBuild? {
+        guard let row = store.snapshot.get(NewestBuild.self, name), !images.hasHeard(of: row.nodeID) else { return nil }
+        return store.snapshot.has(Node.self, row.nodeID) ? row : nil
+    }
+
+    private nonisolated func storeNewestBuilds() async throws {
+        guard proposer.reaches(level: CommandLevel.imageChecks) else { return }
+        let snapshot = store.snapshot
+        let stored = snapshot.all(NewestBuild.self)
+        let rows = images.directory.newestBuilds(after: stored) { snapshot.get(Node.self, $0)?.description.hostname }
+        let changed = rows.filter { snapshot.get(NewestBuild.self, $0.id)?.namedAt != $0.namedAt }
+        let removed = Set(stored.map(\.id)).subtracting(rows.map(\.id))
+        guard !changed.isEmpty || !removed.isEmpty else { return }
+        try await store.update(through: proposer, at: clock.wall) { transaction in
+            for id in removed.sorted() { transaction.delete(NewestBuild.self, id) }
+            for row in changed { try transaction.put(row) }
+        }
+        for row in changed { log.info("stored the newest build", ["image": row.id, "node": row.hostname]) }
     }
 
     private func isKeeper(_ session: AgentSession) -> Bool {

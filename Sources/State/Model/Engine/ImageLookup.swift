@@ -7,9 +7,12 @@ public struct ImageLookup: Codable, Sendable, Equatable {
     public var named: [ClusterImage]
     /// The images that have one of the digests.
     public var byDigest: [ClusterImage]
+    /// The newest build of the name, if the node that made it is not connected.
+    public var absent: NewestBuild?
 
-    public init(named: [ClusterImage] = [], byDigest: [ClusterImage] = []) {
+    public init(named: [ClusterImage] = [], byDigest: [ClusterImage] = [], absent: NewestBuild? = nil) {
         self.named = named
         self.byDigest = byDigest
+        self.absent = absent
     }
 }

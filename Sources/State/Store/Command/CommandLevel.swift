@@ -93,7 +93,7 @@ public enum CommandLevel {
     public static let memberRoutes = 15
     /// The owners of stacks and of built images, and the overrides and sources of releases.
     public static let stackOwners = 15
-    /// `NewerImages.gap`, the unresolved images of releases, and unsent statuses of commits.
+    /// `NewerImages.gap`, `NewestBuild`, the unresolved images of releases, and unsent statuses of commits.
     public static let imageChecks = 15
     /// Tasks as binary records, and writes that add addresses of nodes to a network.
     public static let taskRecords = 15

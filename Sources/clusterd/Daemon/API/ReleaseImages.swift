@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import HTTP
 import Model
@@ -72,6 +73,12 @@ struct ReleaseImages: Sendable {
     ) async throws -> ServiceImageNames.Resolution {
         var spec = service.spec
         spec.taskTemplate.containerSpec?.image = image.name
+        // The client has found a new build of the tag. A lookup of the tag keeps the running build if that one cannot be had.
+        if image.former != nil, service.spec.pinnedImage.digest == nil,
+            try await names.isDownloadRefused(image.name, headers: release.login(for: spec))
+        {
+            spec = service.spec
+        }
         return try await names.resolve(
             try JSON.encode(spec), headers: release.login(for: spec),
             updating: image.former == nil ? nil : service.name,

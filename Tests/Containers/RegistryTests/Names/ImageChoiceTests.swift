@@ -148,4 +148,18 @@ import Testing
         (choice.running, choice.isForced) = ([Self.pulled], true)
         #expect(choice.registryFails(Self.refusal).digest == "official")
     }
+
+    @Test mutating func newServiceIsRefusedAnOlderBuildThanThatOfANodeThatIsDown() throws {
+        choice.named = [Self.built("old")]
+        choice.absent = NewestBuild(
+            of: Self.name, digest: "new", nodeID: "n2", hostname: "host2", namedAt: Timestamp(seconds: 2))
+        let refusing = choice
+        #expect(throws: (any Error).self) { try refusing.refuseOlderBuild("old") }
+        try choice.refuseOlderBuild("official")
+        choice.current = "old"
+        try choice.refuseOlderBuild("old")
+        choice.current = nil
+        choice.own = Self.held("later", at: 3)
+        try choice.refuseOlderBuild("later")
+    }
 }

@@ -25,12 +25,13 @@ import Testing
     ///
     /// - Parameter domain: given a registry that has nothing.
     private static func deploy(
-        _ image: (_ domain: String) -> String, isUpdate: Bool = false, runsElsewhere: Bool = false
+        _ image: (_ domain: String) -> String, isUpdate: Bool = false, runsElsewhere: Bool = false,
+        registry answers: @escaping HTTPHandler = { _ in HTTPResponse(.notFound) }
     ) async throws -> (told: String?, warnings: [String], described: String?) {
         let folder = try TemporaryDirectory("names")
         let loop = try EventLoop(name: "names", time: HandClock())
         defer { loop.stop() }
-        let registry = HTTPServer(loop: loop) { _ in HTTPResponse(.notFound) }
+        let registry = HTTPServer(loop: loop) { try await answers($0) }
         let domain = "\(try registry.listen(on: .ipv4(.loopback, 0)))"
         let name = image(domain)
         let engine = try await NodeEngine.open(
@@ -97,5 +98,16 @@ import Testing
     @Test func aNewServiceGetsTheImageOfAnotherWhereTheRegistryIsAway() async throws {
         let (image, warnings, _) = try await Self.deploy({ "\($0)/app:1" }, runsElsewhere: true)
         #expect(image?.hasSuffix("/app:1" + Self.former) == true && warnings.count == 1)
+    }
+
+    @Test func serviceKeepsItsImageIfTheRegistryNamesANewBuildAndLimitsItsDownload() async throws {
+        let limited: HTTPHandler = { request in
+            request.method == .head || request.path == "/v2/"
+                ? HTTPResponse(.ok, headers: ["Docker-Content-Digest": "sha256:" + String(repeating: "0b", count: 32)])
+                : HTTPResponse(HTTPStatus(429), headers: ["Retry-After": "3600"])
+        }
+        let (image, warnings, _) = try await Self.deploy({ "\($0)/app:1" }, isUpdate: true, registry: limited)
+        #expect(image?.hasSuffix("/app:1" + Self.former) == true)
+        #expect(warnings.first?.hasPrefix("The registry does not send the newer") == true)
     }
 }

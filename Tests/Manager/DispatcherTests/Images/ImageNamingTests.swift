@@ -64,4 +64,17 @@ import Testing
         #expect(directory.all(named: Self.name).map(\.digest) == ["stale"])
         #expect(directory.all(withDigests: ["ours"]).map { $0.isPulled(as: Self.name) } == [false])
     }
+
+    @Test mutating func newestBuildStaysStoredWhileItsNodeIsDown() {
+        report([Self.built("next", at: 30), Self.built("alone", at: 30, names: ["other:1"])], from: "builder")
+        let stored = directory.newestBuilds(after: []) { $0 }
+        #expect(stored.map(\.digest) == ["next"])
+        directory.forget("builder")
+        let whileDown = directory.newestBuilds(after: stored) { $0 }
+        let afterRemoval = directory.newestBuilds(after: stored) { $0 == "builder" ? nil : $0 }
+        #expect(whileDown == stored && afterRemoval.isEmpty)
+        report([Self.built("later", at: 40)], from: "other")
+        let afterBuild = directory.newestBuilds(after: stored) { $0 }
+        #expect(afterBuild.map(\.digest) == ["later"])
+    }
 }
