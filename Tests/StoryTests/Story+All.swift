@@ -36,6 +36,7 @@ extension Story {
         Story("floating-address", seconds: 40, needs: "haproxy", "python3"),
         Story("folders", seconds: 65, needs: "rsync", "restic"),
         Story("full-disk", seconds: 20),
+        Story("git-faults", seconds: 40, needs: "git"),
         Story("git-push", seconds: 105, needs: "git", "haproxy", "python3"),
         Story("health", seconds: 40, needs: "docker"),
         Story("host-network", seconds: 35, needs: "busybox"),
