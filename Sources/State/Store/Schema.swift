@@ -197,12 +197,19 @@ public enum VolumeIndex {
     public static let slot = "slot"
     /// The slot that an anonymous volume belongs to.
     public static let owner = "owner"
+    /// The name of the service, in lower case, for an anonymous volume that binds its slot.
+    public static let boundService = "bound-service"
     /// Volumes that wait to be restored. Its only key is its name.
     public static let awaited = "awaited"
 
     static let keys: [String: @Sendable (ClusterVolume) -> [String]] = [
         name: { [$0.volume.name] }, node: { [$0.nodeID] }, slot: { $0.slots },
         owner: { [$0.volume.owner].compactMap(\.self) }, awaited: { $0.awaitedBackup == nil ? [] : [awaited] },
+        boundService: { record in
+            guard let slot = record.volume.owner, record.slots.contains(slot), let dot = slot.lastIndex(byte: ".")
+            else { return [] }
+            return [String(slot[..<dot])]
+        },
     ]
 }
 

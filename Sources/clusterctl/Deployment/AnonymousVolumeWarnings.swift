@@ -64,9 +64,10 @@ enum AnonymousVolumeWarnings {
         (try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"])) ?? []
     }
 
-    /// The volumes and folders that the first slot of the service is bound to.
+    /// The volumes and folders that the slots of the service are bound to.
     private static func bound(to spec: ServiceSpec, among volumes: [VolumeSummary]) -> [VolumeSummary] {
-        volumes.filter { $0.slots.contains("\((spec.name ?? "").lowercased()).1") }
+        let prefix = (spec.name ?? "").lowercased() + "."
+        return volumes.filter { $0.slots.contains { $0.after(bytes: prefix).flatMap { Int($0) } != nil } }
     }
 
     private static func anonymous(of spec: ServiceSpec, among volumes: [VolumeSummary]) -> VolumeSummary? {

@@ -57,7 +57,7 @@ struct StackBackups {
         return bound.isEmpty ? near : bound.sorted { $0.slot < $1.slot }.map(\.row)
     }
 
-    /// The backups of its anonymous volumes with their paths in the container, those of the lowest slot first.
+    /// The backups of its anonymous volumes with their paths in the container, those of the lowest slot in use first.
     func anonymousBackups(of service: Service) -> [(target: String, row: VolumeBackup)] {
         let team = service.example(slot: 1).team(mounting: nil)
         let taken = Set(service.mounts.filter { !$0.isAnonymous }.map(\.target.normalizedSource))
@@ -68,7 +68,10 @@ struct StackBackups {
             else { return nil }
             return (slot, target, row)
         }
-        return found.sorted { $0.slot < $1.slot }.map { ($0.target, $0.row) }
+        // A lower slot that scaling has removed has outdated data.
+        let first = snapshot.firstSlot(of: service)
+        let rank = { (slot: Int) in slot == first ? 0 : slot }
+        return found.sorted { rank($0.slot) < rank($1.slot) }.map { ($0.target, $0.row) }
     }
 
     /// The innermost saved folder of the stack that contains a path, and the rest of the path.

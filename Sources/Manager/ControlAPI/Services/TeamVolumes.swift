@@ -98,9 +98,10 @@ struct TeamVolumes {
         let others = snapshot.all(Service.self) {
             $0.id != service.id && $0.spec.taskTemplate.hasLocalVolume && !team.owns($0.spec.labels)
         }
-        let claimed = Set(others.flatMap { names($0.example(slot: 1)) })
+        let claimed = Set(others.flatMap { names($0.example(slot: 1)) + names(snapshot.firstTask(of: $0)) })
         let count = Int(min(max(service.spec.replicas ?? 1, 1), Limits.slots))
-        for task in (1...count).map({ service.example(slot: service.spec.isGlobal ? nil : $0) }) {
+        let slots = Set(1...count).union([snapshot.firstSlot(of: service)]).sorted()
+        for task in slots.map({ service.example(slot: service.spec.isGlobal ? nil : $0) }) {
             for name in names(task) {
                 let copies = snapshot.volumes(named: name).filter(snapshot.counts)
                 guard copies.contains(where: { team.mayMount($0.volume) }) || copies.isEmpty && !claimed.contains(name)

@@ -151,7 +151,7 @@ struct VolumeCheck {
     private func anonymousNote(after: Snapshot) -> String? {
         let hasAny =
             mounts.contains { ($0.type ?? .volume) == .volume && $0.volumeName == nil }
-            || !after.volumes(ownedBy: service.example(slot: 1).slotName).isEmpty
+            || !after.volumes(ownedBy: after.firstTask(of: service).slotName).isEmpty
         guard hasAny, spec.stack != nil, !spec.isJob, spec.group == nil, !spec.leavesDataBehind else { return nil }
         // Its named data keeps it there in any case, and the label would give that up too.
         if spec.isBoundByAnonymousVolumes, spec.taskTemplate.hasLocalVolume { return nil }

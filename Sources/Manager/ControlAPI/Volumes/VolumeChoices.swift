@@ -42,7 +42,7 @@ struct VolumeChoices {
             let name = service.spec.name ?? service.id
             throw Refusal(.invalid, "\(name) has \(slots.count) tasks. Name one of them, such as \(name).\(slots[0])")
         }
-        return (service, slots.first ?? 1)
+        return (service, slots.first ?? view.snapshot.firstSlot(of: service))
     }
 
     /// Binds the slot, and those that must run with it, to the volumes of a node. Tasks that run elsewhere stop.

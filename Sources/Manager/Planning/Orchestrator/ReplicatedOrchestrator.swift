@@ -43,7 +43,7 @@ enum ReplicatedOrchestrator {
             RestartSupervisor.replace(previous, in: service, like: former.model(after: previous, draft), &draft)
             missing -= 1
         }
-        var number = 1
+        var number = service.spec.replicas == 1 ? draft.snapshot.firstSlot(of: service) : 1
         while missing > 0 {
             if !known.contains(number) {
                 let model = former.model(after: nil, draft)

@@ -24,6 +24,26 @@ extension Snapshot {
         indexed(ClusterVolume.self, by: VolumeIndex.owner, slot)
     }
 
+    /// The anonymous volumes that slots of the service are bound to.
+    func anonymousVolumes(binding service: Service) -> [ClusterVolume] {
+        indexed(ClusterVolume.self, by: VolumeIndex.boundService, (service.name ?? service.id).lowercased())
+    }
+
+    /// The lowest slot of a service, which need not be 1 after scaling down. A single replica without tasks, as after `stack stop` or
+    /// `stack rm`, returns to the slot of its anonymous volumes.
+    package func firstSlot(of service: Service) -> Int {
+        guard let replicas = service.spec.replicas else { return 1 }
+        let used = taskSet(ofService: service.id).filter { $0.desiredState != .remove }.compactMap(\.slot)
+        guard used.isEmpty, replicas <= 1 else { return used.min() ?? 1 }
+        let bound = anonymousVolumes(binding: service).compactMap { record -> Int? in
+            record.volume.owner?.split(byte: ".").last.flatMap { Int32($0) }.map { Int($0) }
+        }
+        return max(1, bound.min() ?? 1)
+    }
+
+    /// A task as the service would have it in its lowest slot.
+    package func firstTask(of service: Service) -> ClusterTask { service.example(slot: firstSlot(of: service)) }
+
     /// The service of a slot such as `db.1`; nil if it was removed.
     package func service(ofSlot slot: String) -> Service? {
         slot.lastIndex(byte: ".").flatMap { named(Service.self, String(slot[..<$0])).first }
@@ -35,6 +55,7 @@ extension Snapshot {
         let isUsed =
             slot.hasSuffix(".1")
             || taskSet(ofService: service.id).contains { $0.desiredState != .remove && $0.slotName == slot }
+            || service.spec.replicas ?? 0 <= 1 && slot == firstTask(of: service).slotName
         return isUsed ? service : nil
     }
 
@@ -52,7 +73,7 @@ extension Snapshot {
         }
         let written = service.spec.taskTemplate.containerSpec?.mounts?.filter { $0.writableFolder != nil }.map(\.target)
         guard let written, !written.isEmpty else { return nil }
-        let slot = service.example(slot: 1).slotName
+        let slot = firstTask(of: service).slotName
         return volumes(boundTo: slot).first { record in
             record.uses?.contains { $0.slot == slot && written.contains($0.target) } == true
         }?.volume.name

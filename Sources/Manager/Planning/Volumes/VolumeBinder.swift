@@ -36,6 +36,19 @@ package enum VolumeBinder {
             }
             mark(task, on: node, &draft)
         }
+        if service.spec.isBoundByAnonymousVolumes, !tasks.isEmpty { unbindFormerSlots(of: service, &draft) }
+    }
+
+    /// Leaves only the slot of a single replica bound to anonymous volumes, so that `firstSlot` finds it when its tasks are gone.
+    private static func unbindFormerSlots(of service: Service, _ draft: inout Draft) {
+        for record in draft.snapshot.anonymousVolumes(binding: service) {
+            guard let slot = record.volume.owner,
+                !draft.snapshot.taskSet(ofService: service.id).contains(where: {
+                    $0.desiredState != .remove && $0.slotName == slot
+                })
+            else { continue }
+            unbind(slot, from: record, &draft)
+        }
     }
 
     /// Binds the task's slot to its volumes on a node, and to no copies of them elsewhere.

@@ -76,7 +76,8 @@ struct PreviewVolumes {
         }
         let mounts = task.spec.containerSpec?.mounts ?? []
         let taken = mounts.filter { $0.source?.isEmpty == false || $0.type == .tmpfs }.map(\.target.normalizedSource)
-        for source in places where source.volume.owner == "\(original.lowercased()).\(task.slot ?? 1)" {
+        let first = snapshot.named(Service.self, original).first.map(snapshot.firstSlot) ?? 1
+        for source in places where source.volume.owner == "\(original.lowercased()).\(first + (task.slot ?? 1) - 1)" {
             guard let target = source.volume.target, !taken.contains(target.normalizedSource),
                 !copies.contains(where: { $0.volume.target == target })
             else { continue }

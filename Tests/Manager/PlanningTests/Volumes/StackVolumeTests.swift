@@ -283,4 +283,26 @@ import Testing
         let refusal = #expect(throws: Refusal.self) { try check(mount("share", options: new), in: world).check() }
         #expect(refusal?.description.hasPrefix("the volume share exists on node2 with another driver") == true)
     }
+
+    @Test func onlyReplicaInSlotTwoGetsWarningsAndReturnsToItsSlot() throws {
+        var world = try World(seed: 3, nodes: 1)
+        try world.deploy("db", volumes: [], labels: stack)
+        try world.report([1, 2].map { NodeVolume(name: "anonymous\($0)", owner: "db.\($0)") }, from: "node1")
+        try world.settle()
+        try world.updateService("db") { $0.mode = .replicated(2) }
+        try world.settle()
+        let scaled = try #require(world.snapshot.get(Service.self, "db"))
+        let first = try #require(world.running("db").first { $0.slot == 1 })
+        try world.commit { $0.delete(ClusterTask.self, first.id) }
+        try world.updateService("db") { $0.mode = .replicated(1) }
+        try world.settle()
+        let former = world.snapshot.get(Service.self, "db")
+        let warnings = DataGuard(service: scaled, former: former, snapshot: world.snapshot).warnings
+        #expect(warnings.map { $0.contains("no longer keep db.2") } == [true])
+        for replicas: UInt64 in [0, 1] {
+            try world.updateService("db") { $0.mode = .replicated(replicas) }
+            try world.settle()
+        }
+        #expect(world.running("db").map(\.slot) == [2])
+    }
 }

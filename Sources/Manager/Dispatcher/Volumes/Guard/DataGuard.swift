@@ -61,13 +61,13 @@ package struct DataGuard {
     /// The mounts whose data stays behind or is copied, for the first slot.
     private var changes: [DataChange] {
         guard !spec.isGlobal, !spec.isJob, !spec.isOneTimeCommand, mounts != formerMounts else { return [] }
-        return DataChange.all(of: service.example(slot: 1), snapshot)
+        return DataChange.all(of: snapshot.firstTask(of: service), snapshot)
     }
 
     /// The places that the first slot no longer mounts, or mounts at another path.
     private var movedMounts: [String] {
         guard mounts != formerMounts else { return [] }
-        let (task, changes) = (service.example(slot: 1), changes)
+        let (task, changes) = (snapshot.firstTask(of: service), changes)
         let present =
             task.dataMounts(nodeID: "", nil).map { ($0.source, $0.mount.target) }
             + mounts.compactMap { mount in mount.folder.map { ($0, mount.target) } }
@@ -89,7 +89,7 @@ package struct DataGuard {
     /// The changes after which its data no longer keeps the first slot on its node.
     private var lostBindings: [String] {
         guard let former = former?.spec, !former.leavesDataBehind else { return [] }
-        let slot = service.example(slot: 1).slotName
+        let slot = snapshot.firstTask(of: service).slotName
         let bound = snapshot.volumes(boundTo: slot).filter { $0.state == .present }
         if spec.leavesDataBehind, case let named = bound.filter({ $0.volume.owner == nil }), let first = named.first {
             return [
