@@ -305,4 +305,19 @@ import Testing
         }
         #expect(world.running("db").map(\.slot) == [2])
     }
+
+    @Test(arguments: [
+        [StackLabel.name: "shop"], [StackLabel.name: "blog"], [:], [StackLabel.name: "shop", "team": "red"],
+    ])
+    func volumeThatOthersHaveCreatedGetsAWarningUnlessItIsExternal(labels: [String: String]) throws {
+        var world = try World(seed: 3, nodes: 2)
+        let policy = AccessPolicy(rules: [.init(kind: .service, access: .write, labels: ["team=red"])])
+        try world.commit {
+            try $0.put(AccessToken(id: "red", createdAt: .zero, name: "red", hash: "red", policy: policy))
+        }
+        try world.report([NodeVolume(name: "shop_data", labels: labels)], from: "node2")
+        let notes = check(mount("shop_data"), in: world).notes(after: world.snapshot)
+        #expect(notes.map { $0.hasPrefix("the volume shop_data exists on node2") } == (labels == stack ? [] : [true]))
+        #expect(check(mount("shop_data", isExternal: true), in: world).notes(after: world.snapshot).isEmpty)
+    }
 }

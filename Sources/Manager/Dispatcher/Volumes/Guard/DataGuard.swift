@@ -33,7 +33,7 @@ package struct DataGuard {
 
     /// The accepted changes after which the service may not find its data. Docker loses the same data, and says nothing.
     package var warnings: [String] {
-        changes.compactMap(\.warning) + movedMounts + lostBindings
+        changes.compactMap(\.warning) + movedMounts + lostBindings + mounts.compactMap(foreignVolume)
             + mounts.filter { !formerMounts.contains($0) }.compactMap(weakness)
     }
 
@@ -105,6 +105,31 @@ package struct DataGuard {
             "the anonymous volumes on \(record.hostname) no longer keep \(slot) there, because the service may now run twice. "
                 + "A task that moves starts with empty ones. Name the volumes in the file if the data matters"
         ]
+    }
+
+    /// The warning for a new volume of a stack that somebody else has created already, and may have filled.
+    private func foreignVolume(of mount: Mount) -> String? {
+        // The mount of an external volume lacks the label.
+        guard let stack = spec.stack, mount.volumeOptions?.labels?[StackLabel.name] != nil,
+            let source = mount.volumeName,
+            !formerMounts.contains(where: { $0.source == source }), service.volumeLimit?.covers(mount) != true
+        else { return nil }
+        let name = snapshot.firstTask(of: service).localVolumeNames(nodeID: "", nil) { $0 == mount }.first ?? source
+        // A record has the real labels once its node has reported it.
+        for record in snapshot.volumes(named: name) where record.state == .present && record.engineID != nil {
+            let labels = record.volume.labels ?? [:]
+            // A team can give its volume the label of any stack.
+            let team = snapshot.all(AccessToken.self).lazy.compactMap {
+                $0.policy.team(writing: .service, with: labels)
+            }
+            .first { $0.owns(labels) && !$0.owns(spec.labels) }
+            guard labels[StackLabel.name] != stack || team != nil else { continue }
+            let origin = team.map { "belongs to \($0)" } ?? "was not created by the stack \(stack)"
+            return
+                "the volume \(name) exists on \(record.hostname), and \(origin). Tasks start with its files. Mark it as "
+                + "external if you want that, or give it another name"
+        }
+        return nil
     }
 
     /// Why a mount does not keep all that is written to it; nil if it does.
