@@ -62,8 +62,27 @@ extension Snapshot {
         earlier.completedServices = Set(present.filter { hasCompleted($0, in: target) }.compactMap(\.name))
         var rollback = earlier.restoring(number: target.number, after: Set(later), present: present)
         if let failed { rollback = try rollback.undoing(failed) }
+        let groups = ServiceGroups(self)
+        for service in present where !service.spec.taskTemplate.mountedImages.isEmpty {
+            let main = groups.main(of: service.id).flatMap { get(Service.self, $0) } ?? service
+            if hasMoved(main, since: target, earlier) { rollback.keepSentFiles(of: service.spec) }
+        }
         rollback.keepAllProtections(of: present, isAutomatic: failed != nil)
         return rollback
+    }
+
+    /// Whether the data that a service had in a release has come to its node later. That node may lack the files of the project.
+    private func hasMoved(_ service: Service, since release: StackRelease, _ spec: ReleaseSpec) -> Bool {
+        let first = firstTask(of: service)
+        let records = volumes(boundTo: first.slotName)
+        guard !records.isEmpty, records.allSatisfy({ $0.createdAt > release.endedAt ?? release.updatedAt }) else {
+            return false
+        }
+        let names = spec.stack.services.flatMap {
+            Service(id: $0.name, createdAt: .zero, spec: $0.spec).example(slot: first.slot).localVolumeNames(
+                nodeID: "", nil)
+        }
+        return records.contains { $0.volume.owner != nil || names.contains($0.volume.name) }
     }
 
     /// Whether a service was a one-time service in a release, and has not become a server since.

@@ -40,6 +40,22 @@ extension ReleaseSpec {
         return rollback
     }
 
+    /// Keeps the files that were sent to a running service, where this release mounts read-only paths of a node.
+    package mutating func keepSentFiles(of running: ServiceSpec) {
+        guard let name = running.name, !spared.contains(name),
+            let index = stack.services.firstIndex(where: { $0.name == name })
+        else { return }
+        let sent = running.taskTemplate.containerSpec?.mounts?.filter { $0.type == .image } ?? []
+        let former = stack.services[index].spec.taskTemplate.containerSpec?.mounts
+        let mounts = former?.map { mount in
+            sent.first { mount.type == .bind && mount.readOnly == true && $0.target == mount.target } ?? mount
+        }
+        guard mounts != former else { return }
+        stack.services[index].spec.taskTemplate.containerSpec?.mounts = mounts
+        let note = " (moved services keep their sent files)"
+        if !reason.hasSuffix(note) { reason += note }
+    }
+
     /// The same rollback for a stack whose data returns too.
     ///
     /// Its jobs return as well. A migration that stayed as the undone release has it would not run at the next deployment of that
