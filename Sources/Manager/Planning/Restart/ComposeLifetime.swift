@@ -1,11 +1,11 @@
 import DockerAPI
-import Model
+package import Model
 import Platform
 import RouteLabels
-import Store
+package import Store
 
 /// The rules by which the tasks of a release start and end as under Docker Compose. All other tasks follow those of Swarm.
-enum ComposeLifetime {
+package enum ComposeLifetime {
     /// The `ClusterTask.startLimit` of a service's new tasks. Compose kills no container for its health, so few files have a `start_period`.
     static func startLimit(of service: Service, _ snapshot: Snapshot) -> Int64? {
         // The copy for a drill has no release of its own.
@@ -17,11 +17,7 @@ enum ComposeLifetime {
 
     /// Whether a task that has just ended has done the work of a one-time service, such as a migration.
     static func isFinal(_ task: ClusterTask, in service: Service, _ snapshot: Snapshot) -> Bool {
-        let spec = service.spec
-        guard task.status.state == .complete, task.status.reason != .stopped, spec.taskTemplate.restartPolicy == nil,
-            !spec.isJob, spec.group == nil,
-            spec.endpointSpec?.ports?.isEmpty != false, !RouteSet.mayBeIn(spec),
-            spec.taskTemplate.containerSpec?.healthcheck?.isActive != true,
+        guard task.status.state == .complete, task.status.reason != .stopped, mayRunOnce(service.spec),
             // Servers also end with status 0 when their host shuts down.
             snapshot.read(Node.self, task.nodeID ?? "", { $0.isShuttingDown == true }) != true,
             let release = release(of: service, snapshot)
@@ -31,6 +27,39 @@ enum ComposeLifetime {
         return snapshot.taskSet(ofService: service.id).contains {
             $0.isFinal == true && $0.spec.containerSpec == task.spec.containerSpec
         }
+    }
+
+    /// Whether a service has no restart policy, and no setting of a server.
+    package static func mayRunOnce(_ spec: ServiceSpec) -> Bool {
+        spec.taskTemplate.restartPolicy == nil && !spec.isJob && spec.group == nil
+            && spec.endpointSpec?.ports?.isEmpty != false
+            && !RouteSet.mayBeIn(spec) && spec.taskTemplate.containerSpec?.healthcheck?.isActive != true
+    }
+
+    /// The last ended task of each slot of a service that may run once; empty unless all have failed with the present settings.
+    package static func failedAttempts(of service: Service, _ snapshot: Snapshot) -> [ClusterTask] {
+        guard mayRunOnce(service.spec) else { return [] }
+        let slots = Slot.group(snapshot.tasks(ofService: service.id))
+        let failed = slots.compactMap { $0.tasks.last(where: \.status.state.isTerminal) }.filter {
+            [.failed, .rejected].contains($0.status.state) && !TaskFactory.isDirty($0, in: service, snapshot)
+        }
+        return failed.count == slots.count ? failed : []
+    }
+
+    /// Leaves a failing one-time service as `restart: "no"` would: failed, and with a paused update that the next deployment repeats.
+    package static func endAttempts(of service: Service, in transaction: inout Transaction) throws {
+        let failed = Set(failedAttempts(of: service, transaction.snapshot).map(\.id))
+        guard !failed.isEmpty else { return }
+        for var task in transaction.snapshot.tasks(ofService: service.id)
+        where failed.contains(task.id) || !task.status.state.isTerminal {
+            if failed.contains(task.id) { task.isFinal = true } else { task.desiredState = .remove }
+            try transaction.put(task)
+        }
+        var paused = service
+        paused.updateStatus = UpdateStatus(
+            state: UpdateState.paused, startedAt: service.updateStatus?.startedAt ?? transaction.now,
+            message: "its task has failed, and the stack was rolled back")
+        try transaction.put(paused)
     }
 
     /// The newest release of the service's stack; nil if `docker stack deploy` has written the service since.

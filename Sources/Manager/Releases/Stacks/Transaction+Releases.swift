@@ -59,7 +59,8 @@ extension Snapshot {
         }
         let present = services(of: target.stack)
         var earlier = try spec(of: target)
-        earlier.completedServices = Set(present.filter { hasCompleted($0, in: target) }.compactMap(\.name))
+        let completed = present.filter { hasCompleted($0, in: target) || isFailing($0, afterWorkOf: earlier) }
+        earlier.completedServices = Set(completed.compactMap(\.name))
         var rollback = earlier.restoring(number: target.number, after: Set(later), present: present)
         if let failed { rollback = try rollback.undoing(failed) }
         let groups = ServiceGroups(self)
@@ -92,8 +93,23 @@ extension Snapshot {
         // The release may be a rollback that has left a failed task. The history of tasks is shorter than that of releases.
         let task = tasks.last { $0.createdAt <= end && $0.status.state != .failed } ?? tasks.first
         guard let task, let last = tasks.last else { return false }
-        // A failed task that is restarted would repeat the work of the undone release for ever.
-        return task.hasDoneItsWork && (last.hasDoneItsWork || last.runsOnce && last.status.state.isTerminal)
+        return task.hasDoneItsWork && last.isFinished
+    }
+
+    /// Whether a service without `restart` keeps failing, and has completed with the program and variables that it has in a release.
+    private func isFailing(_ service: Service, afterWorkOf release: ReleaseSpec) -> Bool {
+        guard !ComposeLifetime.failedAttempts(of: service, self).isEmpty,
+            let spec = release.stack.services.first(where: { $0.name == service.name })?.spec,
+            ComposeLifetime.mayRunOnce(spec),
+            let wanted = spec.taskTemplate.containerSpec
+        else { return false }
+        let image = release.images[service.name ?? ""].map { PinnedImage($0.name) } ?? spec.pinnedImage
+        return tasks(ofService: service.id).contains { task in
+            guard task.isFinal == true, task.hasDoneItsWork, let done = task.spec.containerSpec else { return false }
+            let ran = PinnedImage(done.image)
+            return ran.familiarName == image.familiarName && (image.digest == nil || ran.digest == image.digest)
+                && [done.command, done.args, done.env] == [wanted.command, wanted.args, wanted.env]
+        }
     }
 
     /// The override of a stack, which its newest release has.
@@ -147,6 +163,12 @@ extension Transaction {
             release.timeout = spec.timeoutNanoseconds
             let hazards = spec.hazards(in: snapshot, returnsData: origin.map { _ in release.dataRollback != nil })
             release.hazards = hazards.isEmpty ? nil : hazards.prefix(Self.hazardLimit).map { String($0.prefix(300)) }
+        }
+        // They would repeat the work of the undone release for ever.
+        for name in spec.spared where spec.completedServices.contains(name) {
+            for service in snapshot.named(Service.self, name) {
+                try ComposeLifetime.endAttempts(of: service, in: &self)
+            }
         }
         try put(content)
         try put(release)
@@ -267,15 +289,5 @@ extension ReleaseSpec {
             over: snapshot.services(of: stack.name),
             readsTraefikLabels: snapshot.proxySettings.readsTraefikLabels == true,
             returnsData: returnsData)
-    }
-}
-
-extension ClusterTask {
-    fileprivate var runsOnce: Bool { spec.restartPolicy?.condition == RestartPolicy.Condition.none }
-
-    /// Whether the task has ended by itself with status 0, and is not restarted.
-    fileprivate var hasDoneItsWork: Bool {
-        let staysEnded = runsOnce || spec.restartPolicy?.condition == .onFailure
-        return isFinal == true || staysEnded && status.state == .complete && status.reason != .stopped
     }
 }

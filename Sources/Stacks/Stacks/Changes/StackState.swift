@@ -48,7 +48,9 @@ package struct StackState: Sendable {
                 {
                     return true
                 }
-                return reading.service.mayHaveGivenUp && !lines.isEmpty && lines.allSatisfy(\.hasFailed)
+                let wasRolledBack = reading.tasks.contains { $0.isFinal == true && !$0.hasDoneItsWork }
+                return (reading.service.mayHaveGivenUp || wasRolledBack) && !lines.isEmpty
+                    && lines.allSatisfy(\.hasFailed)
             })
         return state
     }

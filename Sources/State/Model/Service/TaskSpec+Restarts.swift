@@ -40,3 +40,17 @@ extension TaskSpec {
         return min(RestartPolicy.usualDelay * (1 << doublings), RestartPolicy.longestDelay)
     }
 }
+
+/// The end of one-time work, which neither a rollback nor `stack restart` repeats.
+extension ClusterTask {
+    /// Whether the task has ended by itself with status 0, and is not restarted.
+    package var hasDoneItsWork: Bool {
+        status.state == .complete && status.reason != .stopped
+            && (isFinal == true || !spec.wantsRestart(after: .complete))
+    }
+
+    /// Whether the task has done its work, or has ended in another way and gets no further attempt.
+    package var isFinished: Bool {
+        hasDoneItsWork || status.state.isTerminal && (isFinal == true || !spec.wantsRestart(after: .failed))
+    }
+}

@@ -174,7 +174,7 @@ public struct ClusterTask: ClusterObject {
         get { storage.fields.startLimit }
         set { ownStorage().fields.startLimit = newValue }
     }
-    /// True if it has completed the work of a one-time service, and gets no successor. An extra field.
+    /// True if it gets no successor: it has completed the work of a one-time service, or has failed and was rolled back. An extra field.
     @inlinable public var isFinal: Bool? {
         get { storage.fields.isFinal }
         set { ownStorage().fields.isFinal = newValue }

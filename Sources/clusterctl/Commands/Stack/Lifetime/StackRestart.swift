@@ -30,11 +30,14 @@ enum StackRestart: Command {
         try await ConvergenceWait.run(ids, of: arguments.positionals[0], arguments, in: session)
     }
 
-    /// The names of the services without `restart` that have done their work, such as migrations.
+    /// The names of the services that have finished their work, such as migrations.
     private static func completed(in stack: String, _ session: Session) async throws -> Set<String> {
         let ids = try await session.engine.services(inStack: stack).map(\.id)
         let readings = try await ServiceReading.load(ids, of: stack, session.engine).values
-        let done = readings.filter { $0.tasks.max { $0.createdAt < $1.createdAt }?.isFinal == true }
+        let done = readings.filter { reading in
+            reading.tasks.max { $0.createdAt < $1.createdAt }?.isFinished == true
+                && !reading.tasks.contains { $0.status.state == .running }
+        }
         return Set(done.compactMap(\.service.name))
     }
 

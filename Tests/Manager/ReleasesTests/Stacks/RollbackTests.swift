@@ -1,0 +1,73 @@
+import Compose
+import Model
+import Platform
+import Store
+import Testing
+
+@testable import ManagerTestSupport
+@testable import Planning
+@testable import Releases
+@testable import Stacks
+
+struct RollbackTests {
+    private let author = ReleaseAuthor(name: nil, tokenID: nil)
+
+    /// The stack `shop` after its first release, with one service. The image `once:1` ends with status 0.
+    private func world(image: String, mounts: [String] = []) throws -> World {
+        var world = try World(seed: 1, nodes: 2)
+        world.finite = ["once:1"]
+        var container = ContainerSpec(image: image)
+        container.mounts = FolderWorld.mounts(mounts)
+        let spec = ServiceSpec(
+            name: "shop_app", labels: [StackLabel.name: "shop", StackLabel.replicas: "1"],
+            taskTemplate: TaskSpec(containerSpec: container), mode: .replicated(1))
+        var stack = Stack(named: "shop")
+        stack.adopt(spec)
+        var settings = StackSettings(of: "shop", at: world.now)
+        settings.owner = .init(team: nil)
+        try world.commit {
+            try $0.put(settings)
+            _ = try $0.add(ReleaseSpec(stack, prunes: true), by: author)
+            try $0.put(Service(id: "shop_app", createdAt: World.start, spec: spec))
+        }
+        try world.settle()
+        let release = try #require(world.snapshot.get(StackRelease.self, "shop.1"))
+        try world.commit { try $0.end(release, as: .done) }
+        return world
+    }
+
+    private func rollback(in world: World) throws -> ReleaseSpec {
+        try world.snapshot.rollback(to: try #require(world.snapshot.get(StackRelease.self, "shop.1")))
+    }
+
+    @Test(arguments: ["once:1", "server:1"]) func failingServiceEndsIfItsEarlierVersionHasCompleted(image: String)
+        throws
+    {
+        var world = try world(image: image)
+        try world.updateService("shop_app") { $0.taskTemplate.containerSpec?.image = "next:1" }
+        try world.settle()
+        // The failures fill the history of tasks.
+        for _ in 1...5 { try world.fail("shop_app") }
+        let spec = try rollback(in: world)
+        try world.commit { _ = try $0.add(spec, by: author, origin: 1) }
+        try world.settle()
+        #expect(spec.spared == (image == "once:1" ? ["shop_app"] : []))
+        #expect(world.running("shop_app").isEmpty == (image == "once:1"))
+        try world.updateService("shop_app") { $0.taskTemplate.forceUpdate = 1 }
+        try world.settle()
+        #expect(world.running("shop_app").count == 1)
+    }
+
+    @Test func serviceKeepsItsSentFilesOnlyAfterAMove() throws {
+        var world = try world(image: "server:1", mounts: ["data:/data", "/srv/shop/conf:/conf:ro"])
+        let sent = Mount(type: .image, source: "files:1", target: "/conf", readOnly: true)
+        try world.updateService("shop_app") { $0.taskTemplate.containerSpec?.mounts?[1] = sent }
+        try world.settle()
+        #expect(try rollback(in: world).stack.services[0].spec.taskTemplate.containerSpec?.mounts?[1].type == .bind)
+        try world.bind("shop_app", to: world.nodes("shop_app") == ["node1"] ? "node2" : "node1", allowsEmpty: true)
+        try world.settle()
+        let spec = try rollback(in: world)
+        #expect(spec.stack.services[0].spec.taskTemplate.containerSpec?.mounts?[1] == sent)
+        #expect(spec.reason == "rollback to 1 (moved services keep their sent files)")
+    }
+}
