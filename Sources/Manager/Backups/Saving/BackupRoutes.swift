@@ -129,7 +129,9 @@ struct BackupRoutes: VolumeRecordRoutes {
         if backup.volume.isFolder {
             try view.check(.admin, .service, with: backup.volume.labels, for: "the files of a folder of a node")
         }
-        guard let path = request.query["path"].flatMap(backup.relativePath) else {
+        let mounts = (backup.uses ?? []).flatMap { view.snapshot.named(Service.self, $0.service) }
+            .flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }.filter { $0.volumeName == backup.volume.name }
+        guard let path = request.query["path"].flatMap({ backup.relativePath(of: $0, mounts: mounts) }) else {
             throw Refusal(.invalid, "give the path of a file, without '..'")
         }
         // A backup has a single file as the only entry of a folder.

@@ -13,13 +13,17 @@ extension VolumeBackup {
 
     /// The path of a file relative to the root of the volume; nil if it contains `..`.
     ///
-    /// - Parameter path: relative to that root already, or an absolute path in a container that has mounted the volume.
-    public func relativePath(of path: String) -> String? {
+    /// - Parameters:
+    ///   - path: relative to that root already, or an absolute path in a container that has mounted the volume.
+    ///   - mounts: those of the volume. One with a subpath shows only that part, such as a single file of a project.
+    public func relativePath(of path: String, mounts: [Mount] = []) -> String? {
         let components = { (text: String) in text.split(byte: "/").filter { $0 != "." } }
         let parts = components(path)
-        guard !parts.contains("..") else { return nil }
         let targets = (uses ?? []).flatMap(\.paths) + [anonymousPath].compactMap(\.self)
         let depths = targets.map(components).filter { parts.starts(with: $0) }.map(\.count)
-        return parts.dropFirst(path.hasPrefix(bytes: "/") ? depths.max() ?? 0 : 0).joined(separator: "/")
+        let depth = path.hasPrefix(bytes: "/") ? depths.max() ?? 0 : 0
+        let subpath = mounts.first { components($0.target) == Array(parts.prefix(depth)) }?.volumeOptions?.subpath
+        let whole = components(subpath ?? "") + parts.dropFirst(depth)
+        return whole.contains("..") ? nil : whole.joined(separator: "/")
     }
 }

@@ -80,6 +80,10 @@ import Testing
             try await cluster().world.snapshot.all(VolumeBackup.self).first { $0.volume.name == "log" })
         let paths = ["/v1/a/./b", "v1/a", "/v10/a", "/v1", "a/../b"]
         #expect(paths.map { row.relativePath(of: $0) } == ["a/b", "v1/a", "v10/a", "", nil])
+        var part = Mount(type: .volume, source: "log", target: "/v1")
+        part.volumeOptions = Mount.VolumeOptions()
+        part.volumeOptions?.subpath = "part"
+        #expect(paths.map { row.relativePath(of: $0, mounts: [part]) } == ["part/a/b", "v1/a", "v10/a", "part", nil])
         row.volume.owner = "shop_db.1"
         row.volume.labels = ["martlet.volume.target": "/var/lib/db"]
         #expect(row.displayName == "shop_db.1:/var/lib/db" && row.isCalled(row.displayName) && row.isCalled("log"))
