@@ -172,6 +172,7 @@ struct UpdateRehearsal {
         }
         let earlier = active(serviceID, in: before).mapValues(\.last)
         var steps: [TimedStep] = []
+        let groups = ServiceGroups(after)
         for key in Set(present.keys).union(earlier.keys).sorted() {
             let (old, new) = (earlier[key] ?? nil, present[key] ?? nil)
             guard let task = new ?? old else { continue }
@@ -188,6 +189,10 @@ struct UpdateRehearsal {
             } else if old?.id != task.id {
                 (step.action, step.reason) = (.replace, old.flatMap { reason(toReplace: $0) })
             }
+            if [.create, .replace].contains(step.action), let path = unaskedFolder(of: task, groups, after) {
+                let doubt = "the node may differ, because only the deployment asks which one has \(path)"
+                step.reason = step.reason.map { "\($0), and \(doubt)" } ?? doubt
+            }
             if let promotion, task.createdAt >= promotion { step.afterPromotion = true }
             for id in new?.displaces ?? [] {
                 guard before.get(ClusterTask.self, id).map({ $0.desiredState <= .running }) == true,
@@ -202,6 +207,18 @@ struct UpdateRehearsal {
             steps.append((isNews ? task.createdAt : Timestamp(seconds: .max), step))
         }
         return steps
+    }
+
+    /// A folder that may decide on the node of a task. Nil if the slot is bound to reported data, or only one node fits.
+    private func unaskedFolder(of task: ClusterTask, _ groups: ServiceGroups, _ after: Snapshot) -> String? {
+        guard let volumes = SlotVolumes(task, groups, after), volumes.isBinding,
+            let path = (volumes.fixedNames + service.spec.volumeGroup).first(where: {
+                NodeVolume.isFolder($0) && !before.isKnownAsNoData($0)
+            }),
+            !volumes.bound.contains(where: { $0.engineID != nil })
+        else { return nil }
+        return before.all(Node.self) { $0.reportsFolders && ConstraintEnforcer.fits(service, on: $0) }.count > 1
+            ? path : nil
     }
 
     /// A global service that no node takes has no task that could say why.

@@ -39,7 +39,7 @@ package struct SlotVolumes {
     }
 
     /// The names of all named volumes that are the same on every node.
-    var fixedNames: [String] { names(nodeID: "", nil) { !$0.uses(".Node.") } }
+    package var fixedNames: [String] { names(nodeID: "", nil) { !$0.uses(".Node.") } }
 
     /// The anonymous volumes that keep the task on their node, on all nodes.
     var anonymous: [ClusterVolume] {

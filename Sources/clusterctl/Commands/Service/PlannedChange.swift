@@ -61,7 +61,7 @@ enum PlannedChange {
         let node = step.node ?? "no node"
         let reason = step.reason.map { ": \($0)" } ?? ""
         switch step.action {
-        case .create: return "+ \(step.task)  starts on \(node)"
+        case .create: return "+ \(step.task)  starts on \(node)\(reason)"
         case .stop: return "- \(step.task)  stops on \(node)\(reason)"
         case .stay: return "  \(step.task)  stays on \(node)"
         case .wait where step.namesWait:

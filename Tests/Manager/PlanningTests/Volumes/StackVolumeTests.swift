@@ -320,4 +320,12 @@ import Testing
         #expect(notes.map { $0.hasPrefix("the volume shop_data exists on node2") } == (labels == stack ? [] : [true]))
         #expect(check(mount("shop_data", isExternal: true), in: world).notes(after: world.snapshot).isEmpty)
     }
+
+    @Test(arguments: [("/srv/db:/data", true), ("/srv/db:/data:ro", false), ("data:/data", false)])
+    func planSaysThatTheNodeOfANewFolderIsOpen(mount: String, isOpen: Bool) throws {
+        let world = try FolderWorld().world
+        let service = check(FolderWorld.mounts([mount])[0], in: world).service
+        let plan = UpdateRehearsal(service, after: nil, in: world.snapshot, at: world.now).plan()
+        #expect(plan.steps.map { $0.reason?.hasSuffix("which one has /srv/db") == true } == [isOpen])
+    }
 }
