@@ -46,6 +46,19 @@ struct TemplateComposeFile {
 
     var text: String { YAMLWriter.text(of: root, escapesDollars: false) }
 
+    /// The places in the template, by the lines of `text` as a file of this name.
+    func origins(as file: String) -> [Place: Place] {
+        var origins: [Place: Place] = [:]
+        func add(_ written: Setting, from own: Setting) {
+            let place = Place(file: file, line: written.keyLine ?? written.place.line)
+            origins[place] = Place(file: own.place.file, line: own.keyLine ?? own.place.line)
+            let children = { (setting: Setting) in setting.list ?? setting.fields?.entries.map(\.value) ?? [] }
+            for (child, origin) in zip(children(written), children(own)) { add(child, from: origin) }
+        }
+        if let document = try? YAMLDocument(text) { add(Setting(unread: document.root, in: file), from: root) }
+        return origins
+    }
+
     /// Gives the services their routes, and removes the ports and the labels of Traefik that these replace.
     mutating func add(_ routes: [Route]) throws(ComposeError) {
         if let lost = routes.first(where: { root["services"]?.fields?[$0.service] == nil }) {
@@ -108,9 +121,10 @@ struct TemplateComposeFile {
     }
 
     private mutating func write(label: String, _ value: String, of name: String) {
-        let (text, place) = (value.replacing("$", with: "$$"), root.place)
+        let text = value.replacing("$", with: "$$")
         editServices { _, other, service in
             guard other == name else { return }
+            let place = service.place
             service.keep("labels", named: { $0 != label })
             service.edit("deploy", creating: true) { deploy in
                 deploy.keep("labels", named: { $0 != label })

@@ -43,6 +43,9 @@ package struct TemplateProject {
     package private(set) var addresses: [String] = []
     private var composeFile: TemplateComposeFile
 
+    /// See `ProjectSources.origins`.
+    package var origins: [Place: Place] { composeFile.origins(as: "compose.yaml") }
+
     /// The settings of the template that are left out, as sentences for the user.
     package var warnings: [String] { composeFile.warnings.map(Terminal.harmless) }
 

@@ -123,6 +123,7 @@ struct ProjectLoader {
         var interpolation = Interpolation(value: lookUp(in: scope))
         interpolation.written = interpolated
         var reader = SettingReader(file: name, folders: scope.folders, interpolation: interpolation)
+        reader.origins = sources.origins
         var settings: [Setting] = []
         for document in documents where !document.root.isNull {
             let setting = try reader.read(document.root, as: .project)

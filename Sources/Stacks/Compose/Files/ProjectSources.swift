@@ -11,6 +11,8 @@ public struct ProjectSources {
     public var hiddenValues: [String] = []
     /// Whether these secrets share one slow digest for each value. Stacks from earlier versions have one for each secret.
     public var sharesDigests = false
+    /// For the lines of a generated Compose file, the places that messages name instead.
+    public var origins: [Place: Place] = [:]
     /// Returns the variables that replace a required `env_file` which does not exist; nil makes that an error.
     public var variablesInPlaceOf: (_ path: String) -> [String: String]? = { _ in nil }
 

@@ -11,7 +11,11 @@ extension Setting {
         case .sequence(let nodes): self.init(.list(nodes.map { Setting(unread: $0, in: file) }), at: place)
         case .mapping(let entries):
             var fields = Fields()
-            for entry in entries { fields[entry.key.text ?? ""] = Setting(unread: entry.value, in: file) }
+            for entry in entries {
+                var value = Setting(unread: entry.value, in: file)
+                value.keyLine = entry.key.mark.line
+                fields[entry.key.text ?? ""] = value
+            }
             self.init(.fields(fields), at: place)
         }
     }

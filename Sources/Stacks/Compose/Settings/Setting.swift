@@ -21,6 +21,8 @@ struct Setting: Sendable {
     var change: Change?
     /// Where it was written.
     var place: Place
+    /// The line of its key in a mapping. Only `init(unread:in:)` sets it.
+    var keyLine: Int?
     /// For the source of a bind mount: whether the file has a relative path.
     var wasRelative = false
     /// Whether that path begins with `~`.

@@ -7,6 +7,8 @@ struct SettingReader {
     let file: String
     let folders: Folders
     var interpolation: Interpolation
+    /// See `ProjectSources.origins`.
+    var origins: [Place: Place] = [:]
     private(set) var notices: [Notice] = []
 
     init(file: String, folders: Folders, interpolation: Interpolation) {
@@ -15,9 +17,14 @@ struct SettingReader {
         self.interpolation = interpolation
     }
 
+    private func origin(of node: YAMLNode) -> Place {
+        let place = Place(file: file, line: node.mark.line)
+        return origins[place] ?? place
+    }
+
     /// - Parameter path: the keys above the value, for messages: `services.web.ports`.
     mutating func read(_ node: YAMLNode, as shape: Shape, _ path: String = "") throws(ComposeError) -> Setting {
-        let place = Place(file: file, line: node.mark.line)
+        let place = origin(of: node)
         if node.tag == "!reset" { return Setting(.scalar(YAMLScalar("", isPlain: true)), change: .reset, at: place) }
         var setting = Setting(
             try content(node, shape, path, place), change: node.tag == "!override" ? .override : nil, at: place)
@@ -152,7 +159,7 @@ struct SettingReader {
             guard let shape = shapes[key] else {
                 if key.hasPrefix(bytes: "x-") { continue }
                 let near = Suggestion.nearest(to: key, among: Array(shapes.keys)).map { ". Did you mean \($0)?" } ?? ""
-                throw ComposeError("unknown key \(below)\(near)", at: Place(file: file, line: entry.key.mark.line))
+                throw ComposeError("unknown key \(below)\(near)", at: origin(of: entry.key))
             }
             fields[key] = try read(entry.value, as: shape, below)
         }
@@ -178,7 +185,7 @@ struct SettingReader {
             let name = try key(entry, path)
             var value = try read(entry.value, as: shape, "\(path).\(name)")
             // A service or network begins where its name stands.
-            value.place = Place(file: file, line: entry.key.mark.line)
+            value.place = origin(of: entry.key)
             fields[name] = value
         }
         return fields
@@ -217,7 +224,7 @@ struct SettingReader {
 
     private func key(_ entry: YAMLNode.Entry, _ path: String) throws(ComposeError) -> String {
         guard let text = entry.key.text else {
-            throw ComposeError("a key in \(path) is not text", at: Place(file: file, line: entry.key.mark.line))
+            throw ComposeError("a key in \(path) is not text", at: origin(of: entry.key))
         }
         return text
     }

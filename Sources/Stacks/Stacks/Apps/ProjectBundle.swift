@@ -1,5 +1,5 @@
 import APIClient
-import Compose
+package import Compose
 package import Model
 import Platform
 
@@ -12,6 +12,13 @@ package struct ProjectBundle {
 
     /// The content of the files, by their relative paths. A path that ends with a slash is an empty folder.
     private let files: [String: [UInt8]]
+    private var origins: [Place: Place] = [:]
+
+    /// The files of a template. Messages name the lines of the template.
+    package init(_ project: TemplateProject) {
+        self.init(texts: project.files)
+        origins = project.origins
+    }
 
     package init(texts: [String: String]) { files = texts.mapValues { Array($0.utf8) } }
 
@@ -59,7 +66,7 @@ package struct ProjectBundle {
         do {
             return try PushedProject(
                 Checkout(root: folder, title: "the project"), settings: settings, variables: variables,
-                buildsFromAddresses: true
+                buildsFromAddresses: true, origins: origins
             ).definition
         } catch let error as ComposeError { throw Failure("\(error)") }
     }

@@ -26,10 +26,12 @@ package struct PushedProject {
     ///   - revision: the commit; nil for a template.
     ///   - exposedPorts: see `needsExposedPorts`.
     ///   - buildsFromAddresses: whether the context of a build may be a git address.
+    ///   - origins: see `ProjectSources.origins`.
     /// - Throws: `Failure` or `ComposeError`.
     package init(
         _ checkout: Checkout, settings: PushSettings, variables: [String: StackSettings.Variable],
-        revision: String? = nil, exposedPorts: [UInt16] = [], buildsFromAddresses: Bool = false
+        revision: String? = nil, exposedPorts: [UInt16] = [], buildsFromAddresses: Bool = false,
+        origins: [Place: Place] = [:]
     ) throws {
         let (name, host) = (settings.stack.id, settings.cluster.host(of: settings.stack.id))
         let tree = ProjectTree(checkout: checkout, path: checkout.root + (settings.stack.folder.map { "/" + $0 } ?? ""))
@@ -37,6 +39,7 @@ package struct PushedProject {
             throw Failure("the commit has no folder \(settings.stack.folder ?? "")")
         }
         var sources = ProjectSources(folder: tree.path, variable: { variables[$0]?.value }, read: checkout.read)
+        sources.origins = origins
         var replaced: Set<String> = []
         sources.variablesInPlaceOf = { path in
             guard let file = path.split(byte: "/").last, file == ".env" || file.hasPrefix(bytes: ".env.") else {

@@ -96,7 +96,7 @@ struct Application {
         var settings = settings
         settings.stack.variables = project.variables
         return try await TemporaryFolder.with { folder in
-            var definition = try ProjectBundle(texts: project.files).definition(
+            var definition = try ProjectBundle(project).definition(
                 in: folder, settings, variables: variables)
             definition.noteUse(of: project.names.union([TemplateProject.labelsVariable]))
             return try await body(definition)

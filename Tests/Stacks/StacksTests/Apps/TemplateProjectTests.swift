@@ -28,7 +28,7 @@ struct InstalledTemplate {
         try Files.createDirectories(folder)
         defer { try? Files.remove(folder) }
         let settings = PushSettings(stack: StackSettings(of: "app", at: .zero), cluster: GitSettings(at: .zero))
-        return try ProjectBundle(texts: project.files).definition(in: folder, settings, variables: project.variables)
+        return try ProjectBundle(project).definition(in: folder, settings, variables: project.variables)
             .stack
     }
 }
@@ -45,6 +45,14 @@ struct InstalledTemplate {
         env = ["# note", "", "A=${password}", "B='${key}'", "C=x-${hash:5}", "D=${token}", "E=${uuid}", "F=${A}/${NONE:-d}"]
 
         """ + InstalledTemplate.route
+
+    @Test(arguments: [("imago:\n      - b", 7), ("ports:\n\n      - '1:x'", 9)])
+    func errorNamesTheLineOfTheTemplate(setting: String, line: Int) throws {
+        let template = try InstalledTemplate(
+            "", "version: '3'\n# note\nservices:\n  web:\n    image: a\n\n    \(setting)\n")
+        let error = #expect(throws: (any Error).self) { try template.stack() }
+        #expect(error.map { "\($0)".hasPrefix("docker-compose.yml:\(line): ") } == true)
+    }
 
     @Test func generatedValuesAreSecretsAndStayTheSame() throws {
         let first = try InstalledTemplate(Self.generated).project
