@@ -1,4 +1,5 @@
 internal import Model
+import Platform
 
 /// The tables and the command kinds a member understands, put together once at start.
 public struct Schema: Sendable {

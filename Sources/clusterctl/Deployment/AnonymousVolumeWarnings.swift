@@ -1,5 +1,6 @@
 import APIClient
 import Model
+import Platform
 import Stacks
 
 /// Warns of data in anonymous volumes. The files do not show those that an image declares.

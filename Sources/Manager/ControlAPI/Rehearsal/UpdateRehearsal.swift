@@ -154,11 +154,11 @@ struct UpdateRehearsal {
     private typealias TimedStep = (order: Timestamp, step: ServicePlan.Step)
 
     private func steps(to after: Snapshot, promotion: Timestamp?) -> [ServicePlan.Step] {
-        var steps = steps(of: service.id, to: after, promotion: promotion)
         let groups = ServiceGroups(after)
+        var steps = steps(of: service.id, to: after, groups, promotion: promotion)
         for id in groups.completing([service.id])
         where groups.main(of: id) == service.id && !groups.before(service.id).contains(id) {
-            steps += self.steps(of: id, to: after, promotion: promotion).filter { $0.step.action != .stay }
+            steps += self.steps(of: id, to: after, groups, promotion: promotion).filter { $0.step.action != .stay }
         }
         // Those of one moment in the order of their slots.
         return steps.enumerated().sorted { ($0.element.order, $0.offset) < ($1.element.order, $1.offset) }
@@ -166,13 +166,14 @@ struct UpdateRehearsal {
     }
 
     /// The steps of the service itself, or of one that runs beside it.
-    private func steps(of serviceID: String, to after: Snapshot, promotion: Timestamp?) -> [TimedStep] {
+    private func steps(of serviceID: String, to after: Snapshot, _ groups: ServiceGroups, promotion: Timestamp?)
+        -> [TimedStep]
+    {
         let present = active(serviceID, in: after).mapValues { tasks in
             tasks.last { !isOutdated($0, after) } ?? tasks.last
         }
         let earlier = active(serviceID, in: before).mapValues(\.last)
         var steps: [TimedStep] = []
-        let groups = ServiceGroups(after)
         for key in Set(present.keys).union(earlier.keys).sorted() {
             let (old, new) = (earlier[key] ?? nil, present[key] ?? nil)
             guard let task = new ?? old else { continue }
