@@ -1,3 +1,4 @@
+import APIClient
 import Compose
 import ControlAPI
 import HTTP
