@@ -19,8 +19,12 @@ extension ContainerEngine {
         try await withRoot(of: id) { root in
             let record = try await record(id)
             let users = record.specification.users
-            if let process = record.process, runtimes.maker(of: id).sharesKernel {
-                return try await body(ContainerFileSystem(place: .running(process), users: users))
+            // The record names the process until conmon has reported its end.
+            if let process = record.process, runtimes.maker(of: id).sharesKernel,
+                let live = try ProcessRoot.open(process)
+            {
+                defer { withExtendedLifetime(live) {} }
+                return try await body(ContainerFileSystem(place: .running(live), users: users))
             }
             let (mounts, isReadOnly) = (record.specification.mounts, record.specification.isRootReadOnly)
             let holder = ContainerVolumes.Holder(container: id, copy: Identifier.random())

@@ -17,7 +17,7 @@ struct ContainerFileSystem: Sendable {
 
     enum Place: Sendable {
         /// As its first process sees them.
-        case running(ProcessIdentity)
+        case running(ProcessRoot)
         /// Its root, and what would be mounted there. Also for a running sandbox, whose mounts the host does not see.
         case stopped(root: String, binds: [Bind], isReadOnly: Bool)
     }
@@ -31,11 +31,7 @@ struct ContainerFileSystem: Sendable {
     func open() throws -> RootDirectory {
         try users?.ownNewFiles()
         switch place {
-        case .running(let process):
-            let root = try RootDirectory(path: "/proc/\(process.pid)/root", users: users)
-            // The number may have been given to another process.
-            guard process.isAlive else { throw EngineError(.conflict, "the container has just ended. Try again") }
-            return root
+        case .running(let root): return try RootDirectory(path: root.path, users: users)
         case .stopped(let path, let binds, let isReadOnly):
             if binds.isEmpty, !isReadOnly { return try RootDirectory(path: path, users: users) }
             try checked(cl_unshare(Int32(CLONE_NEWNS | CLONE_FS)), "unshare", "CLONE_NEWNS")
