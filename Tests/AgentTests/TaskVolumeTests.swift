@@ -36,6 +36,16 @@ struct TaskVolumeTests {
         #expect(made.mounts[0].volume?.team == nil && made.imageVolumeUse?.team == nil)
     }
 
+    @Test func databaseClaimsItsFolderUnlessTheServiceSharesIt() throws {
+        let mounts = [
+            Mount(type: .bind, source: "/srv/db", target: "/var/lib/mysql"),
+            Mount(type: .bind, source: "/srv/dumps", target: "/dumps"),
+        ]
+        #expect(try container(labels: [:], mounts: mounts, sources: nil).databaseFolders?.paths == ["/srv/db"])
+        let sharing = try container(labels: [VolumeLabel.allowsOverlap: "true"], mounts: mounts, sources: nil)
+        #expect(sharing.databaseFolders == nil)
+    }
+
     @Test func limitCoversTheTeamsMountsAndAllAnonymousVolumes() throws {
         var forged = Mount(type: .volume, source: "data-{{.Task.Slot}}", target: "/a")
         forged.volumeOptions = Mount.VolumeOptions()

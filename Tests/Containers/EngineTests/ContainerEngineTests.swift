@@ -3,6 +3,7 @@ import DockerAPI
 import Foundation
 import Glibc
 import Images
+import Model
 import Platform
 import TestSupport
 import Testing
@@ -70,6 +71,68 @@ struct ContainerEngineTests {
         try await node.advance(clock, by: ExitWatcher.grace)
         let exit = try await node.engine.record(id).exit
         #expect(exit?.code == 137 && exit?.error?.contains("monitor") == true)
+        await node.close()
+    }
+
+    @Test func containerIsStoppedInOrderIfItsMonitorIsKilled() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        var specification = node.specification(
+            "trap ': >/stopped; exit' TERM; echo ready; while :; do sleep 0.02; done")
+        specification.stopGrace = .seconds(600)
+        let id = try await node.run(specification)
+        try await eventually { try await !node.output(id).isEmpty }
+        let monitor = try #require(try await node.engine.record(id).life.run?.monitor)
+        #expect(monitor.signal(SIGKILL))
+        #expect(try await node.engine.wait(id).error?.contains("monitor") == true)
+        #expect(Files.exists(node.engine.paths(id).upper + "/stopped"))
+        #expect(try await node.engine.record(id).wasStopped == false, "the restart policy applies")
+        await node.close()
+    }
+
+    @Test func filesAreFoundBeforeTheMonitorHasReportedTheEnd() async throws {
+        let (node, _, id, monitor) = try await containerWithStoppedMonitor()
+        let name = try? await node.engine.withFiles(of: id) { try $0.status(of: ContainerPath("/etc/passwd")).name }
+        #expect(name == "passwd")
+        #expect(monitor.signal(SIGCONT))
+        _ = try await node.engine.wait(id)
+        await node.close()
+    }
+
+    @Test func copyKeepsTheVolumesOfAContainerThatEndsMeanwhile() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        var specification = node.specification("echo v >/vol/v; echo ready; sleep 1000")
+        specification.mounts = [try MountText.parse("named:/vol")]
+        let id = try await node.run(specification)
+        try await eventually { try await !node.output(id).isEmpty }
+        let size: Int64 = try await node.engine.withFileSystem(of: id) { files in
+            try await node.engine.stop(id, grace: .zero)
+            await node.engine.released(id)
+            return try await runOnThread(named: "files") { try files.open().status(of: ContainerPath("/vol/v")).size }
+        }
+        #expect(size == 2)
+        await node.close()
+    }
+
+    @Test func secondDatabaseServerIsRefusedBehindASymbolicLink() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        for name in ["real", "other"] { try Files.createDirectories("\(node.folder.path)/\(name)") }
+        try #require(symlink("real", node.folder.path + "/link") == 0)
+        let service = ServiceSpec(name: "db", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "redis:7")))
+        func server(on name: String) throws -> ContainerSpecification {
+            var result = node.specification("sleep 1000")
+            result.mounts = [try MountText.parse("\(node.folder.path)/\(name):/data")]
+            result.databaseFolders = DatabaseFolders(of: ServiceProgram(service), in: result.mounts)
+            return result
+        }
+        let first = try await node.run(server(on: "real"))
+        _ = try await node.run(server(on: "other"))
+        let second = try server(on: "link")
+        let error = await #expect(throws: EngineError.self) { _ = try await node.run(second) }
+        #expect(error?.message.contains("A second server") == true)
+        try await node.engine.stop(first, grace: .zero)
+        try await node.engine.start(second.id)
+        // The managers decide about servers with the same path.
+        _ = try await node.run(server(on: "link"))
         await node.close()
     }
 

@@ -104,11 +104,36 @@ import Testing
     @Test func selfRemovalWaitsForAUsersRestart() {
         var container = Container(.no, removesItself: true)
         container.start()
-        container.send(.userRestartBegan, .stopRequested(by: .client))
+        container.send(.userRestartBegan(.init()), .stopRequested(by: .client))
         #expect(container.end(143) == [])
         container.start()
         container.send(.userRestartEnded)
         #expect(container.end(0) == [.remove])
+    }
+
+    @Test(arguments: 1...6, [false, true])
+    func nextDaemonRepeatsARestartUntilItHasStartedTheContainer(steps: Int, removesItself: Bool) {
+        var container = Container(.no, removesItself: removesItself)
+        container.start()
+        let request = ContainerLife.UserRestart(grace: .seconds(600), signal: 2)
+        let events: [ContainerLife.Event] = [
+            .userRestartBegan(request), .stopRequested(by: .client), .ended(container.exit(0)), .released,
+            .startRequested, .started(container.run),
+        ]
+        for event in events.prefix(steps) { container.send(event) }
+        container.life = Self.reopened(container.life)
+        let expected: [ContainerLife.Action] = steps < events.count ? [.repeatRestart(request)] : []
+        #expect(container.send(.startWasInterrupted, .engineOpened) == expected)
+        #expect(container.send(.released) == [])
+    }
+
+    @Test func failedRestartAndRestartOfATaskAreNotRepeated() {
+        var container = Container(.no)
+        container.send(.userRestartBegan(.init()), .startRequested, .startFailed("no"), .userRestartEnded)
+        #expect(container.life.pendingRestart == nil)
+        var task = Container()
+        task.send(.userRestartBegan(.init()))
+        #expect(task.life.pendingRestart == nil)
     }
 
     @Test func containerThatIsStoppedWhilePausedIsNotCheckedAgain() {

@@ -5,7 +5,9 @@ extension ContainerEngine {
     ///
     /// - Parameter signal: instead of its own stop signal.
     public func restart(_ id: String, grace: Duration? = nil, signal: Int32? = nil) async throws {
-        send(.userRestartBegan, to: id)
+        // A start that is under way must not count as the start of this restart.
+        while table[id]?.life.isStarting == true { await startIsOver(id) }
+        send(.userRestartBegan(.init(grace: grace, signal: signal)), to: id)
         defer { send(.userRestartEnded, to: id) }
         try await stop(id, grace: grace, signal: signal)
         do { try await start(id) } catch let error as EngineError where error.code == .conflict {

@@ -14,8 +14,8 @@ extension ContainerEngine {
         }
         // A stop that begins or a release that ends changes nothing on disk.
         let isStored =
-            (record.state, record.life.restartsAt, record.life.restarts)
-            != (former.state, former.life.restartsAt, former.life.restarts)
+            (record.state, record.life.restartsAt, record.life.restarts, record.life.pendingRestart)
+            != (former.state, former.life.restartsAt, former.life.restarts, former.life.pendingRestart)
         table.replace(record, isSaved: isStored)
         for action in actions { perform(action, record) }
     }
@@ -29,13 +29,19 @@ extension ContainerEngine {
             exits.watch(run, of: id) { [weak self] code, error in
                 self?.assumeIsolated { $0.send(.ended($0.exit(of: record, code: code, error: error)), to: id) }
             }
+            exits.watchMonitor(of: id) { [weak self] in
+                guard let self else { return }
+                // Nobody awaits this task. It ends with the run.
+                Task { await self.stopWithoutMonitor(id, run) }
+            }
         case .beginHealthChecks: beginHealthChecks(of: record)
         case .endHealthChecks: healthChecks.end(id)
         case .restart(let due, let delay):
             loop.schedule(after: delay) { [weak self] in self?.assumeIsolated { $0.send(.restartIsDue(due), to: id) } }
-        // Nobody awaits these three tasks. Callers wait for the container's phase, which each of them changes at its end.
+        // Nobody awaits these tasks. Callers wait for the container's phase, which each of them changes at its end.
         case .release: Task { await release(record) }
-        case .launch: Task { await restartByPolicy(record) }
+        case .launch: Task { await restartUnattended(record, nil) }
+        case .repeatRestart(let request): Task { await restartUnattended(record, request) }
         case .remove: Task { await removeEnded(id) }
         }
     }
@@ -57,8 +63,22 @@ extension ContainerEngine {
         return lost
     }
 
-    private func restartByPolicy(_ record: ContainerRecord) async {
-        do { try await launch(record) } catch {
+    /// Stops a container whose monitor has ended. Nothing else can read its output, so it needs a new run.
+    private func stopWithoutMonitor(_ id: String, _ run: ContainerLife.Run) async {
+        // The run differs if it is over, or is being stopped.
+        guard table[id]?.life.run == run else { return }
+        log.warning("stopping a container whose monitor was lost", ["container": id])
+        do { try await stop(id, grace: nil, signal: nil, by: .lostMonitor) } catch {
+            log.warning("a container did not stop", ["container": id, "error": "\(error)"])
+        }
+    }
+
+    /// - Parameter request: nil for a start by the restart policy.
+    private func restartUnattended(_ record: ContainerRecord, _ request: ContainerLife.UserRestart?) async {
+        do {
+            if let request { return try await restart(record.id, grace: request.grace, signal: request.signal) }
+            try await launch(record)
+        } catch {
             log.warning(
                 "cannot restart a container", ["container": record.id, "name": record.name, "error": "\(error)"])
         }

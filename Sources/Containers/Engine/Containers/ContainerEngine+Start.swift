@@ -50,6 +50,7 @@ extension ContainerEngine {
     private func mountVolumes(of record: ContainerRecord) async throws {
         try folders.refuseHeld(by: record.specification)
         try await checkBindSources(of: record.specification, createsMissing: true)
+        try await claimDatabaseFolders(of: record)
         // The daemon may have ended before it created them.
         if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
         let mounts = try await containerVolumes.mountForRun(

@@ -21,6 +21,7 @@ struct StoredContainer: Codable {
     var restartDelay: Duration?
     var restartsAt: Timestamp?
     var wasStoppedByUser: Bool?
+    var pendingRestart: ContainerLife.UserRestart?
 
     var record: ContainerRecord {
         let restarts = ContainerLife.Restarts(
@@ -28,7 +29,7 @@ struct StoredContainer: Codable {
         return ContainerRecord(
             specification: specification, image: image, arguments: arguments, stopSignal: stopSignal,
             createdAt: createdAt, healthCheck: healthCheck, health: health,
-            life: ContainerLife(phase: phase, restarts: restarts))
+            life: ContainerLife(phase: phase, restarts: restarts, pendingRestart: pendingRestart))
     }
 
     private var phase: ContainerLife.Phase {
@@ -63,6 +64,7 @@ extension StoredContainer {
             process: life.run?.process, monitor: life.run?.monitor, startError: record.startError,
             healthCheck: record.healthCheck, health: record.health,
             restartCount: restarts.count > 0 ? restarts.count : nil, restartDelay: restarts.delay,
-            restartsAt: life.restartsAt, wasStoppedByUser: restarts.isSuspended ? true : nil)
+            restartsAt: life.restartsAt, wasStoppedByUser: restarts.isSuspended ? true : nil,
+            pendingRestart: life.pendingRestart)
     }
 }

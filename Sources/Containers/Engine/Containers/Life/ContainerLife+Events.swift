@@ -14,6 +14,7 @@ extension ContainerLife {
             return [.launch]
         case (.started(let run), .starting):
             phase = .running(run)
+            pendingRestart = nil
             // Announced before it is watched: a container that runs for a moment is found ended at once.
             return [.announce("start"), .beginHealthChecks, .watch(run)]
         case (.startFailed(let reason), .starting(let start)): return fail(start, reason, context)
@@ -39,9 +40,15 @@ extension ContainerLife {
         case (.released, _):
             setReleased(true)
             return next(context)
-        case (.userRestartBegan, _): userRestarts += 1
-        case (.userRestartEnded, _): userRestarts -= 1
+        case (.userRestartBegan(let restart), _):
+            userRestarts += 1
+            // The managers replace a task whose container has stopped.
+            if context.options != nil { pendingRestart = restart }
+        case (.userRestartEnded, _):
+            userRestarts -= 1
+            if userRestarts == 0 { pendingRestart = nil }
         case (.removalBegan, _):
+            pendingRestart = nil
             isBeingRemoved = true
             suspendPolicy()
         case (.removalFailed, _): isBeingRemoved = false
@@ -97,6 +104,7 @@ extension ContainerLife {
 
     private mutating func finish(_ reported: ContainerExit, appliesPolicy: Bool, _ context: Context) -> [Action] {
         guard end == nil else { return [] }
+        if isStarting { pendingRestart = nil }
         var exit = reported
         // The work of a task that is stopped with its host may not be done, whatever its exit code says.
         if run?.stopper == .shutdown, context.options == nil, exit.error == nil {
@@ -135,6 +143,7 @@ extension ContainerLife {
 
     /// Starts what runs whenever its node does, and goes on with what the former daemon had planned.
     private mutating func resume(_ context: Context) -> [Action] {
+        if let pendingRestart { return [.repeatRestart(pendingRestart)] }
         if case .exited(let end) = phase, end.startedAt != nil, decision(context.options)?.startsWithDaemon == true {
             phase = .restarting(end, at: context.now)
         }
@@ -148,7 +157,8 @@ extension ContainerLife {
         case .restarting(_, let due):
             // A clock that was set back must not make the delay longer.
             return [.restart(at: due, after: min(max(.zero, due - context.now), restarts.delay ?? .zero))]
-        case .created, .exited: return context.options?.removesItself == true && userRestarts == 0 ? [.remove] : []
+        case .created, .exited:
+            return context.options?.removesItself == true && userRestarts == 0 && pendingRestart == nil ? [.remove] : []
         case .starting, .running, .paused: return []
         }
     }

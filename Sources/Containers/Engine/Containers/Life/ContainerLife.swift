@@ -64,6 +64,14 @@ struct ContainerLife: Sendable, Equatable {
         case client
         /// The shutdown of the host. The restart policy applies again when the daemon starts.
         case shutdown
+        /// The engine, because the container's monitor has ended. The restart policy applies.
+        case lostMonitor
+    }
+
+    /// The options of a user's restart; nil takes the container's own.
+    struct UserRestart: Codable, Sendable, Equatable {
+        var grace: Duration?
+        var signal: Int32?
     }
 
     /// What the restart policy has done since the last start by a user.
@@ -101,7 +109,7 @@ struct ContainerLife: Sendable, Equatable {
         /// `Action.release` is done.
         case released
         /// A user's restart, which is a stop and a start. The end between them does not remove a `--rm` container.
-        case userRestartBegan
+        case userRestartBegan(UserRestart)
         case userRestartEnded
         /// Check `refusalToRemove` first.
         case removalBegan
@@ -123,6 +131,8 @@ struct ContainerLife: Sendable, Equatable {
         case restart(at: Timestamp, after: Duration)
         /// Start the processes, and send `started` or `startFailed`.
         case launch
+        /// Repeat a user's restart that the former daemon did not finish.
+        case repeatRestart(UserRestart)
         /// Remove the container with its anonymous volumes.
         case remove
     }
@@ -144,6 +154,8 @@ struct ContainerLife: Sendable, Equatable {
     var isBeingRemoved = false
     /// The number of restarts by users that are under way. Not stored.
     var userRestarts = 0
+    /// A user's restart that has not started the container yet. It is stored, so that the next daemon finishes it.
+    var pendingRestart: UserRestart?
     /// Whether the present run has been announced as out of memory. Not stored.
     var isOutOfMemory = false
 

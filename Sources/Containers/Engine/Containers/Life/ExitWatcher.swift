@@ -19,6 +19,7 @@ final class ExitWatcher: Sendable {
         let run: ContainerLife.Run
         let onEnd: Callback
         var process: ProcessWatch?
+        var monitor: ProcessWatch?
     }
 
     private let directories: ContainerDirectories
@@ -47,6 +48,17 @@ final class ExitWatcher: Sendable {
         } catch {
             log.error("cannot watch a container", ["container": id, "error": "\(error)"])
         }
+    }
+
+    /// Calls `onLoss` if the conmon of a watched run ends before the first process; at once if it has ended already.
+    func watchMonitor(of id: String, onLoss: @escaping @Sendable () -> Void) {
+        guard let run = watched.withLock({ $0[id]?.run }), let monitor = run.monitor else { return }
+        let check: @Sendable () -> Void = { [weak self] in
+            self?.watched.withLock { $0[id]?.monitor.take() }?.cancel()
+            if !monitor.isAlive, run.process?.isAlive == true { onLoss() }
+        }
+        guard let watch = try? ProcessWatch(monitor, loop: loop, onEnd: check) else { return check() }
+        watched.withLock { $0[id]?.monitor = watch }
     }
 
     /// Calls `onEvent` when conmon notes that the container is out of memory. The container may go on.
@@ -84,6 +96,7 @@ final class ExitWatcher: Sendable {
     private func report(_ id: String, _ code: Int32, _ error: String?) {
         guard let ended = watched.withLock({ $0.removeValue(forKey: id) }) else { return }
         ended.process?.cancel()
+        ended.monitor?.cancel()
         ended.onEnd(code, error)
     }
 

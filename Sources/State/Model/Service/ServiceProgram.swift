@@ -1,9 +1,7 @@
-import APIClient
-import Model
 import Platform
 
 /// What a service runs, as far as its settings tell.
-struct ServiceProgram: Equatable {
+package struct ServiceProgram: Equatable {
     /// Where images of databases keep their files. No other program uses these paths.
     private static let dataPaths = ["/var/lib/postgresql", "/var/lib/mysql", "/data/db"]
     /// Paths that images of databases share with other programs.
@@ -16,28 +14,29 @@ struct ServiceProgram: Equatable {
     private static let userSwitches: Set = ["gosu", "su-exec", "setuidgid"]
 
     /// The image without its tag. That of an image which a stack builds and names is the service's name in the stack.
-    let image: String
+    package let image: String
     private let words: [String]
     /// Whether the image is that of a well-known database.
-    let isDatabase: Bool
+    package let isDatabase: Bool
 
-    init(_ spec: ServiceSpec) {
+    package init(_ spec: ServiceSpec) {
         let container = spec.taskTemplate.containerSpec
-        let repository = PinnedImage(spec.pinnedImage.familiarName).repository
+        let pinned = PinnedImage(container?.image ?? "")
+        let repository = PinnedImage(pinned.familiarName).repository
         let isBuilt =
             spec.labels?[PinnedImage.builtLabel] != nil && repository.cut(bytes: spec.stack ?? "").after != nil
         image = isBuilt ? spec.nameInStack : repository
         words = (container?.command ?? []) + (container?.args ?? [])
-        isDatabase = DatabaseVersion.isDatabase(spec.pinnedImage)
+        isDatabase = DatabaseVersion.isDatabase(pinned)
     }
 
     /// Whether a database keeps its files in a mount at this path.
-    func keepsDatabase(at target: String) -> Bool {
+    package func keepsDatabase(at target: String) -> Bool {
         (Self.dataPaths + (isDatabase ? Self.commonDataPaths : [])).contains { Files.isWithin(target, $0) }
     }
 
     /// Whether it starts a database server: by its command, or by its image or the path of its mount if the command is the image's own.
-    func isServer(writingTo target: String) -> Bool {
+    package func isServer(writingTo target: String) -> Bool {
         guard let first = words.first, !first.hasPrefix(bytes: "-") else {
             return isDatabase || keepsDatabase(at: target)
         }
@@ -56,5 +55,5 @@ struct ServiceProgram: Equatable {
 
 extension ServiceSpec {
     /// Its name without that of its stack.
-    var nameInStack: String { String(stack.flatMap { name?.after(bytes: $0 + "_") } ?? (name ?? "")[...]) }
+    package var nameInStack: String { String(stack.flatMap { name?.after(bytes: $0 + "_") } ?? (name ?? "")[...]) }
 }
