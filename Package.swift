@@ -79,7 +79,7 @@ let sources: [[Target]] = [
         module(
             "Dispatcher",
             on: [
-                "Planning", "Proxy", "Overlay", "APIClient", "Store", "RouteLabels", "NetworkPolicy", "Model",
+                "Planning", "Proxy", "Overlay", "Store", "RouteLabels", "NetworkPolicy", "Model",
                 "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         module(
