@@ -13,6 +13,8 @@ from dataclasses import dataclass
 TEXT, AHEAD, BEHIND = "#747d88", "#2f8fd8", "#d9772b"
 WIDTH, TOP, ROW_HEIGHT = 870, 48, 19
 BARS_LEFT, BARS_RIGHT = 345, 555
+# Runs differ by this much, so a smaller lead counts as level.
+SMALLEST_LEAD: float = 1.2
 
 
 @dataclass(frozen=True)
@@ -35,6 +37,11 @@ class Row:
         """How many times better Martlet is. Below 1, the peer is better."""
         above, below = (self.ours, self.theirs) if self.more_is_better else (self.theirs, self.ours)
         return above / below
+
+    @property
+    def verdict(self) -> str:
+        """`behind` or `level`, and empty for a clear lead."""
+        return "behind" if self.lead < 1 else "level" if self.lead < SMALLEST_LEAD else ""
 
 
 def read(path: str) -> list[Row]:
@@ -62,7 +69,7 @@ def number(value: float) -> str:
 def table(rows: list[Row]) -> str:
     lines = [("", "Martlet", "peer", "", "lead", "")]
     for row in rows:
-        lead, verdict = (f"{row.lead:.2f}", "behind" if row.lead < 1 else "") if row.has_lead else ("-", "no figure")
+        lead, verdict = (f"{row.lead:.2f}", row.verdict) if row.has_lead else ("-", "no figure")
         lines.append((row.what, number(row.ours), number(row.theirs), row.peer, lead, verdict))
     widths = [max(map(len, column)) for column in zip(*lines)]
     return "\nMartlet beside its peers. The lead says how many times better Martlet is.\n" + "\n".join(
@@ -101,8 +108,8 @@ def chart(rows: list[Row]) -> str:
         parts.append(f'<path d="M{x(lead)} {TOP - 3}V{height}" stroke="{TEXT}" opacity="{1 if lead == 1 else 0.25}"/>')
     for index, row in enumerate(rows):
         top = TOP + index * ROW_HEIGHT
-        colour = AHEAD if row.lead >= 1 else BEHIND
-        label = f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
+        colour = {"behind": BEHIND, "level": TEXT}.get(row.verdict, AHEAD)
+        label = "level" if row.verdict == "level" else f"{row.lead:.{1 if row.lead >= 2 else 2}f}×"
         parts += [
             text(BARS_LEFT - 10, top + 13, "end", row.what),
             f'<path d="M{x(1)} {top + 9}H{x(row.lead)}" stroke="{colour}" stroke-width="12"/>',
