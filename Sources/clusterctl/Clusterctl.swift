@@ -49,7 +49,10 @@ enum Clusterctl {
                 do {
                     try await command.run(arguments, in: session)
                 } catch let error as EngineError {
-                    throw await Advice.failure(for: error, session: session)
+                    let failure = await Advice.failure(for: error, session: session)
+                    throw await MistakenName.explaining(failure, of: command.syntax.path, session)
+                } catch let failure as Failure {
+                    throw await MistakenName.explaining(failure, of: command.syntax.path, session)
                 } catch let error as UsageError where error.path.isEmpty {
                     throw UsageError(error.message, path: command.syntax.path)
                 }

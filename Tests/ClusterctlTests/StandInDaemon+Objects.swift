@@ -135,6 +135,18 @@ extension StandInDaemon {
     }
 
     func addBackups(_ router: inout Router) {
+        // The answers for a team, which has a volume in the backup `own` only.
+        router.get("/cluster/backups") { _ in try .json(BackupListing()) }
+        router.post("/cluster/backups/{id}/verify") { _ in throw HTTPError(.forbidden, "access denied") }
+        router.post("/cluster/volume-backups/{id}/verify") { _ in HTTPResponse(.ok) }
+        router.get("/cluster/volume-backups") { [unowned self] request in
+            let now = Timestamp(seconds: 1)
+            let record = ClusterVolume(
+                NodeVolume(name: "data"), on: state.withLock { $0.nodes[0] }, state: .present, at: now)
+            let saved = SavedVolume(snapshotID: "a", size: 1, labels: [:], method: .idle)
+            let backup = VolumeBackup(id: "a", of: record, saved, in: ClusterBackup(id: "own", at: now))
+            return try .json(request.query["backup"] == "own" ? [backup] : [])
+        }
         router.get("/swarm/backup") { [unowned self] _ in
             HTTPResponse(.ok, body: HTTPBody(state.withLock { $0.backup }))
         }

@@ -35,9 +35,7 @@ enum PublicSockets {
                 do { return try open(families.map { "\($0):\(port)" }) } catch let error as SystemError
                     where error.errno == EADDRINUSE
                 {
-                    problems[port] =
-                        "port \(port) is in use by \(holder(of: port) ?? "another program"). Stop it, or choose other ports "
-                        + "with 'clusterctl proxy update'"
+                    problems[port] = "\(conflict(on: port)), or choose other ports with 'clusterctl proxy update'"
                     return try families.map { _ in Listener(try listen(on: .ipv4(.loopback, 0))) }
                 }
             }
@@ -58,8 +56,7 @@ enum PublicSockets {
                         _ = try bound(to: address, isShared: true)
                     }
                 } catch let error as SystemError where error.errno == EADDRINUSE {
-                    problems[port] =
-                        "port \(port) is in use by \(holder(of: port) ?? "another program"). Stop it, or give the route another port"
+                    problems[port] = "\(conflict(on: port)), or give the route another port"
                 }
             }
             return problems
@@ -89,14 +86,17 @@ enum PublicSockets {
         return descriptor
     }
 
-    /// `nginx (process 812)`
-    private static func holder(of port: UInt16) -> String? {
+    /// `port 80 is in use by nginx (process 812). Stop it`
+    private static func conflict(on port: UInt16) -> String {
         let sockets = (try? ListeningSocket.all(in: "/proc/thread-self/net")) ?? []
         guard let inode = sockets.first(where: { $0.port == port })?.inode,
             let process = RunningProcess.all().first(where: { $0.holds(socket: inode) })
-        else { return nil }
-        guard process.pid != getpid() else { return "clusterd, for itself or for a published port" }
+        else { return "port \(port) is in use by another program. Stop it" }
+        guard process.pid != getpid() else {
+            return "port \(port) is published by a service or container, unless clusterd itself listens on it. "
+                + "A route needs no published port: remove it from 'ports' or --publish"
+        }
         let name = (try? Files.readText("/proc/\(process.pid)/comm", limit: 64).trimmed) ?? "a program"
-        return "\(Terminal.harmless(name)) (process \(process.pid))"
+        return "port \(port) is in use by \(Terminal.harmless(name)) (process \(process.pid)). Stop it"
     }
 }

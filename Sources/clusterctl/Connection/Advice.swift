@@ -59,16 +59,17 @@ enum Advice {
         case .stillRunning:
             return Failure(
                 message, hint: "Run 'clusterctl leave' on this node first, or use 'clusterctl node rm --force NODE'.")
-        case .noSuchService, .noSuchNode, .noSuchNetwork, .noSuchTask, .noSuchSecret, .noSuchConfig, .noSuchToken:
+        case .noSuchNetwork:
+            return Failure(
+                message,
+                hint: "Run 'clusterctl network ls' to list networks, or 'clusterctl network create NAME' to create one."
+            )
+        case .noSuchService, .noSuchNode, .noSuchTask, .noSuchSecret, .noSuchConfig, .noSuchToken:
             let kind = error.reason?.missing ?? ""
             return Failure(message, hint: "Run 'clusterctl \(kind) ls' to list \(kind)s.")
         case nil where error.isNotFound && message.hasPrefix("page not found"):
             return Failure(
                 message, hint: "This daemon or the leader is too old for the command. Upgrade clusterd on all managers."
-            )
-        case nil where error.isNotFound && message.hasPrefix("No such container") && session.console.isInteractive:
-            return Failure(
-                message, hint: "For a stack or a service, see 'clusterctl stack --help' or 'clusterctl service --help'."
             )
         case .wrongUnlockKey, .codeRequired, .unknownToken, .programNotFound, .programNotExecutable, .damagedBackup,
             nil:

@@ -21,6 +21,10 @@ struct Listing {
 
     var columns: [Column]
     var rows: [Row]
+    /// The fields that a table never cuts, because users type and paste them.
+    var wholeFields: Set<String> = ["ID"]
+    /// The fields that a table leaves out, in this order, while it cannot be cut to its width.
+    var spareFields: [String] = []
 
     /// - Parameter columns: pairs of header and field name.
     init(_ columns: KeyValuePairs<String, String>, rows: [Row] = []) {
@@ -43,14 +47,20 @@ struct Listing {
     /// - Parameter width: what a table is cut to; nil if nobody looks at it.
     func text(_ format: OutputFormat, width: Int? = nil) throws(UsageError) -> String {
         switch format {
-        case .table:
-            // Ids are typed and pasted: whatever else is cut, they are not.
-            var table = Table(columns.map { Table.Column($0.header, isWhole: $0.field == "ID") })
-            for row in rows { table.add([(row.cells.first ?? "") + row.mark] + row.cells.dropFirst()) }
-            return table.render(width: width)
+        case .table: return table(width: width, leavingOut: 0)
         case .json: return JSONValue.array(rows.map(\.object)).pretty + "\n"
         case .template(let template): return try template.text(of: self)
         }
+    }
+
+    private func table(width: Int?, leavingOut count: Int) -> String {
+        let shown = columns.indices.filter { !spareFields.prefix(count).contains(columns[$0].field) }
+        var result = Table(shown.map { .init(columns[$0].header, isWhole: wholeFields.contains(columns[$0].field)) })
+        for row in rows { result.add(shown.map { (row.cells.dropFirst($0).first ?? "") + ($0 == 0 ? row.mark : "") }) }
+        let text = result.render(width: width)
+        guard let width, count < spareFields.count, text.lines.contains(where: { Terminal.columns(String($0)) > width })
+        else { return text }
+        return table(width: width, leavingOut: count + 1)
     }
 
     /// Only the ids, for scripts.

@@ -83,6 +83,7 @@ import Testing
             daemon.state.withLock { $0.services.values.first?.spec.labels } == [
                 "martlet.scale.min": "2", "martlet.scale.max": "10", "martlet.scale.cpu": "70%",
             ])
+        #expect(try daemon.service("web").spec.mode?.replicated?.replicas == 2)
         let scaled = await daemon.run("service", "scale", "web=5", "-d")
         #expect(scaled.output.contains("web scaled to 5\nweb is scaled automatically: it gets more"), "\(scaled)")
         #expect(await daemon.run("service", "scale", "web=50", "-d").output.contains("10 replicas at most"))

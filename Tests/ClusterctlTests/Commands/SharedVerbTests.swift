@@ -25,11 +25,6 @@ import Testing
         #expect(task()?.forceUpdate == 1)
     }
 
-    @Test func containerCommandWithTheNameOfAStackPointsToStacks() async throws {
-        let daemon = try StandInDaemon()
-        #expect(await daemon.run(["restart", "shop"], typing: "").error.contains("'clusterctl stack --help'"))
-    }
-
     @Test func stackExecNamesWhatIsMissing() async throws {
         let daemon = try StandInDaemon()
         #expect(await daemon.run("stack", "exec", "web", "sh").error.contains("STACK, SERVICE and COMMAND"))

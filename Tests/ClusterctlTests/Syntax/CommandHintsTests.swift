@@ -41,13 +41,15 @@ import Testing
         ("create deployment web", "service deploy"), ("apply -f a.yaml", "stack deploy"),
         ("scale deployment/web", "service scale"), ("rollout undo", "stack rollback"),
         ("rollout restart", "stack restart"), ("set image", "service update"), ("drain host1", "node drain"),
+        ("rollout undo", "service rollback"), ("rollout restart", "service restart"),
         ("uncordon host1", "node activate"), ("config use-context a", "context use"),
         // Heroku
         ("apps", "stack ls"), ("apps:create", "stack deploy"), ("apps:destroy", "stack rm"),
         ("config:set A=1", "stack env set"), ("config:unset A", "stack env unset"), ("ps:scale web=2", "service scale"),
         ("releases", "stack releases"), ("domains", "route ls"),
         ("domains:add a", "service update SERVICE --route-add"), ("addons:create", "app install"),
-        ("maintenance:on", "stack stop"), ("maintenance:off", "stack start"), ("pg:backups:capture", "backup run"),
+        ("maintenance:on", "service update SERVICE --route-opt maintenance=true"),
+        ("maintenance:off", "service update SERVICE --route-opt-rm maintenance"), ("pg:backups:capture", "backup run"),
         ("pg:backups:restore", "backup restore"), ("logs -a shop", "stack logs"), ("auth:login", "user login"),
         // Kamal
         ("setup", "cluster create"), ("deploy", "stack deploy"), ("redeploy", "stack deploy"),

@@ -40,6 +40,8 @@ package struct StackDefinition: Sendable {
     /// Nil if the managers keep none.
     private let override: StackOverride?
     private var variableNames: Set<String>
+    /// The stack's variables as `NAME=VALUE`.
+    private let assignments: Set<String>
     /// The stack's logins, as `StackSettings.logins` has them.
     package let logins: [String: String]
 
@@ -57,6 +59,7 @@ package struct StackDefinition: Sendable {
             override = own
         }
         self.override = override
+        assignments = Set((settings?.stack.variables ?? [:]).map { "\($0.key)=\($0.value.value)" })
         logins = settings?.stack.logins ?? [:]
         var sources = sources
         sources.sharesDigests = settings?.sharesDigests == true
@@ -135,11 +138,13 @@ package struct StackDefinition: Sendable {
         }
         release.override = override
         release.sourceContent = source
-        let received = stack.services.flatMap { service in
+        let received = stack.services.flatMap { service -> [String] in
             let container = service.spec.taskTemplate.containerSpec
-            return (container?.env ?? []).map { String($0.cut(byte: "=").before) }
-                + (container?.secrets ?? []).compactMap(\.file?.variable)
-                + Array((service.build?.arguments ?? [:]).keys) + (service.build?.secrets ?? [:]).keys
+            let arguments: [String] = (service.build?.arguments ?? [:]).map { "\($0.key)=\($0.value)" }
+            // A value that is written in the files does not come from the variable of the same name.
+            let plain: [String] = ((container?.env ?? []) + arguments).filter(assignments.contains)
+            return plain.map { String($0.cut(byte: "=").before) }
+                + (container?.secrets ?? []).compactMap(\.file?.variable) + (service.build?.secrets ?? [:]).keys
         }
         release.variableNames = variableNames.union(received).sorted()
         return release

@@ -7,7 +7,7 @@ import RouteLabels
 /// What a release keeps of the stack that runs, although its definition does not have it.
 extension ReleaseSpec {
     /// The services as the source, the override and the variables define them, by their names.
-    var definedSpecs: [String: ServiceSpec] {
+    package var definedSpecs: [String: ServiceSpec] {
         Dictionary(stack.services.map { ($0.name, defined?[$0.name] ?? $0.spec) }) { first, _ in first }
     }
 

@@ -68,6 +68,17 @@ package struct StoredFiles: Sendable {
         let matches = word.isEmpty ? [] : all.filter { $0.id.hasPrefix(word) }
         guard matches.count <= 1 else { throw Failure("the ID prefix \(word) matches several \(kind.plural)") }
         guard let match = matches.first else {
+            for file in all {
+                // A stack appends a digest of the content to the name.
+                guard let stack = file.spec.labels?[StackLabel.name], let dash = file.spec.name.lastIndex(of: "-"),
+                    [word, "\(stack)_\(word)"].contains(String(file.spec.name[..<dash]))
+                else { continue }
+                throw Failure(
+                    "\(kind.rawValue) not found: \(word)",
+                    hint:
+                        "The stack \(stack) has \(file.spec.name). To change it, edit its file or variable and deploy the stack again."
+                )
+            }
             throw Failure(
                 "\(kind.rawValue) not found: \(word)",
                 hint: "Run 'clusterctl \(kind.rawValue) ls' to list \(kind.plural), or "

@@ -22,13 +22,17 @@ enum BackupVerify: Command {
             parts = [("state and images of the backup \(id)", ["backups", id])]
             parts += try await session.volumeBackups(named: nil, in: id).map(\.value).map(part)
         }
-        var failures = 0
+        var (failures, refusals) = (0, 0)
         for (title, path) in parts {
             do {
                 _ = try await session.showing("reading \(title)") {
                     try await session.engine.call(.post, ["cluster"] + path + ["verify"])
                 }
                 session.console.line("\(title): ok")
+            } catch let error as EngineError where error.status == 403 && refusals + 1 < parts.count {
+                // A token with labels may check only its own volumes. The command fails if it may check nothing.
+                refusals += 1
+                session.console.line("\(title): not checked, because you lack the right")
             } catch let error as EngineError where error.status != 403 && !error.isWithoutLeader {
                 failures += 1
                 session.console.line("\(title): \(Terminal.harmless("\(error)"))")

@@ -38,7 +38,7 @@ enum ContainerList: Command {
             "PORTS": "Ports", "NAMES": "Names", "SIZE": "Size",
         ]
         let shown = columns.dropLast(hasSizes ? 0 : 1).map { Listing.Column(header: $0.key, field: $0.value) }
-        return Listing(
+        var listing = Listing(
             columns: shown,
             rows: containers.map { container in
                 let id = container["Id"]?.text ?? ""
@@ -56,6 +56,9 @@ enum ContainerList: Command {
                         names.joined(separator: ","),
                     ] + (hasSizes ? [size(container)] : []), object: container, id: isTruncated ? id.shortened : id)
             })
+        listing.wholeFields.insert("Names")
+        if isTruncated { listing.spareFields = ["Command", "RunningFor", "Image"] }
+        return listing
     }
 
     /// `12B (virtual 5MB)`.

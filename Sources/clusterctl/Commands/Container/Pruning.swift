@@ -6,7 +6,7 @@ import Platform
 enum Pruning {
     static let options: [Syntax.Option] = [
         .flag("force", short: "f", "Do not ask"),
-        .repeated("filter", "KEY=VALUE", "Only what matches, such as until=24h or label=team=red"),
+        .repeated("filter", "KEY=VALUE", "Only what matches, such as label=team=red, or until=24h (not for volumes)"),
     ]
 
     /// - Throws: `Failure` where the user does not agree, or cannot be asked.

@@ -106,6 +106,12 @@ extension ServiceSpec {
         let staged = try RouteArguments.labels(UpdateArguments.labels(labels, arguments), arguments)
         var spec = ServiceSpec(name: name, labels: staged, taskTemplate: task)
         spec.mode = try mode(arguments, previous: previous?.mode)
+        if let least = labels["martlet.scale.min"].flatMap({ UInt64($0) }),
+            let replicas = spec.mode?.replicated?.replicas,
+            previous?.isScaled != true, !arguments.flag("replicas")
+        {
+            spec.mode = .replicated(max(least, replicas))
+        }
         spec.updateConfig = try UpdateArguments.config("update", arguments)
         spec.rollbackConfig = try UpdateArguments.config("rollback", arguments)
         spec.endpointSpec = try endpoint(arguments)

@@ -2,6 +2,7 @@ import APIClient
 import HTTP
 import Model
 import Platform
+import RouteLabels
 import Stacks
 
 /// Changes single settings of a service.
@@ -38,24 +39,32 @@ enum ServiceUpdate: Command {
         try await MissingImageWarnings.deferring(arguments, session) { try await update(arguments, in: $0) }
     }
 
-    /// Says that the next deployment of the service's stack sets the change back. It keeps a restart, a scale and a route's protection.
+    /// The changed settings that the next deployment sets back. It keeps a restart, a scale and a route's protection.
+    ///
+    /// - Parameter defined: the service as the files of its stack have it.
+    static func settingsSetBack(from former: ServiceSpec, to spec: ServiceSpec, defined: ServiceSpec) -> [String] {
+        func differences(from other: ServiceSpec) -> [String] {
+            var other = other
+            other.mode = spec.mode
+            let isSameImage = spec.pinnedImage.familiarName == other.pinnedImage.familiarName
+            return ((try? SpecDifference.list(other, spec)) ?? []).map(\.path).filter {
+                $0 != "ContainerSpec.Image" || !isSameImage
+            }
+        }
+        let lost = Set(differences(from: defined.keepingProtections(of: spec, isAutomatic: false)))
+        return differences(from: former).filter(lost.contains)
+    }
+
     private static func warnOfStack(of service: Service, changedTo spec: ServiceSpec, _ session: Session) async {
-        var changed = spec
-        changed.mode = service.spec.mode
-        let isProtection = { (path: String) in
-            path.hasPrefix(bytes: "Labels.martlet.route")
-                && [".login", ".auth", ".allow", ".forward-auth"].contains(where: path.hasSuffix)
+        guard let stack = service.spec.stack, let newest = try? await session.engine.releases(of: stack).last else {
+            return
         }
-        let differences = ((try? SpecDifference.list(service.spec, changed)) ?? []).filter { difference in
-            !(isProtection(difference.path) && !difference.text.hasSuffix("none"))
-                && !(difference.path == "ContainerSpec.Image"
-                    && spec.pinnedImage.familiarName == service.spec.pinnedImage.familiarName)
-        }
-        guard !differences.isEmpty, let stack = service.spec.stack,
-            (try? await session.engine.releases(of: stack))?.isEmpty == false
-        else { return }
+        let defined = try? await session.engine.spec(of: newest).definedSpecs[service.name ?? ""]
+        let paths = settingsSetBack(from: service.spec, to: spec, defined: defined ?? service.spec)
+        guard !paths.isEmpty else { return }
         session.console.warn(of: [
-            "the next 'stack deploy' or push of \(stack) sets this change back. To keep it, make it with 'clusterctl stack edit \(stack)'"
+            "the next 'stack deploy' or push of \(stack) sets this change back: \(paths.joined(separator: ", ")). "
+                + "To keep it, make it with 'clusterctl stack edit \(stack)'"
         ])
     }
 

@@ -45,7 +45,7 @@ enum VolumeRemove: Command {
     }
 
     /// Says which other nodes have the volume; nil if none has, or if this node is no manager.
-    private static func otherPlace(of name: String, _ session: Session) async -> String? {
+    static func otherPlace(of name: String, _ session: Session, advice: String? = nil) async -> String? {
         guard let all = try? await session.engine.fetch([VolumeSummary].self, ["cluster", "volumes"]) else {
             return nil
         }
@@ -54,6 +54,6 @@ enum VolumeRemove: Command {
         let nodes = all.filter { $0.name == name && !$0.nodeID.isEmpty && $0.nodeID != own }.map(\.node).sorted()
         guard let first = nodes.first else { return nil }
         return "the volume \(name) is not on this node, but on \(nodes.joined(separator: ", ")). "
-            + "Remove it with 'clusterctl volume rm --node \(nodes.count == 1 ? first : "NODE") \(name)'"
+            + (advice ?? "Remove it with 'clusterctl volume rm --node \(nodes.count == 1 ? first : "NODE") \(name)'")
     }
 }

@@ -46,6 +46,14 @@ import Testing
         #expect(records[0].audience.labels?["team"] == "blue")
     }
 
+    @Test func aDefaultThatIsSpelledOutIsNoChange() async throws {
+        let world = try await TimelineWorld()
+        try await world.cluster.change(Service.self, "web") { $0.spec.taskTemplate.forceUpdate = 0 }
+        #expect(world.texts().isEmpty)
+        try await world.cluster.change(Service.self, "web") { $0.spec.taskTemplate.containerSpec?.user = "app" }
+        #expect(world.texts() == ["Service web was changed: other settings."])
+    }
+
     @Test func aWrongClockOfANodeDoesNotMoveAnEntryIntoTheFuture() {
         var task = TimelineWorld.task("a")
         task.status = TaskStatus(timestamp: start + .seconds(86_400), state: .failed)

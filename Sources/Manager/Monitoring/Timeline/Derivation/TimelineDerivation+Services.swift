@@ -111,6 +111,8 @@ extension TimelineDerivation {
         compare("ports") { $0.endpointSpec?.ports ?? [] }
         compare("labels") { ($0.labels ?? [:]).filter { $0.key != LifetimeLabel.stopped } }
         compare("forced restart") { $0.taskTemplate.forceUpdate ?? 0 }
-        return changes.isEmpty ? ["other settings"] : changes
+        // One spec may spell out a default that the other leaves out.
+        let isSame = old.isSameVersion(as: new) && old.mode?.replicatedJob == new.mode?.replicatedJob
+        return changes.isEmpty && !isSame ? ["other settings"] : changes
     }
 }

@@ -34,11 +34,14 @@ enum StackEnv: Command {
             "Compose files read the variables as ${NAME}. In a stack without such files, all processes get them.",
             "For a stack from git or from a template, a change is a new release. Other stacks get it with their next deployment.",
             "The release changes only what the variables change. A variable that no service gets is reported.",
+            "With --secret alone, 'service inspect' shows the value of ${NAME}. --as-variable hides it under environment, but not in a command or a label.",
             "get prints a value, also that of a secret.",
         ],
         examples: [
             .init("clusterctl stack env set shop MODE=fast", "Set a variable"),
-            .init("clusterctl stack env set shop --secret DB_PASSWORD < password.txt", "Set a secret"),
+            .init(
+                "clusterctl stack env set shop --secret --as-variable DB_PASSWORD < password.txt",
+                "Set a secret for ${DB_PASSWORD} under environment"),
         ])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {

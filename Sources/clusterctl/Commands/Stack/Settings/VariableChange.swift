@@ -34,13 +34,14 @@ struct VariableChange {
         {
             try await arguments.confirm("The data of \(stack) may need the value of \(name). Remove it?", in: session)
         }
+        await warnOfMissingStack()
         try await warnOfOtherReaders(former.override)
         guard !arguments.flag("plan") else {
             if isReleased, releases.followTemplate || changesOverride {
                 return try await revision.run(reason: "env", edit: edit)
             }
             return session.console.line(
-                isPushed && isReleased ? "The commit is built and deployed again" : "The next deployment has the change"
+                isPushed && isReleased ? "The commit is built and deployed again" : try await outlook()
             )
         }
         if isReleased, releases.followTemplate {
@@ -64,7 +65,7 @@ struct VariableChange {
             if isReleased, isPushed, receivers.isEmpty {
                 try await StackRebuild.run(stack, query: [("reason", "env")], session)
             } else if !changesOverride {
-                session.console.line("Stored. The next deployment has the change")
+                session.console.line("Stored. \(try await outlook())")
             }
         } catch {
             session.console.warn(
@@ -134,11 +135,34 @@ struct VariableChange {
             })
     }
 
-    private func warnOfUnused() async throws {
+    /// Variables may precede the first deployment, so a wrong name is no error.
+    private func warnOfMissingStack() async {
+        guard releases.isEmpty,
+            let services = try? await session.engine.fetch([Service].self, ["services"]).map(\.spec),
+            !services.contains(where: { $0.stack == stack })
+        else { return }
+        let hint = MistakenName(name: stack, kind: .stack, path: StackEnv.syntax.path).hint(services)
+        session.console.warn(of: [
+            "there is no stack \(stack) yet. "
+                + (hint?.replacing("\n", with: " ") ?? "'clusterctl stack ls' lists the stacks")
+        ])
+    }
+
+    private func outlook() async throws -> String {
+        let unused = try await unusedNames()
+        return unused.isEmpty || unused.count < values.count
+            ? "The next deployment has the change" : "It has no effect until the Compose files read ${\(unused[0])}"
+    }
+
+    private func unusedNames() async throws -> [String] {
         guard !values.isEmpty, !arguments.flag("previews"), isReleased || !releases.followTemplate && !isPushed,
             let used = try await usedNames()
-        else { return }
-        let unused = values.map(\.name).filter { !used.contains($0) }
+        else { return [] }
+        return values.map(\.name).filter { !used.contains($0) }
+    }
+
+    private func warnOfUnused() async throws {
+        let unused = try await unusedNames()
         guard !unused.isEmpty else { return }
         session.console.warn(of: [
             "no service of \(stack) gets \(unused.joined(separator: ", ")). To give it to one, repeat the command with --service NAME"
