@@ -60,6 +60,13 @@ package struct SlotVolumes {
         tasks.flatMap { DataChange.all(of: $0, snapshot) }.filter { $0.outcome == .copy }.map(\.record)
     }
 
+    /// Whether an anonymous volume is neither mounted nor copied, because the task has a mount with a source at its path.
+    func isReplaced(_ record: ClusterVolume) -> Bool {
+        guard let task = tasks.first(where: { $0.slotName == record.volume.owner }) else { return false }
+        let mount = task.spec.containerSpec?.mounts?.first { $0.target == record.volume.target }
+        return mount?.source?.isEmpty == false && !copied.contains(record)
+    }
+
     /// False for a volume that its node would refuse, because it is not the team's. It is neither the slot's data nor bound to it.
     package func mayUse(_ record: ClusterVolume) -> Bool {
         guard !record.volume.isFolder else { return true }

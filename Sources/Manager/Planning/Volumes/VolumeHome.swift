@@ -26,6 +26,13 @@ package enum VolumeHome: Equatable {
             if !owned.isEmpty { needs.append(owned) }
             needs += volumes.copied.map { [$0] }
         }
+        // The volume that has replaced an anonymous one may be on another node, as when a mount was removed by mistake and is back.
+        let wanted = needs.map { $0.filter { !volumes.isReplaced($0) } }.filter { !$0.isEmpty }
+        if !wanted.isEmpty, case .undecided = Self(meeting: needs, isBinding: volumes.isBinding) { needs = wanted }
+        self.init(meeting: needs, isBinding: volumes.isBinding)
+    }
+
+    private init(meeting needs: [[ClusterVolume]], isBinding: Bool) {
         let records = needs.flatMap(\.self)
         let nodes = Set(records.map(\.nodeID)).filter { id in needs.allSatisfy { $0.contains { $0.nodeID == id } } }
         if records.isEmpty {
@@ -33,7 +40,7 @@ package enum VolumeHome: Equatable {
         } else if nodes.count == 1 {
             self = .node(records.filter { nodes.contains($0.nodeID) })
         } else {
-            self = volumes.isBinding ? .undecided(records) : .anywhere
+            self = isBinding ? .undecided(records) : .anywhere
         }
     }
 

@@ -201,6 +201,26 @@ import Testing
         #expect(world.running("db").count == Int(replicas))
     }
 
+    @Test func taskReturnsToItsVolumeWhenARemovedMountIsBack() throws {
+        var world = try World.withDatabase(labels: stack)
+        let mounts = try #require(world.running("db").first?.spec.containerSpec?.mounts)
+        try world.set("node2", .pause)
+        try world.updateService("db") { $0.taskTemplate.containerSpec?.mounts = nil }
+        try world.settle()
+        let other = world.nodes("db")[0]
+        try #require(other != "node2")
+        var anonymous = NodeVolume(name: "anonymous", owner: "db.1")
+        anonymous.target = mounts[0].target
+        try world.report([anonymous], from: other)
+        try world.set("node2", .active)
+        try world.settle()
+        for (wanted, home) in [(mounts, "node2"), ([], other)] {
+            try world.updateService("db") { $0.taskTemplate.containerSpec?.mounts = wanted }
+            try world.settle()
+            #expect(world.nodes("db") == [home] && world.waits("db").isEmpty)
+        }
+    }
+
     @Test func anonymousVolumeKeepsTheOnlyReplicaInAnySlot() throws {
         var world = try World(seed: 3, nodes: 3)
         try world.deploy("db", volumes: [], replicas: 2)
