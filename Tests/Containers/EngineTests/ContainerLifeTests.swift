@@ -104,7 +104,7 @@ import Testing
     @Test func selfRemovalWaitsForAUsersRestart() {
         var container = Container(.no, removesItself: true)
         container.start()
-        container.send(.userRestartBegan(.init()), .stopRequested(by: .client))
+        container.send(.userRestartBegan(.init()), .stopRequested(by: .restart))
         #expect(container.end(143) == [])
         container.start()
         container.send(.userRestartEnded)
@@ -117,7 +117,7 @@ import Testing
         container.start()
         let request = ContainerLife.UserRestart(grace: .seconds(600), signal: 2)
         let events: [ContainerLife.Event] = [
-            .userRestartBegan(request), .stopRequested(by: .client), .ended(container.exit(0)), .released,
+            .userRestartBegan(request), .stopRequested(by: .restart), .ended(container.exit(0)), .released,
             .startRequested, .started(container.run),
         ]
         for event in events.prefix(steps) { container.send(event) }
@@ -125,6 +125,19 @@ import Testing
         let expected: [ContainerLife.Action] = steps < events.count ? [.repeatRestart(request)] : []
         #expect(container.send(.startWasInterrupted, .engineOpened) == expected)
         #expect(container.send(.released) == [])
+    }
+
+    @Test(arguments: [ContainerLife.Event.stopRequested(by: .client), .killed], [false, true])
+    func laterStopCancelsARestart(event: ContainerLife.Event, removesItself: Bool) {
+        var container = Container(.no, removesItself: removesItself)
+        container.start()
+        container.send(.userRestartBegan(.init()), .stopRequested(by: .restart), event)
+        #expect(container.life.isRestartCancelled && Self.reopened(container.life).pendingRestart == nil)
+        #expect(container.end(137) == [])
+        let expected: [ContainerLife.Action] = removesItself ? [.remove] : []
+        #expect(container.send(.userRestartEnded) == expected)
+        container.send(.userRestartBegan(.init()), .stopRequested(by: .restart))
+        #expect(!container.life.isRestartCancelled)
     }
 
     @Test func failedRestartAndRestartOfATaskAreNotRepeated() {

@@ -87,7 +87,7 @@ extension ContainerRoutes {
     private func stop(_ request: HTTPRequest) async throws -> HTTPResponse {
         let record = try await find(request)
         // One that is being started is stopped as soon as it runs.
-        guard record.isAlive || record.isRestarting || record.state == .starting else {
+        guard record.isAlive || record.isRestarting || record.state == .starting || record.life.userRestarts > 0 else {
             return HTTPResponse(.notModified)
         }
         let (grace, signal) = (try Self.grace(request), try Self.stopSignal(request))

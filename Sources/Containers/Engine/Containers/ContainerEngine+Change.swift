@@ -9,7 +9,10 @@ extension ContainerEngine {
         while table[id]?.life.isStarting == true { await startIsOver(id) }
         send(.userRestartBegan(.init(grace: grace, signal: signal)), to: id)
         defer { send(.userRestartEnded, to: id) }
-        try await stop(id, grace: grace, signal: signal)
+        try await stop(id, grace: grace, signal: signal, by: .restart)
+        guard table[id]?.life.isRestartCancelled != true else {
+            throw EngineError(.conflict, "the restart of container \(id) was cancelled by a later stop or kill")
+        }
         do { try await start(id) } catch let error as EngineError where error.code == .conflict {
             // Another client may have started it meanwhile.
             guard table[id]?.isAlive == true else { throw error }

@@ -23,24 +23,43 @@ package struct DatabaseFolders: Codable, Sendable {
 }
 
 extension ContainerEngine {
-    /// Records the folders of a database server that is starting.
+    /// Records the folders of a database server that is starting. They stay with its service until the container is removed.
     ///
-    /// - Throws: `EngineError.conflict` if another server uses one of them under a different path.
+    /// - Throws: `EngineError.conflict` if a running server or another service has one of them under a different path.
     func claimDatabaseFolders(of record: ContainerRecord) async throws {
         guard let own = record.specification.databaseFolders else { return }
         let resolved: [String: String] = try await runOnThread(named: "binds") {
             own.paths.filter { Files.isDirectory($0) }.reduce(into: [:]) { $0[$1] = Files.resolved($1) }
         }
         // No suspension follows, so one of two servers that start together gets the folder.
-        for other in table.all where other.id != record.id && (other.isAlive || other.life.isStarting) {
-            guard let theirs = other.specification.databaseFolders, theirs.image == own.image else { continue }
+        for other in table.all where other.id != record.id {
+            let isRival = other.serviceName != record.serviceName
+            guard let theirs = other.specification.databaseFolders, theirs.image == own.image,
+                isRival || other.isAlive || other.life.isStarting
+            else { continue }
             for (path, folder) in resolved where theirs.claimed[path] == nil && theirs.claimed.values.contains(folder) {
+                if isRival { try releaseDatabaseFolders(ofRefused: record) }
+                let holder = other.serviceName ?? other.name
                 throw EngineError(
                     .conflict,
-                    "\(path) is the folder in which \(other.name) runs a database, under another path. A second server would destroy it. "
-                        + "Give this service a folder of its own, or set the label \(VolumeLabel.allowsOverlap)=true")
+                    "\(path) is the folder in which \(holder) keeps a database, under another path. A second server would destroy it. "
+                        + "Give this service a folder of its own, or free the folder with 'clusterctl service scale \(holder)=0'. "
+                        + "If both are meant to write there, set the label \(VolumeLabel.allowsOverlap)=true")
             }
         }
         try update(record.id) { $0.databaseFolders?.claimed = resolved }
     }
+
+    /// Drops the claims of a refused service's ended containers, so that two services never wait for each other.
+    private func releaseDatabaseFolders(ofRefused record: ContainerRecord) throws {
+        for other in table.all
+        where other.serviceName == record.serviceName && other.specification.databaseFolders?.claimed.isEmpty == false {
+            guard other.id == record.id || !other.isAlive && !other.life.isStarting else { continue }
+            try update(other.id) { $0.databaseFolders?.claimed = [:] }
+        }
+    }
+}
+
+extension ContainerRecord {
+    fileprivate var serviceName: String? { specification.labels["com.docker.swarm.service.name"] }
 }

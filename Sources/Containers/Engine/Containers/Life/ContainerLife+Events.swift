@@ -28,7 +28,7 @@ extension ContainerLife {
             phase = .running(run)
             return (run.stopper == nil ? [.beginHealthChecks] : []) + [.announce("unpause")]
         case (.stopRequested(let stopper), _): return stop(by: stopper)
-        case (.killed, _): suspendPolicy()
+        case (.killed, _): keepStopped()
         case (.outOfMemory, _) where run != nil && !isOutOfMemory:
             isOutOfMemory = true
             return [.announce("oom")]
@@ -42,11 +42,13 @@ extension ContainerLife {
             return next(context)
         case (.userRestartBegan(let restart), _):
             userRestarts += 1
+            isRestartCancelled = false
             // The managers replace a task whose container has stopped.
             if context.options != nil { pendingRestart = restart }
         case (.userRestartEnded, _):
             userRestarts -= 1
             if userRestarts == 0 { pendingRestart = nil }
+            if isRestartCancelled { return next(context) }
         case (.removalBegan, _):
             pendingRestart = nil
             isBeingRemoved = true
@@ -85,11 +87,19 @@ extension ContainerLife {
     // MARK: Stop and end
 
     private mutating func stop(by stopper: Stopper) -> [Action] {
-        if stopper == .client { suspendPolicy() }
+        if stopper == .client { keepStopped() }
+        if stopper == .restart { suspendPolicy() }
         guard var run else { return [] }
         if run.stopper != .shutdown { run.stopper = stopper }
         if case .paused = phase { phase = .paused(run) } else { phase = .running(run) }
         return [.endHealthChecks]
+    }
+
+    /// Prevents a start by the policy, and by a user's earlier restart.
+    private mutating func keepStopped() {
+        pendingRestart = nil
+        isRestartCancelled = userRestarts > 0
+        suspendPolicy()
     }
 
     /// A container that has exited by itself stays as it is: `unless-stopped` starts it with the next daemon.

@@ -60,8 +60,10 @@ struct ContainerLife: Sendable, Equatable {
 
     /// The origin of a stop.
     enum Stopper: Sendable, Equatable {
-        /// A user or a task. The restart policy is suspended until the next start.
+        /// A user or a task. The restart policy is suspended until the next start, and a user's restart is cancelled.
         case client
+        /// The first half of a user's restart. The restart policy is suspended until the next start.
+        case restart
         /// The shutdown of the host. The restart policy applies again when the daemon starts.
         case shutdown
         /// The engine, because the container's monitor has ended. The restart policy applies.
@@ -154,6 +156,8 @@ struct ContainerLife: Sendable, Equatable {
     var isBeingRemoved = false
     /// The number of restarts by users that are under way. Not stored.
     var userRestarts = 0
+    /// True if a stop or a kill has followed the restarts that are under way. Not stored.
+    var isRestartCancelled = false
     /// A user's restart that has not started the container yet. It is stored, so that the next daemon finishes it.
     var pendingRestart: UserRestart?
     /// Whether the present run has been announced as out of memory. Not stored.
