@@ -26,7 +26,13 @@ enum ReplicatedOrchestrator {
             let others = slots.filter { !keys.contains($0.key) }
             // Slots with data go from the highest number down, so that slot 1 of a later deployment finds the data that was in use.
             let hasData = !service.spec.leavesDataBehind && others.contains { $0.newest?.spec.hasLocalVolume == true }
-            for slot in canaries + (hasData ? others.dropFirst(wanted) : surplus(others, wanted: wanted)) {
+            let ranked = hasData ? others : rank(others)
+            // The slot of a former single replica stays, because its anonymous volumes would be lost.
+            let volumes = service.spec.leavesDataBehind ? [] : draft.snapshot.anonymousVolumes(binding: service)
+            let owners = Set(volumes.filter { $0.state == .present }.compactMap(\.volume.owner))
+            let isBound = { (slot: Slot) in owners.contains(slot.newest?.slotName ?? "") }
+            let keepFirst: [Slot] = ranked.filter(isBound) + ranked.filter { !isBound($0) }
+            for slot in canaries + keepFirst.dropFirst(wanted) {
                 for task in slot.tasks { draft.desire(.remove, of: task) }
             }
         }
@@ -62,9 +68,9 @@ enum ReplicatedOrchestrator {
         }.dropFirst(limit)
     }
 
-    /// The slots to give up: first those that do not run, then those on nodes that have most of the service's tasks, the
-    /// highest numbers first.
-    private static func surplus(_ slots: [Slot], wanted: Int) -> ArraySlice<Slot> {
+    /// Sorts the slots to keep to the front: those that run, then those that spread the service over most nodes, then the
+    /// lowest numbers.
+    private static func rank(_ slots: [Slot]) -> [Slot] {
         let runsFirst = slots.sorted { left, right in
             (isRunning(left) ? 0 : 1, left.key) < (isRunning(right) ? 0 : 1, right.key)
         }
@@ -77,7 +83,7 @@ enum ReplicatedOrchestrator {
         let keepFirst = ranked.sorted { left, right in
             (left.isRunning ? 0 : 1, left.nth, left.slot.key) < (right.isRunning ? 0 : 1, right.nth, right.slot.key)
         }
-        return keepFirst.map(\.slot)[wanted...]
+        return keepFirst.map(\.slot)
     }
 
     private static func isRunning(_ slot: Slot) -> Bool { slot.active.contains { $0.status.state == .running } }

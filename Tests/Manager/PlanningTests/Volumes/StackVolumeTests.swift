@@ -319,11 +319,11 @@ import Testing
         let former = world.snapshot.get(Service.self, "db")
         let warnings = DataGuard(service: scaled, former: former, snapshot: world.snapshot).warnings
         #expect(warnings.map { $0.contains("no longer keep db.2") } == [true])
-        for replicas: UInt64 in [0, 1] {
+        for replicas: UInt64 in [0, 1, 3, 2, 1] {
             try world.updateService("db") { $0.mode = .replicated(replicas) }
             try world.settle()
+            if replicas == 1 { #expect(world.running("db").map(\.slot) == [2]) }
         }
-        #expect(world.running("db").map(\.slot) == [2])
     }
 
     @Test(arguments: [
