@@ -27,6 +27,18 @@ import Testing
         daemon.state.withLock { [service] in $0.services[service.id] = service }
     }
 
+    @Test func scalingToZeroSucceedsAfterAPausedUpdate() async throws {
+        let daemon = try StandInDaemon()
+        let folder = try TemporaryDirectory("stack")
+        _ = try await deploy("services: {web: {image: \"web:1\"}}", folder, daemon)
+        try change("shop_web", daemon) { service in
+            service.spec.mode = .replicated(0)
+            service.updateStatus = UpdateStatus(state: "paused", message: "paused due to failure")
+        }
+        let result = await daemon.run("service", "scale", "shop_web=0")
+        #expect(result.status == 0 && !result.error.contains("failed"), "\(result)")
+    }
+
     @Test(arguments: ["paused", "rollback_paused"]) func aPausedUpdateIsNotUpToDate(state: String) async throws {
         let daemon = try StandInDaemon()
         let folder = try TemporaryDirectory("stack")

@@ -79,7 +79,8 @@ final class ManagerReach: Sendable {
     static let noLeader = HTTPError(
         .internalServerError,
         "No cluster leader: this node reaches no manager, or too few managers are online. A node that has received "
-            + "the catalog still finds services, except with ?consistent.")
+            + "the catalog still finds services, except with ?consistent, ?leader or an exceeded ?max_stale. "
+            + "A worker also needs a manager for every query with a token.")
 
     private static let formerVersion = HTTPError(
         .internalServerError,
