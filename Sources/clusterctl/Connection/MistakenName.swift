@@ -48,7 +48,7 @@ struct MistakenName {
                 return "\(fact) Run 'clusterctl stack \(verb) \(stack) \(name)'."
             }
             if isShared || verb == "inspect" { return "\(fact) Run 'clusterctl service \(verb) \(service)'." }
-            if takesServices, spec.mode?.replicated != nil {
+            if takesServices, spec.mode?.global == nil, !spec.isJob {
                 return "\(fact) Run 'clusterctl service scale \(service)=\(verb == "stop" ? "0" : "N")'."
             }
             return kind == .container

@@ -195,6 +195,9 @@ import Testing
         #expect(failure.message.contains("0 of 3 running, 2 with the previous settings still running"))
         #expect(failure.hint?.contains("clusterctl service rollback web") == true)
         #expect(failure.hint?.contains("service rm") == false)
+        let ofRelease = ConvergenceFailure.make(service, convergence, "failed to start", releaseOf: "shop")
+        #expect(
+            ofRelease.hint?.hasSuffix("'clusterctl stack rollback shop' to return to the previous settings.") == true)
         // Back and forth between two that fail helps nobody.
         let back = ConvergenceFailure.make(service, convergence, "failed to start", isRollback: true)
         #expect(back.hint?.contains("service rollback") == false)

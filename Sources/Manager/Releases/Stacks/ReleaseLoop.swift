@@ -105,6 +105,7 @@ struct ReleaseLoop: Sendable {
         (watch.stack, watch.endsAtFailure) = (release.stack, spec.stack.rollsBack)
         // A service that had rolled itself back is already as a rollback wants it.
         watch.isRollback = release.origin != release.number
+        watch.hasEarlierRelease = release.number > 1
         watch.tolerates = { service, failure in
             guard spec.toleratesFailure(of: service) else { return false }
             report(.init("the optional service \(failure.message.lines.first ?? "")", isWarning: true))
@@ -113,10 +114,7 @@ struct ReleaseLoop: Sendable {
         let failures = try await watch.run(awaited)
         guard failures.isEmpty else {
             // The hints are for a stack that stays as it is.
-            let texts = failures.prefix(Limits.failures).map {
-                spec.stack.rollsBack
-                    ? $0.message : release.number > 1 ? $0.description(inReleaseOf: release.stack) : $0.description
-            }
+            let texts = failures.prefix(Limits.failures).map { spec.stack.rollsBack ? $0.message : $0.description }
             let rest = failures.count > texts.count ? ["\(failures.count - texts.count) more services have failed"] : []
             return (texts + rest).joined(separator: "\n")
         }
@@ -184,14 +182,5 @@ extension ClusterAPI {
         } catch let error where !(error is Refusal || error is CancellationError) {
             throw EngineError(status: 503, message: "\(error)")
         }
-    }
-}
-
-extension Failure {
-    /// The description, with advice to roll back the whole stack. The rollback of one service could repeat an earlier migration.
-    func description(inReleaseOf stack: String) -> String {
-        let advice = "Run 'clusterctl stack rollback \(stack)' to return to an earlier release."
-        return description.lines.map { $0.hasPrefix(bytes: "Run 'clusterctl service rollback ") ? advice : String($0) }
-            .joined(separator: "\n")
     }
 }

@@ -6,13 +6,14 @@ import Platform
 package enum ConvergenceFailure {
     /// The failure in words, with the last lines that a task of the first place that failed wrote.
     package static func make(
-        _ service: Service, _ convergence: Convergence, _ what: String, isRollback: Bool, _ engine: EngineClient
+        _ service: Service, _ convergence: Convergence, _ what: String, isRollback: Bool, releaseOf stack: String?,
+        _ engine: EngineClient
     ) async -> Failure {
         var failure = make(
             service, convergence, what,
             serving: await formerReplicas(of: service, besides: convergence, engine)
                 .count { $0.status.state == .running },
-            isRollback: isRollback)
+            isRollback: isRollback, releaseOf: stack)
         // Managers of the first release explain nothing.
         if convergence.isGlobal, convergence.lines.isEmpty,
             let report = try? await engine.fetch(PlacementReport.self, ["cluster", "explain", service.id])
@@ -55,9 +56,12 @@ package enum ConvergenceFailure {
         return tasks?.filter { !present.contains($0.id) } ?? []
     }
 
-    /// - Parameter serving: tasks of the previous settings that still run.
+    /// - Parameters:
+    ///   - serving: tasks of the previous settings that still run.
+    ///   - stack: the stack to roll back as a whole. The rollback of one service could repeat an earlier migration.
     package static func make(
-        _ service: Service, _ convergence: Convergence, _ what: String, serving: Int = 0, isRollback: Bool = false
+        _ service: Service, _ convergence: Convergence, _ what: String, serving: Int = 0, isRollback: Bool = false,
+        releaseOf stack: String? = nil
     ) -> Failure {
         let name = service.name ?? service.id
         var message = "\(name) \(what)\n\(ConvergenceView.summary(convergence))"
@@ -69,10 +73,12 @@ package enum ConvergenceFailure {
         if convergence.lines.isEmpty { message += ", no tasks created yet" }
         let hint =
             "Run 'clusterctl service ps \(name) --all --no-trunc' or 'clusterctl service logs \(name)' for details.\n"
-        return Failure(message, hint: hint + nextStep(service, convergence, isRollback: isRollback))
+        return Failure(message, hint: hint + nextStep(service, convergence, isRollback: isRollback, stack))
     }
 
-    private static func nextStep(_ service: Service, _ convergence: Convergence, isRollback: Bool) -> String {
+    private static func nextStep(_ service: Service, _ convergence: Convergence, isRollback: Bool, _ stack: String?)
+        -> String
+    {
         let name = service.name ?? service.id
         if convergence.keepsExiting, service.spec.stack != nil {
             return "If the command is meant to end, set 'restart: \"no\"' in the Compose file, "
@@ -82,7 +88,8 @@ package enum ConvergenceFailure {
             return "If the command is meant to end, run it with '--restart-condition none'."
         }
         if !isRollback, service.previousSpec != nil, service.updateStatus?.state != "rollback_completed" {
-            return "Run 'clusterctl service rollback \(name)' to return to the previous settings."
+            let command = stack.map { "stack rollback \($0)" } ?? "service rollback \(name)"
+            return "Run 'clusterctl \(command)' to return to the previous settings."
         }
         if service.updateStatus?.state == "rollback_completed" {
             return "The service runs with its previous settings. Correct the new ones and update it again."

@@ -50,6 +50,8 @@ package struct ConvergenceWatch: Sendable {
     package var stack: String?
     /// Whether the former settings are wanted.
     package var isRollback = false
+    /// Whether the services are those of a release that `stack rollback` can take back.
+    package var hasEarlierRelease: Bool = false
     /// Whether only the number of replicas is wanted, whichever version an update under way leaves.
     package var isScaling = false
     /// Whether the first failure ends the wait for all services.
@@ -107,7 +109,8 @@ package struct ConvergenceWatch: Sendable {
                     if case .converged = event { settled.append(subject) }
                 case .failed(let what):
                     let failure = await ConvergenceFailure.make(
-                        reading.service, convergence, what, isRollback: isRollback, engine)
+                        reading.service, convergence, what, isRollback: isRollback,
+                        releaseOf: hasEarlierRelease ? stack : nil, engine)
                     if tolerates(reading.service, failure) { continue }
                     failures.append(failure)
                     if endsAtFailure { return failures }
@@ -158,6 +161,9 @@ package struct ConvergenceWatch: Sendable {
         case .promotable(let text):
             if isScaling, service.serviceStatus?.runningTasks != service.serviceStatus?.desiredTasks { break }
             return .ended(.promotable(text))
+        case .stuck where isScaling && service.isPaused && service.spec.mode?.replicated?.replicas == 0:
+            // An earlier update stays paused, but no task has to start.
+            return .ended(.converged(convergence, after: since - start, isFirstReading: isFirstReading))
         case .stuck(let why): return .failed("failed\(service.hasTimedOut ? "" : " to start"): \(why)")
         case .converging:
             if convergence.isWaitingForNodes, unchanged >= Self.placementPatience {

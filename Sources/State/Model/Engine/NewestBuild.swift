@@ -13,7 +13,7 @@ public struct NewestBuild: ClusterObject {
     /// The node on which it got the name.
     public var nodeID: String
     public var hostname: String
-    /// By the clock of that node.
+    /// The time at which it got the name, by the clock of that node.
     public var namedAt: Timestamp
 
     public var name: String? { nil }

@@ -32,9 +32,6 @@ enum ConvergenceWait {
         guard !arguments.flag("detach") else { return }
         var watch = ConvergenceWatch(session.engine, clock: SystemTime(), timeout: try timeout(arguments))
         (watch.stack, watch.isRollback, watch.isScaling) = (stack, isRollback, isScaling)
-        // An earlier update stays paused, but no task has to start.
-        watch.tolerates = { service, _ in isScaling && service.isPaused && service.spec.mode?.replicated?.replicas == 0
-        }
         let failures = try await show(watch, of: ids, isQuiet: arguments.flag("quiet"), session, before: before)
         for failure in failures.dropFirst() { session.console.warn(Terminal.harmlessLines("\(failure)")) }
         if let first = failures.first { throw first }
