@@ -53,9 +53,9 @@ struct HostRules: Sendable, Equatable {
         table.chains = served.map { port in
             let translation = [FilterExpression].publish(
                 port.transport.number, at: port.backends, port: port.targetPort)
-            // Only the host itself reaches its loopback addresses, whatever routes its neighbours set. Its packets have no input interface.
+            // Only the host itself reaches its loopback addresses, whatever routes its neighbours set.
             let conditions: [[FilterExpression]]? = port.ranges?.map {
-                .destination(in: $0) + ($0 == Self.loopback ? .input("") : [])
+                .destination(in: $0) + ($0 == Self.loopback ? .hasNoInput : [])
             }
             return .init("port-\(port.name)", (conditions ?? [[]]).map { .init($0 + translation) })
         }

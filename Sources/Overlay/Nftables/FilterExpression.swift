@@ -11,6 +11,7 @@ enum FilterExpression: Sendable, Hashable {
     }
 
     enum MetaKey: UInt32, Sendable {
+        case inputInterfaceIndex = 4
         case inputInterfaceName = 6
         case outputInterfaceName = 7
         case socketUser = 10
@@ -125,6 +126,11 @@ extension [FilterExpression] {
     static func input(not interface: String) -> Self { named(.inputInterfaceName, interface, equal: false) }
     static func output(_ interface: String) -> Self { named(.outputInterfaceName, interface, equal: true) }
     static func output(not interface: String) -> Self { named(.outputInterfaceName, interface, equal: false) }
+
+    /// The packet is from this host. An empty interface name would match too, but `nft` does not load a saved rule with one.
+    static var hasNoInput: Self {
+        [.meta(.inputInterfaceIndex, into: 1), .compare(register: 1, equal: true, hostOrder(0))]
+    }
 
     private static func named(_ key: FilterExpression.MetaKey, _ name: String, equal: Bool) -> Self {
         [.meta(key, into: 1), .compare(register: 1, equal: equal, interfaceName(name))]

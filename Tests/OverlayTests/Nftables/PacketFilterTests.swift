@@ -59,6 +59,18 @@ struct PacketFilterTests {
         }
     }
 
+    @Test func savedRulesWithAPortOnLoopbackLoad() throws {
+        var rules = rules
+        rules.ports[0].addresses = [HostRules.loopback]
+        let table = rules.filterTable
+        try withNamespace { namespace in
+            try namespace.run { try PacketFilter().replace(table) }
+            #expect(try listing(namespace).contains { $0.contains("ip daddr 127.0.0.0/8 iif 0 ") })
+            let script = "nft list ruleset | unshare --net nft --file - 2>&1 && echo loaded"
+            #expect(try TestNetwork.output(of: ["sh", "-c", script], in: namespace).hasPrefix("loaded"))
+        }
+    }
+
     @Test func nftReadsTheIngressRoutersTableAsItIsMeant() throws {
         try withNamespace { namespace in
             let port = HostRules.Port(
