@@ -13,8 +13,9 @@ PATIENCE = 60
 MOST = 10
 LOOK = 0.05
 url, period, limit = urlsplit(sys.argv[1]), 1 / float(sys.argv[2]), float(sys.argv[3])
-stop = threading.Event()
-signal.signal(signal.SIGTERM, lambda *_: stop.set())
+# The handler must take no lock: it can interrupt the main thread while that holds the same one.
+signals = []
+signal.signal(signal.SIGTERM, lambda number, _: signals.append(number))
 stood = 0.0
 
 
@@ -49,9 +50,9 @@ def ask():
 
 threading.Thread(target=watch, daemon=True).start()
 begin, turns, requests = time.monotonic(), 0, []
-while (passed := time.monotonic() - begin) < limit and not stop.is_set():
+while (passed := time.monotonic() - begin) < limit and not signals:
     if turns * period > passed:
-        stop.wait(turns * period - passed)
+        time.sleep(turns * period - passed)
         continue
     turns += 1
     if threading.active_count() <= MOST + 1:
