@@ -14,10 +14,18 @@ package enum VolumeBinder {
         guard let service = draft.snapshot.get(Service.self, serviceID), service.spec.group == nil else { return }
         let mayHaveVolumes =
             service.spec.isBoundByAnonymousVolumes || draft.groups.membersHaveLocalVolumes(serviceID, draft.snapshot)
-        let tasks = draft.tasks(of: serviceID) { task in
+        var tasks = draft.tasks(of: serviceID) { task in
             task.desiredState <= .running
                 && (mayHaveVolumes || task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder)
                 && task.mayUseVolumes
+        }
+        if service.spec.isBoundByAnonymousVolumes {
+            // Scaling down keeps the slot that is bound already, so the others must not be bound just before it removes them.
+            let owners = draft.snapshot.anonymousVolumes(binding: service).compactMap(\.volume.owner)
+            let isOwnerActive = draft.snapshot.taskSet(ofService: serviceID).contains {
+                $0.desiredState <= .running && owners.contains($0.slotName)
+            }
+            if isOwnerActive { tasks.removeAll { !owners.contains($0.slotName) } }
         }
         var homes: [Int?: String] = [:]
         // The youngest task of a slot decides on its node.
