@@ -136,6 +136,23 @@ struct NameServerTests {
         let expected = ["CNAME mx.example.com", "A 192.0.2.1"]
         #expect(try await bed.ask("mail.service.consul").answers.map(\.text) == expected)
         #expect(try await bed.askOverTCP("mail.service.consul").answers.map(\.text) == expected)
+        #expect(upstream.asked == ["mx.example.com"])
+    }
+
+    @Test func queryThatMissedTheCacheUsesAnAnswerThatArrivedSince() async throws {
+        let loop = try EventLoop(name: "test-dns", time: HandClock())
+        defer { loop.stop() }
+        let upstream = try FakeUpstream(loop: loop)
+        defer { upstream.close() }
+        let resolver = UpstreamResolver(
+            UpstreamSource(fixed: UpstreamServers([upstream.address])), own: .ipv4(.loopback, 53),
+            counters: NameServerCounters(Metrics()), loop: loop)
+        let query = DNSMessage(id: 1, query: DNSQuestion(try DomainName("example.com"), .a)).encoded()
+        for _ in 0..<2 {
+            let reply = try DNSMessage(decoding: await resolver.answer(query, over: .udp))
+            #expect(reply.answers.map(\.text) == ["A 192.0.2.1"])
+        }
+        #expect(upstream.asked == ["example.com"])
     }
 
     /// Row 8: TC of an upstream server.

@@ -75,6 +75,12 @@ actor UpstreamResolver {
     /// The answer where it is known already.
     nonisolated func cachedAnswer(to bytes: [UInt8], over transport: QueryResponder.Transport) -> [UInt8]? {
         guard let query = try? DNSMessage(decoding: bytes), let question = query.questions.first else { return nil }
+        return cachedAnswer(to: query, question, over: transport)
+    }
+
+    private nonisolated func cachedAnswer(
+        to query: DNSMessage, _ question: DNSQuestion, over transport: QueryResponder.Transport
+    ) -> [UInt8]? {
         let now = seconds
         guard let (answer, age) = cache.withLock({ $0.answer(to: UpstreamQuestion(question, of: query), now: now) })
         else { return nil }
@@ -173,6 +179,8 @@ actor UpstreamResolver {
             case .missed: continue
             }
         }
+        // The answer may have arrived while the query was on its way to the loop.
+        if let known = cachedAnswer(to: query, question, over: transport) { return known }
         flights[key] = Flight()
         let bytes = await ask(question, of: query, over: transport)
         let now = seconds
