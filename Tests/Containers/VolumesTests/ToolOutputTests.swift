@@ -18,6 +18,15 @@ import Testing
             !Restic.lacksOnlyDeletedFiles("\(Self.deleted)\n\(Self.unreadable)\n") && !Restic.lacksOnlyDeletedFiles(""))
     }
 
+    @Test(arguments: ["", "List(key) returned error, retrying after 1s: EOF\n"])
+    func timeoutIsNotReportedAsAWrongPassphrase(retry: String) {
+        let errors = retry + "Fatal: wrong password or no key found\n"
+        let late = Restic.failure(on: "s3:x", errors: errors, status: .exited(124))
+        #expect("\(late)" == "s3:x has not answered for 45 s")
+        let wrong = Restic.failure(on: "s3:x", errors: errors, status: .exited(12))
+        #expect("\(wrong)".hasPrefix("the passphrase does not open the backups in s3:x."))
+    }
+
     @Test func reasonOfAFailureHasItsCause() {
         let text =
             "subprocess ssh: Host key verification failed.\nFatal: unable to open repository\nIs there a repository?\n"

@@ -8,6 +8,8 @@ import Platform
 extension Restic {
     /// The exit status of `timeout` at its limit.
     private static let timedOut = ExitStatus.exited(124)
+    /// restic also prints this if it is stopped while it waits for the list of keys.
+    private static let wrongPassword = "wrong password or no key found"
 
     /// Decodes the last line.
     func decode<Value: Decodable>(
@@ -20,7 +22,7 @@ extension Restic {
     }
 
     static func isWrongPassword(_ output: ChildProcess.Output) -> Bool {
-        output.stderrText.cut(bytes: "wrong password or no key found").after != nil
+        output.status != timedOut && output.stderrText.cut(bytes: wrongPassword).after != nil
     }
 
     static func isLocked(_ errors: String) -> Bool { errors.cut(bytes: "is already locked").after != nil }
@@ -52,13 +54,7 @@ extension Restic {
     }
 
     func failure(_ output: ChildProcess.Output) -> any Error {
-        guard !Self.isWrongPassword(output) else {
-            return EngineError(
-                .invalid,
-                "the passphrase does not open the backups in \(repository.url). Give the right one with --passphrase-file"
-            )
-        }
-        return Self.failure(
+        Self.failure(
             on: repository.url, errors: PrivateURL.hidingCredentials(in: output.stderrText), status: output.status)
     }
 
@@ -66,8 +62,13 @@ extension Restic {
     static func failure(on url: String, errors: String, status: ExitStatus) -> any Error {
         let reason = reason(in: errors) ?? "\(status)"
         func mentions(_ texts: String...) -> Bool { texts.contains { errors.cut(bytes: $0).after != nil } }
-        if status == timedOut, !mentions("retrying after") {
+        if status == timedOut, !mentions("retrying after") || mentions(wrongPassword) {
             return EngineError(.runtime, "\(url) has not answered for \(firstAnswerSeconds) s")
+        }
+        if mentions(wrongPassword) {
+            return EngineError(
+                .invalid,
+                "the passphrase does not open the backups in \(url). Give the right one with --passphrase-file")
         }
         if mentions("Host key verification failed") { return unknownServerKey(of: url) }
         if isDamage(errors) {
