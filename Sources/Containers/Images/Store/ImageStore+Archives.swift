@@ -55,7 +55,7 @@ extension ImageStore {
     }
 
     private func load(
-        _ checkName: (ImageReference) throws -> Void, reading read: () async throws -> [ImageArchive.Found]
+        _ checkName: (ImageReference) throws -> Void, reading read: @Sendable () async throws -> [ImageArchive.Found]
     ) async throws -> [LoadedImage] {
         try await collectingFailure {
             var loaded: [LoadedImage] = []

@@ -143,8 +143,10 @@ package struct StackDefinition: Sendable {
             let arguments: [String] = (service.build?.arguments ?? [:]).map { "\($0.key)=\($0.value)" }
             // A value that is written in the files does not come from the variable of the same name.
             let plain: [String] = ((container?.env ?? []) + arguments).filter(assignments.contains)
-            return plain.map { String($0.cut(byte: "=").before) }
-                + (container?.secrets ?? []).compactMap(\.file?.variable) + (service.build?.secrets ?? [:]).keys
+            var names: [String] = plain.map { String($0.cut(byte: "=").before) }
+            names += (container?.secrets ?? []).compactMap(\.file?.variable)
+            names += (service.build?.secrets ?? [:]).keys
+            return names
         }
         release.variableNames = variableNames.union(received).sorted()
         return release

@@ -14,14 +14,15 @@ struct TaskJSON: Sendable {
     private let position: Int
     private let spec: SharedJSON<Shared<TaskSpec>>
 
-    var bytes: [UInt8] { Array(rest[..<position]) + spec.text + rest[(position + Self.noSpec.count)...] }
+    var bytes: [UInt8] { Array(rest[..<position]) + spec.text + Array(rest[(position + Self.noSpec.count)...]) }
 
     static func row(_ bytes: [UInt8], version: UInt64) throws -> Row<ClusterTask> {
         guard let range = range(of: specMember, in: bytes) else {
             return Row(try ObjectCoding.decode(ClusterTask.self, from: bytes), version: version, encoded: bytes)
         }
         let text = TaskJSON(
-            rest: Array(bytes[..<range.lowerBound]) + noSpec + bytes[range.upperBound...], position: range.lowerBound,
+            rest: Array(bytes[..<range.lowerBound]) + noSpec + Array(bytes[range.upperBound...]),
+            position: range.lowerBound,
             spec: try ObjectCoding.decoding { try TaskRecord.specs.shared(Array(bytes[range])) })
         var task = try ObjectCoding.decode(ClusterTask.self, from: text.rest)
         task.sharedSpec = text.spec.value
