@@ -93,8 +93,7 @@ struct ImageStoreTests {
             let directories = try await store.mountableLayers(of: images[0])
             let text = try await runOnThread(named: "mount") {
                 // Where such a mount is to be seen, no store removes a layer's files, those of other tests neither.
-                try checked(cl_unshare(Int32(CLONE_NEWNS | CLONE_FS)), "unshare", "CLONE_NEWNS")
-                try checked(cl_mount("none", "/", "none", UInt(MS_REC | MS_PRIVATE), nil), "mount", "/")
+                try ThreadIsolation.unshareMounts()
                 try OverlayMount.mount(directories, paths: paths)
                 return try Files.readText(paths.root + "/etc/release")
             }

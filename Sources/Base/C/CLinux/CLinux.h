@@ -145,6 +145,11 @@ static inline int cl_wtermsig(int status) { return WTERMSIG(status); }
 
 static inline int cl_setns(int descriptor, int kind) { return (int)syscall(SYS_setns, descriptor, kind); }
 static inline int cl_unshare(int flags) { return (int)syscall(SYS_unshare, flags); }
+// The address of the Swift runtime's hook for jobs, see ThreadIsolation.swift. With a runtime that lacks it, the programs do not link.
+static inline void *cl_enqueue_hook(void) {
+    extern void *swift_task_enqueueGlobal_hook;
+    return &swift_task_enqueueGlobal_hook;
+}
 static inline int cl_prctl(int option, unsigned long argument) { return prctl(option, argument, 0, 0, 0); }
 static inline int cl_renameat2(int fromDirectory, const char *from, int toDirectory, const char *to, unsigned flags) {
     return (int)syscall(SYS_renameat2, fromDirectory, from, toDirectory, to, flags);

@@ -13,7 +13,7 @@ public struct NetworkNamespace: Sendable, Hashable {
         _ = consume file
         do {
             try onThread(named: "netns-create") {
-                try checked(cl_unshare(CLONE_NEWNET), "unshare", "network namespace")
+                try ThreadIsolation.unshare(CLONE_NEWNET, "network namespace")
                 try bringLoopbackUp()
                 try checked(
                     cl_mount("/proc/thread-self/ns/net", path, "none", UInt(MS_BIND), nil), "mount", path)
@@ -66,7 +66,7 @@ public struct NetworkNamespace: Sendable, Hashable {
 
     private func enter() throws(SystemError) {
         let namespace = try Files.open(path, O_RDONLY)
-        try checked(cl_setns(namespace.rawValue, CLONE_NEWNET), "setns", path)
+        try ThreadIsolation.enter(namespace, kind: CLONE_NEWNET, path)
     }
 
     /// Runs body on a fresh thread and waits for it.

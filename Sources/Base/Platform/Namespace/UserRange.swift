@@ -22,7 +22,7 @@ public struct UserRange: Codable, Sendable, Hashable {
 
     /// Makes the namespace's root the owner of the files that the calling thread creates. A mapped mount accepts no other new files.
     /// Call it on a thread that ends afterwards.
-    public func ownNewFiles() throws(SystemError) { try checked(cl_set_file_owner(root), "setfsuid", "\(root)") }
+    public func ownNewFiles() throws(SystemError) { try ThreadIsolation.setFileOwner(root) }
 
     /// A detached bind mount that shows the files of a path with owners in this range. The disk keeps the namespace's own IDs.
     public func mappedMount(of path: String) throws(SystemError) -> Descriptor {

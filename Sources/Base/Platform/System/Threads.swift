@@ -1,10 +1,12 @@
 internal import CLinux
 internal import Glibc
 
-/// Starts a detached thread with a name of at most 15 bytes (more are cut), all its signals blocked.
+/// Starts a detached thread with a name of at most 15 bytes (more are cut), all its signals blocked. It does not inherit a
+/// `ThreadIsolation`.
 ///
 /// Traps where the system has no more threads to give: nothing could go on.
 public func startThread(named name: String, _ body: @escaping @Sendable () -> Void) {
+    if let relay = ThreadIsolation.currentRelay { return relay.submit { startThread(named: name, body) } }
     do {
         try launchThread(named: name, body)
     } catch {

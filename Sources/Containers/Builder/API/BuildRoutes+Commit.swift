@@ -47,7 +47,7 @@ extension BuildRoutes {
             let lower = try await node.images.mountable(layers)
             let layer = try await runOnThread(named: "commit") {
                 let folder = try StepFolder(in: builder.scratchDirectory)
-                try TemporaryRoot.isolateThread()
+                try ThreadIsolation.unshareMounts()
                 let root = TemporaryRoot(lower, in: folder.path)
                 try root.mount()
                 let stubs = try MountStubs([], in: root.path)

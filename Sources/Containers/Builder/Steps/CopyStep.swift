@@ -23,7 +23,7 @@ struct CopyStep: Sendable {
 
     /// A digest of the files of each source. The text of a here-document is part of the action.
     func digests() throws -> [String] {
-        try TemporaryRoot.isolateThread()
+        try ThreadIsolation.unshareMounts()
         let roots = try mountSources()
         return try action.sources.map { source in
             switch source {
@@ -41,7 +41,7 @@ struct CopyStep: Sendable {
 
     /// Copies, and makes a layer of it.
     func run(storingIn content: ContentStore, limit: Int64) throws -> ImageStore.StepLayer? {
-        try TemporaryRoot.isolateThread()
+        try ThreadIsolation.unshareMounts()
         let roots = try mountSources()
         let root = TemporaryRoot(action.isLinked ? nil : base, in: folder.path + "/target")
         try root.mount()

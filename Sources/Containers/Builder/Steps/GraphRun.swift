@@ -170,7 +170,7 @@ final class GraphRun: Sendable {
         case .makeDirectory(let path, let owner):
             let lower = try await node.images.mountable(base)
             return try await runOnThread(named: "build") {
-                try TemporaryRoot.isolateThread()
+                try ThreadIsolation.unshareMounts()
                 let root = TemporaryRoot(lower, in: folder.path)
                 try root.mount()
                 let user = try root.owner(owner)

@@ -12,9 +12,7 @@ final class StepFolder: Sendable {
 
     deinit {
         let path = path
-        // The last user may be a thread with mounts of its own (`TemporaryRoot.isolateThread`): one that it starts would have them too, and they would
-        // be in the way.
-        Task { startThread(named: "build-clean") { Self.clear(path) } }
+        startThread(named: "build-clean") { Self.clear(path) }
     }
 
     /// Removes a folder. If that fails, the next start of the daemon tries again.

@@ -34,8 +34,7 @@ struct ContainerFileSystem: Sendable {
         case .running(let root): return try RootDirectory(path: root.path, users: users)
         case .stopped(let path, let binds, let isReadOnly):
             if binds.isEmpty, !isReadOnly { return try RootDirectory(path: path, users: users) }
-            try checked(cl_unshare(Int32(CLONE_NEWNS | CLONE_FS)), "unshare", "CLONE_NEWNS")
-            try checked(cl_mount("none", "/", "none", UInt(MS_REC | MS_PRIVATE), nil), "mount", "/")
+            try ThreadIsolation.unshareMounts()
             let root = try RootDirectory(path: path, users: users)
             for bind in binds { try mount(bind, in: root) }
             // Last: places of mounts may have been missing.

@@ -34,7 +34,7 @@ enum OverlayMount {
     private static func mount(_ links: [String], in base: String, under bundle: String, _ paths: ContainerPaths) throws
     {
         // From here on this thread alone has the working directory it sets.
-        try checked(cl_unshare(Int32(CLONE_FS)), "unshare", "CLONE_FS")
+        try ThreadIsolation.unshare(CLONE_FS, "working directory")
         try checked(chdir(base), "chdir", base)
         var options = options(links.reversed(), bundle)
         defer { try? Files.remove(paths.lower) }

@@ -1,4 +1,3 @@
-import CLinux
 import Glibc
 package import Images
 package import Platform
@@ -35,11 +34,5 @@ package struct TemporaryRoot: Sendable {
     package func owner(_ text: String) throws -> (user: UInt32, group: UInt32) {
         let found = try UserResolver(in: RootDirectory(path: path)).resolve(text)
         return (found.uid, found.gid)
-    }
-
-    /// Gives the calling thread its own mount namespace, so that its mounts end with it.
-    package static func isolateThread() throws {
-        try checked(cl_unshare(Int32(CLONE_NEWNS | CLONE_FS)), "unshare", "CLONE_NEWNS")
-        try checked(cl_mount("none", "/", "none", UInt(MS_REC | MS_PRIVATE), nil), "mount", "/")
     }
 }

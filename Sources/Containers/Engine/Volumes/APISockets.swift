@@ -27,14 +27,11 @@ struct APISockets: Sendable {
     func remount(_ mount: ContainerMount, in process: ProcessIdentity) throws {
         guard let source = mount.source, contains(source), Files.isSocket(source) else { return }
         let socket = Descriptor(owning: try checked(cl_clone_mount(source), "open_tree", source))
-        let host = try Files.open("/proc/thread-self/ns/mnt", O_RDONLY)
         let container = try Files.open("/proc/\(process.pid)/ns/mnt", O_RDONLY)
         // The number may have been given to another process.
         guard process.isAlive else { return }
-        try checked(cl_unshare(Int32(CLONE_FS)), "unshare", "CLONE_FS")
-        try checked(cl_setns(container.rawValue, CLONE_NEWNS), "setns", "/proc/\(process.pid)/ns/mnt")
-        // A thread that this one starts later would inherit the namespace.
-        defer { _ = cl_setns(host.rawValue, CLONE_NEWNS) }
+        try ThreadIsolation.unshare(CLONE_FS, "root directory")
+        try ThreadIsolation.enter(container, kind: CLONE_NEWNS, "/proc/\(process.pid)/ns/mnt")
         var (present, mounted) = (stat(), stat())
         try checked(fstat(socket.rawValue, &present), "fstat", source)
         try checked(stat(mount.target, &mounted), "stat", mount.target)

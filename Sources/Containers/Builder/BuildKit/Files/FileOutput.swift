@@ -21,7 +21,7 @@ struct FileOutput: Sendable {
             Self.method, metadata: [HeaderField("buildkit-attachable-exporter-id", "0")])
         if isArchive {
             let pieces = ThreadedPieces(named: "build-output") { put in
-                try TemporaryRoot.isolateThread()
+                try ThreadIsolation.unshareMounts()
                 let root = TemporaryRoot(lower, in: folder.path)
                 try root.mount()
                 try RootDirectory(path: root.path).archiveContent(put)
@@ -33,7 +33,7 @@ struct FileOutput: Sendable {
             // A copy, because what a thread has mounted ends with it.
             let files = folder.path + "/files"
             try await runOnThread(named: "build-output") {
-                try TemporaryRoot.isolateThread()
+                try ThreadIsolation.unshareMounts()
                 let root = TemporaryRoot(lower, in: folder.path + "/root")
                 try root.mount()
                 try Files.createDirectories(files)
