@@ -10,6 +10,7 @@ import Testing
         var except: [String] = []
     }
 
+    private static let isolation = "Sources/Base/Platform/Namespace/ThreadIsolation.swift"
     private static let bans = [
         Ban(
             code: "print(", instead: "Logger, or throw",
@@ -20,6 +21,9 @@ import Testing
         Ban(code: "try!", instead: "throw, or handle the error"),
         Ban(code: "as!", instead: "as? and an error"),
         Ban(code: "DispatchQueue.global", instead: "EventLoop or runOnThread(named:)"),
+        Ban(code: "cl_unshare(", instead: "ThreadIsolation", except: [isolation]),
+        Ban(code: "cl_setns(", instead: "ThreadIsolation", except: [isolation]),
+        Ban(code: "cl_set_file_owner(", instead: "ThreadIsolation", except: [isolation]),
         Ban(code: "Thread.sleep", instead: "EventLoop.schedule or Task.sleep"),
         Ban(code: "URLSession", instead: "HTTPClient, or libcurl for other people's servers"),
         Ban(code: "JSONEncoder(", instead: "JSON.encode"),

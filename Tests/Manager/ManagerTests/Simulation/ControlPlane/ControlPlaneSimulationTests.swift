@@ -53,7 +53,7 @@ struct ControlPlaneSimulationTests {
     private static func run(_ seed: UInt64, isTold: Bool = false, recovers: Bool = true) async throws -> Course {
         try await runOnThread(named: "simulation") {
             let folder = try TemporaryDirectory("cluster")
-            try #require(TakenJobs.begin(), "the Swift runtime gives no jobs away")
+            TakenJobs.begin()
             defer { TakenJobs.end() }
             let simulation = try ControlPlaneSimulation(seed: seed, folder: folder.path, isTold: isTold)
             try simulation.disturb()

@@ -1,25 +1,23 @@
 import Glibc
+import Platform
 import Synchronization
 
 /// The jobs of Swift's tasks and actors, taken from the runtime while a thread simulates: that thread runs them one by one, in the
 /// order that the seed draws. Jobs that other threads make go where they always do.
 enum TakenJobs {
-    fileprivate typealias Original = @convention(thin) (UnownedJob) -> Void
-    fileprivate typealias Hook = @convention(thin) (UnownedJob, Original) -> Void
-
     /// What the runtime calls the executor of tasks that prefer none.
     private static let generic = unsafeBitCast((0, 0), to: UnownedSerialExecutor.self)
 
-    /// Takes the jobs of this thread from now on; false where the runtime does not give them away.
-    static func begin() -> Bool {
-        // Every job passes here (Concurrency/GlobalExecutor.cpp).
-        guard let place = dlsym(dlopen(nil, RTLD_NOW), "swift_task_enqueueGlobal_hook") else { return false }
+    /// Takes the jobs of this thread from now on.
+    static func begin() {
         jobs = []
         thread.store(UInt(pthread_self()), ordering: .relaxed)
-        place.assumingMemoryBound(to: Hook?.self).pointee = { job, original in
-            if thread.load(ordering: .relaxed) == UInt(pthread_self()) { jobs.append(job) } else { original(job) }
+        ThreadIsolation.hook = { job, original in
+            guard thread.load(ordering: .relaxed) == UInt(pthread_self()) else {
+                return ThreadIsolation.pass(job, to: original)
+            }
+            jobs.append(job)
         }
-        return true
     }
 
     static func end() { thread.store(0, ordering: .relaxed) }
