@@ -121,4 +121,13 @@ extension ImageStore {
             changed.images[id]?.origins = origins.sorted()
         }
     }
+
+    /// Forgets that a registry has an image. The image and its tags stay.
+    package func forget(_ id: ContentDigest, as reference: ImageReference) async throws {
+        guard let digest = reference.digest else { return }
+        try await change { changed in
+            let origins = (changed.images[id]?.origins ?? []).filter { $0 != reference.originKey(digest) }
+            changed.images[id]?.origins = origins.isEmpty ? nil : origins
+        }
+    }
 }

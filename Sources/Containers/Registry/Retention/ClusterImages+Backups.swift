@@ -57,9 +57,13 @@ extension ClusterImages {
             .hold(digest)
         guard image.isNamed || image.origin != nil, try await unpackHeld(pinned) else { return }
         if image.isNamed { try await engine.images.tag(pinned.description, as: name.withDefaultTag) }
-        // Services name it by the digest of its registry.
-        guard let origin = image.origin.flatMap({ ContentDigest($0) }), origin != digest else { return }
-        try await engine.images.remember(
-            try await engine.images.image(named: pinned.description).id, as: name.with(digest: origin))
+        let id = try await engine.images.image(named: pinned.description).id
+        if let origin = image.origin.flatMap({ ContentDigest($0) }) {
+            // Services name it by the digest of its registry.
+            try await engine.images.remember(id, as: name.with(digest: origin))
+        } else {
+            // It was built or loaded. With the origin that unpacking records, a registry's image of this name would replace it.
+            try await engine.images.forget(id, as: pinned)
+        }
     }
 }
