@@ -57,9 +57,10 @@ public struct ControlLoop: Sendable {
             if Task.isCancelled { return }
             let begin = clock.monotonic
             do {
-                timer = try await round().flatMap(wake)
+                let due = try await round()
                 let end = clock.monotonic
                 restEnd = end + rest.after(end - begin)
+                timer = due.flatMap(wake)
                 retry.reset()
                 logged = nil
             } catch {
