@@ -56,7 +56,6 @@ extension ClusterImages {
         try await ContentCopy(name, into: engine.images, sharing: engine.registries.downloads) { _, _ in source }
             .hold(digest)
         guard image.isNamed || image.origin != nil, try await unpackHeld(pinned) else { return }
-        if image.isNamed { try await engine.images.tag(pinned.description, as: name.withDefaultTag) }
         let id = try await engine.images.image(named: pinned.description).id
         if let origin = image.origin.flatMap({ ContentDigest($0) }) {
             // Services name it by the digest of its registry.
@@ -65,5 +64,7 @@ extension ClusterImages {
             // It was built or loaded. With the origin that unpacking records, a registry's image of this name would replace it.
             try await engine.images.forget(id, as: pinned)
         }
+        // The tag is written last, so that an interrupted restore leaves no tagged image with a wrong origin.
+        if image.isNamed { try await engine.images.tag(id.description, as: name.withDefaultTag) }
     }
 }
