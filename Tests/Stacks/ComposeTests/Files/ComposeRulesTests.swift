@@ -131,8 +131,10 @@ struct ComposeRulesTests {
     func repetitionOfLongValuesIsLimited(setting: String) {
         let long = String(repeating: "x", count: 900_000)
         let services = (0..<100).map { "  s\($0): {\(setting)}\n" }.joined()
+        // B is as long, and much quicker to parse than a literal value.
+        let variables = "A=\(long.prefix(9000))\nB=" + String(repeating: "${A}", count: 100)
         let files = ProjectFiles([
-            "compose.yaml": "services:\n  base: {image: a, user: \(long)}\n" + services, "long.env": "A='\(long)'",
+            "compose.yaml": "services:\n  base: {image: a, user: \(long)}\n" + services, "long.env": variables,
         ])
         #expect(files.problem().contains("the project is larger than 64 MiB"))
     }
