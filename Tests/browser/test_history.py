@@ -4,6 +4,7 @@ import os
 import re
 import shlex
 import subprocess
+import time
 
 from playwright.sync_api import expect
 
@@ -176,6 +177,8 @@ class ChartTests(PageTest):
 
     def test_route_has_percentiles_that_open_its_requests(self):
         request_shop("/health")
+        # A chart ends with the last whole minute. A node that measures late counts a request for the minute before.
+        time.sleep(60 - time.time() % 60)
         self.open("routes/shop.test", "shop.test")
         duration = self.chart("Duration")
         self.reload_until(duration)
@@ -185,7 +188,7 @@ class ChartTests(PageTest):
         canvas.press("End")
         canvas.press("Shift+Home")
         canvas.press("Enter")
-        expect(self.main.get_by_role("region", name="Hits")).to_contain_text("200 GET shop.test/")
+        self.reload_until(self.main.get_by_role("region", name="Hits").filter(has_text="200 GET shop.test/"))
 
 
 class TimelineTests(PageTest):
