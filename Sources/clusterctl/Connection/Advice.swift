@@ -12,7 +12,9 @@ enum Advice {
         switch error.reason {
         case .notAManager, .notAMember: return await notAManager(session)
         case .alreadyAMember:
-            return Failure("this node is already in a cluster", hint: "Run 'clusterctl leave' first to leave it.")
+            return Failure(
+                "this node is already in a cluster",
+                hint: "Run 'clusterctl status' to see its state, or 'clusterctl leave' to leave it.")
         case .locked:
             return Failure(
                 "this manager is locked",
