@@ -13,6 +13,7 @@ extension Story {
         Story("backup-damage", seconds: 45, needs: "restic"),
         Story("backup-drills", seconds: 30, needs: "restic", "python3"),
         Story("backup-gateway", seconds: 35, needs: "restic", "rclone", "sshd"),
+        Story("backup-images", seconds: 30, needs: "docker-registry", "restic"),
         Story("backups", seconds: 50, needs: "restic", "btrfs", "haproxy"),
         Story("build-images", seconds: 35, needs: "docker"),
         Story("catalog", seconds: 35, needs: "dig", "busybox", "docker"),

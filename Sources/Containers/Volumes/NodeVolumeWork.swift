@@ -66,7 +66,7 @@ public actor NodeVolumeWork {
     private let log = Logger("volumes")
 
     public init(_ drivers: VolumeDrivers, engine: NodeEngine) {
-        drivers.host.removeLeftoverKeys()
+        drivers.host.removeBackupLeftovers()
         csi = drivers.csi
         gateway = BackupGateway(host: drivers.host, loop: drivers.loop)
         parts = VolumeParts(

@@ -33,13 +33,21 @@ extension ClusterImages {
 
     /// Stores the images of such a folder on this node. It needs no cluster. Each blob is checked against its digest.
     ///
-    /// - Parameter digests: of the only images to store, here or at their registries.
+    /// - Parameter digests: of the only images to store, here or at their registries. The image that had the name of one of
+    ///   them is stored too, unless this node has that name.
     /// - Returns: a message for each image that is damaged or incomplete. The others are stored.
     package func importImages(from folder: String, only digests: Set<String>? = nil) async throws -> [String] {
         let source = HeldContent(folder: folder)
         var failures: [String] = []
-        for image in try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)")) {
-            guard digests?.isDisjoint(with: [image.digest, image.origin ?? ""]) != true else { continue }
+        let saved = try JSON.decode([BackupImage].self, from: Files.read("\(folder)/\(Self.listName)"))
+        let chosen = Set(saved.filter { digests?.isDisjoint(with: [$0.digest, $0.origin ?? ""]) != true })
+        let names = Set(chosen.map(\.name))
+        for image in saved {
+            if !chosen.contains(image) {
+                guard image.isNamed, names.contains(image.name), await self.image(named: image.name) == nil else {
+                    continue
+                }
+            }
             do { try await store(image, from: source) } catch {
                 try Task.checkCancellation()
                 failures.append("the image \(image.name) is not restored: \(error). Build, load or push it again")

@@ -321,8 +321,11 @@ extension VolumeHost {
     /// The copies of changed files during a backup.
     var frozenDirectory: String { backupDirectory + "/frozen" }
 
-    /// Removes the keys of the target that a killed daemon has left.
-    func removeLeftoverKeys() {
+    /// Removes what a killed daemon has left: the downloads of a restore, and the keys of the target.
+    func removeBackupLeftovers() {
+        for name in (try? Files.list(backupDirectory)) ?? [] where name.hasPrefix(bytes: "fetched-") {
+            try? Files.remove("\(backupDirectory)/\(name)")
+        }
         for name in (try? Files.list(resticDirectory)) ?? [] where name != Restic.root {
             try? Files.remove("\(resticDirectory)/\(name)")
         }

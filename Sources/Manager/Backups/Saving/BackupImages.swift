@@ -26,7 +26,9 @@ struct BackupImages {
         for (name, uses) in Dictionary(grouping: uses, by: \.image.familiarName).sorted(by: { $0.key < $1.key }) {
             let found = await lookUp(name, Set(uses.compactMap(\.image.digest)))
             let named = found.named.first
-            let wanted = Set(uses.compactMap { $0.image.digest ?? named?.digest })
+            var wanted = Set(uses.compactMap { $0.image.digest ?? named?.digest })
+            // The newest build has the name, even before it is deployed. Without it, the name would mean a registry's image.
+            if let named, named.isMade(as: name) { wanted.insert(named.digest) }
             let held = (found.named + found.byDigest).filter { wanted.contains(where: $0.has) }
             for image in held where !images.contains(where: { $0.name == name && $0.digest == image.digest }) {
                 let isNamed = image.digest == named?.digest && named?.isPushed != true

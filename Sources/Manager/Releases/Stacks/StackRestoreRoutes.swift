@@ -98,12 +98,24 @@ struct StackRestoreRoutes {
 
     private func restore() async throws -> HTTPResponse {
         let spec = try release()
-        let images = spec.images.values.map(\.name) + spec.stack.services.flatMap(\.spec.taskTemplate.mountedImages)
-        let digests = Set(images.compactMap { PinnedImage($0).digest })
-        let held = await writer.api.operations.lookUpImages(named: "", digests: digests).byDigest
         try await archive.fetch(
             sources: [spec.keptSource?.id, spec.source?.commit].compactMap(\.self),
-            images: digests.filter { digest in !held.contains { $0.has(digest: digest) } }, of: backup)
+            images: await missingImages(of: spec), of: backup)
         return try await writer.add(spec, origin: nil, record: saved.get(StackSettings.self, stack))
+    }
+
+    /// The digests of the images that no node has, and of builds whose name no node has. Without the name, the next deployment would
+    /// take the image from a registry.
+    private func missingImages(of spec: ReleaseSpec) async -> Set<String> {
+        let names = spec.images.values.map(\.name) + spec.stack.services.flatMap(\.spec.taskTemplate.mountedImages)
+        var missing = Set<String>()
+        for image in Set(names).map({ PinnedImage($0) }) {
+            guard let digest = image.digest else { continue }
+            let found = await writer.api.operations.lookUpImages(named: image.familiarName, digests: [digest])
+            let held = found.byDigest.filter { $0.has(digest: digest) }
+            let isPulled = held.contains { $0.isPulled(as: image.familiarName) }
+            if held.isEmpty || !isPulled && found.named.isEmpty { missing.insert(digest) }
+        }
+        return missing
     }
 }

@@ -26,6 +26,19 @@ struct BackupImageTests {
         #expect(asked.withLock { $0["project-files:1"] } == [Self.digest])
     }
 
+    @Test func newestBuildIsSavedWithItsNameBeforeItIsDeployed() async throws {
+        var world = try World(seed: 1, nodes: 1)
+        try world.add("web") { $0.taskTemplate.containerSpec?.image = "web:1@\(Self.digest)" }
+        let newer = "sha256:" + String(repeating: "c", count: 64)
+        let running = HeldImage(digest: Self.digest, id: "old", names: [], size: 1, storedAt: world.now)
+        let named = HeldImage(digest: newer, id: "new", names: ["web:1"], size: 1, storedAt: world.now)
+        let images = await BackupImages(snapshot: world.snapshot) { _, _ in
+            ImageLookup(named: [ClusterImage(named, nodes: ["a"])], byDigest: [ClusterImage(running, nodes: ["a"])])
+        }.all()
+        #expect(images.map(\.digest) == [Self.digest, newer])
+        #expect(images.map(\.isNamed) == [false, true])
+    }
+
     @Test(arguments: [true, false]) func pulledImageIsSavedOnceItsRegistryLacksIt(isAvailable: Bool) async throws {
         var world = try World(seed: 1, nodes: 1)
         try world.add("web") { $0.taskTemplate.containerSpec?.image = "registry.test/web:1@\(Self.list)" }
