@@ -89,7 +89,10 @@ struct ImageLook {
     private func verifyOrigin(_ check: inout ImageCheck, isAskedFor: Bool) async throws {
         let (image, registry) = (check.image, RegistryName.of(image: check.image.name))
         let named = await api.operations.lookUpImages(named: image.familiarName, digests: []).named
-        let isMade = named.contains { image.digest.map($0.has) != false && $0.isMade(as: image.name) }
+        // No node has pulled the image. If its name belongs to a build, it is that build or a copy of an earlier one.
+        let isMade = named.contains {
+            $0.isMade(as: image.name) && (!check.held.isEmpty || image.digest.map($0.has) != false)
+        }
         let isOfRegistry = check.held.flatMap(\.origins).contains { RegistryName.of(image: $0) == registry }
         if isMade || !check.held.isEmpty && !isOfRegistry {
             return check.skip(.exempt, "the image was built, loaded or pushed in the cluster")
