@@ -90,7 +90,7 @@ enum PublicSockets {
     private static func conflict(on port: UInt16) -> String {
         let sockets = (try? ListeningSocket.all(in: "/proc/thread-self/net")) ?? []
         guard let inode = sockets.first(where: { $0.port == port })?.inode,
-            let process = RunningProcess.all().first(where: { $0.holds(socket: inode) })
+            let process = RunningProcess.all().first(where: { $0.sockets.contains(inode) })
         else { return "port \(port) is in use by another program. Stop it" }
         guard process.pid != getpid() else {
             return "port \(port) is published by a service or container, unless clusterd itself listens on it. "

@@ -7,13 +7,20 @@ package enum ScriptedRuntime {
     ///
     /// - Parameter script: a part of a shell script with the arguments of the call. If it does not exit, runc does its work.
     package static func install(in folder: TestFolder, on call: String, _ script: String) async throws -> String {
-        let path = folder.path + "/runtime"
         let program = """
             #!/bin/sh
             case " $* " in *" \(call) "*) \(script) ;; esac
             exec runc "$@"
 
             """
+        return try await folder.install(program, as: "runtime")
+    }
+}
+
+extension TestFolder {
+    /// Writes an executable script, and returns its path.
+    package func install(_ program: String, as name: String) async throws -> String {
+        let path = "\(self.path)/\(name)"
         let loop = try EventLoop(name: "install")
         defer { loop.stop() }
         // Written by another process: a program that this one has open for writing, any child may inherit, and then it does not start.

@@ -75,7 +75,7 @@ package struct TestNode: Sendable {
 
     package static func open(
         _ folder: TestFolder, loading: Bool = true, runtime: String? = nil, pluginDirectories: [String] = [],
-        deviceDirectories: [String] = [], time: any TimeSource = SystemTime()
+        deviceDirectories: [String] = [], conmon: String = "conmon", time: any TimeSource = SystemTime()
     ) async throws -> TestNode {
         let loop = try EventLoop(name: "agent-test", time: time)
         let images = try ImageStore(directory: folder.path + "/data", time: time)
@@ -85,6 +85,7 @@ package struct TestNode: Sendable {
         var configuration = ContainerEngine.Configuration(
             dataDirectory: folder.path + "/data", runDirectory: folder.path + "/run", cgroupParent: cgroupParent)
         configuration.runtime = runtime
+        configuration.conmon = conmon
         configuration.apiSockets = [folder.path + "/run/api.sock"]
         configuration.pluginDirectories = pluginDirectories
         configuration.deviceDirectories = deviceDirectories

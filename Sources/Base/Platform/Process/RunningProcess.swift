@@ -32,15 +32,16 @@ public struct RunningProcess: Sendable {
         return theirs == Self.link("/proc/self/ns/mnt")
     }
 
-    /// Whether one of its descriptors is the socket with this inode.
-    public func holds(socket inode: UInt64) -> Bool {
-        let wanted = "socket:[\(inode)]".utf8.map { CChar(bitPattern: $0) }
-        return ((try? Files.list("/proc/\(pid)/fd")) ?? []).contains { Self.link("/proc/\(pid)/fd/\($0)") == wanted }
+    /// The inodes of the sockets that it has open.
+    public var sockets: Set<UInt64> {
+        let targets = ((try? Files.list("/proc/\(pid)/fd")) ?? []).compactMap { Self.link("/proc/\(pid)/fd/\($0)") }
+        let prefix = "socket:["
+        return Set(targets.filter { $0.hasPrefix(prefix) }.compactMap { UInt64($0.dropFirst(prefix.count).dropLast()) })
     }
 
-    private static func link(_ path: String) -> [CChar]? {
-        var buffer = [CChar](repeating: 0, count: 256)
+    private static func link(_ path: String) -> String? {
+        var buffer = [UInt8](repeating: 0, count: 256)
         let count = readlink(path, &buffer, buffer.count)
-        return count > 0 ? Array(buffer.prefix(count)) : nil
+        return count > 0 ? String(decoding: buffer.prefix(count), as: UTF8.self) : nil
     }
 }

@@ -22,15 +22,36 @@ extension ContainerEngine {
     }
 
     /// Connects the waiting clients to a container's new monitor, and sets the size of its terminal.
-    func connectClients(_ id: String, _ process: ProcessIdentity?) {
+    @discardableResult
+    func connectClients(_ id: String, _ process: ProcessIdentity?) -> [MonitorConnection] {
         if let size = table[id]?.specification.terminalSize { try? tellSize(size, id) }
         let bundle = paths(id).bundle
-        for promise in awaitedStreams.take(id) {
-            do {
-                promise.resolve(try MonitorConnection(bundle: bundle, process: process, loop: loop))
-            } catch {
-                // It was over before the client came.
-                promise.resolve(nil)
+        return awaitedStreams.take(id).compactMap { promise in
+            // This fails if the container has ended already.
+            let connection = try? MonitorConnection(bundle: bundle, process: process, loop: loop)
+            promise.resolve(connection)
+            return connection
+        }
+    }
+
+    /// Connects the waiting clients, and returns when the monitor has accepted them: a connection in its backlog gets no output.
+    ///
+    /// conmon sends no greeting, so its open sockets are counted. It has none, not even the listening one, once it has ended.
+    func connectClientsBeforeStart(_ id: String, _ process: ProcessIdentity?, monitor pid: Int32) async throws {
+        let monitor = awaitedStreams.hasClients(id) ? RunningProcess(pid: pid) : nil
+        let earlier = monitor?.sockets ?? []
+        let connections = connectClients(id, process)
+        guard let monitor else { return }
+        let time = loop.time
+        let deadline = time.monotonic + Conmon.creationTimeout
+        try await runOnThread(named: "attach") {
+            while true {
+                let sockets = monitor.sockets
+                if sockets.isEmpty || sockets.subtracting(earlier).count >= connections.count { return }
+                guard time.monotonic < deadline else {
+                    throw EngineError(.runtime, "conmon did not accept the attached clients in time")
+                }
+                usleep(1_000)
             }
         }
     }

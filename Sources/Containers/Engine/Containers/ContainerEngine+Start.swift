@@ -104,7 +104,7 @@ extension ContainerEngine {
         // Identified before it runs: a process that ends at once is still known by then.
         let process = ProcessIdentity(pid: made.container)
         let monitor = ProcessIdentity(pid: made.monitor)
-        connectClients(id, process)
+        try await connectClientsBeforeStart(id, process, monitor: made.monitor)
         try await Phase.start.measure { try await runtime.start(id) }
         send(.started(.init(startedAt: time.wall, process: process, monitor: monitor)), to: id)
         // More clients may have attached during the start.

@@ -18,6 +18,8 @@ struct AwaitedStreams {
         clients[id] = waiting + [Client(promise: promise)]
     }
 
+    func hasClients(_ id: String) -> Bool { clients[id] != nil }
+
     /// Removes and returns the clients of a container.
     mutating func take(_ id: String) -> [Promise<MonitorConnection?>] {
         (clients.removeValue(forKey: id) ?? []).compactMap(\.promise)
