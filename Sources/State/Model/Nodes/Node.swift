@@ -40,6 +40,10 @@ public struct Node: SpecifiedObject {
     public var problem: String? { didSet { statedFullDisk = nil } }
     /// An extra field, which earlier releases leave out.
     private var statedFullDisk: Bool?
+    /// The faults that its host has reported; nil for none. An extra field.
+    public var conditions: [NodeCondition]?
+    /// The largest `memoryForContainers` that it has had, if that was more than today's. An extra field.
+    public var previousMemory: Int64?
     /// Whether its host shuts down or reboots, as it said last; nil for no. An extra field.
     public var isShuttingDown: Bool?
     /// Features of its agent, as last reported. An extra field.
@@ -85,6 +89,8 @@ public struct Node: SpecifiedObject {
         case incarnation = "Incarnation"
         case problem = "Problem"
         case statedFullDisk = "FullDisk"
+        case conditions = "Conditions"
+        case previousMemory = "PreviousMemory"
         case isShuttingDown = "ShuttingDown"
         case features = "Features"
         case dispatchLevel = "DispatchLevel"
@@ -187,6 +193,11 @@ public struct NodeDescription: Codable, Sendable, Equatable {
     public var siteEnd: SiteEnd?
     /// Nil from earlier versions. Docker has no word for it.
     public var isolation: NodeIsolation?
+    /// The memory limit of all its containers together; nil without one, and from earlier versions. Docker has no word for it.
+    public var containerMemory: Int64?
+
+    /// The node's size: the memory that reservations count against.
+    public var memoryForContainers: Int64 { containerMemory ?? resources.memoryBytes ?? 0 }
 
     public init(
         hostname: String, platform: Platform, resources: Resources, engine: EngineDescription, tlsInfo: TLSInfo? = nil,
@@ -212,6 +223,7 @@ public struct NodeDescription: Codable, Sendable, Equatable {
         case tunnelEnd = "TunnelEnd"
         case siteEnd = "SiteEnd"
         case isolation = "Isolation"
+        case containerMemory = "ContainerMemory"
         case tlsInfo = "TLSInfo"
     }
 
