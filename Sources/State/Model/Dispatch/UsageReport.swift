@@ -4,15 +4,23 @@ public struct TaskUsage: Codable, Sendable, Equatable {
     public var milliCPUs: Int
     /// Bytes, without files that were not read lately.
     public var memory: Int64
+    /// The part of `memory` that is file cache, which the kernel takes back when memory is short. Zero from earlier versions.
+    public var cache: Int64
     /// The metric that its service is scaled by; nil if there is none, or where it could not be read.
     public var metric: Double?
     /// Its share of the requests a second that the routes of its service get. The leader fills it in.
     public var requests: Double?
 
-    public init(milliCPUs: Int, memory: Int64, metric: Double? = nil) {
+    public init(milliCPUs: Int, memory: Int64, cache: Int64 = 0, metric: Double? = nil) {
         self.milliCPUs = milliCPUs
         self.memory = memory
+        self.cache = cache
         self.metric = metric
+    }
+
+    /// The CPU that it uses, and the memory that it cannot give back.
+    public var size: ComputeSize {
+        ComputeSize(memoryBytes: memory, milliCPUs: Int64(milliCPUs)) - ComputeSize(memoryBytes: cache, milliCPUs: 0)
     }
 }
 
@@ -24,6 +32,8 @@ public struct NodeUsage: Codable, Sendable, Equatable {
     public var memory: Int64
     /// The used percentage of the disk of the data directory; nil from earlier versions.
     public var diskPercent: Int?
+    /// The memory of all containers, also of those that are not tasks, without file cache; nil from earlier versions.
+    public var containerMemory: Int64?
 
     public init(milliCPUs: Int, memory: Int64, diskPercent: Int? = nil) {
         self.milliCPUs = milliCPUs
@@ -35,6 +45,7 @@ public struct NodeUsage: Codable, Sendable, Equatable {
         case milliCPUs = "c"
         case memory = "m"
         case diskPercent = "d"
+        case containerMemory = "k"
     }
 }
 
@@ -48,6 +59,8 @@ public struct UsageReport: Codable, Sendable, Equatable {
     private var tasks: [String]
     private var milliCPUs: [Int]
     private var memory: [Int64]
+    /// Nil if no task has any.
+    private var cache: [Int64]?
     /// By task.
     private var metrics: [String: Double]?
     /// Tasks that have no figures any more.
@@ -66,6 +79,7 @@ public struct UsageReport: Codable, Sendable, Equatable {
         self.tasks = tasks.map(\.id)
         milliCPUs = tasks.map(\.usage.milliCPUs)
         memory = tasks.map(\.usage.memory)
+        cache = tasks.contains { $0.usage.cache != 0 } ? tasks.map(\.usage.cache) : nil
         let metrics = tasks.compactMap { task in task.usage.metric.map { (task.id, $0) } }
         self.metrics = metrics.isEmpty ? nil : Dictionary(metrics) { first, _ in first }
         self.removed = removed.isEmpty ? nil : removed
@@ -73,8 +87,11 @@ public struct UsageReport: Codable, Sendable, Equatable {
 
     /// The new figures of each task in the report.
     public var figures: [(id: String, usage: TaskUsage)] {
-        zip(tasks, zip(milliCPUs, memory)).map { id, numbers in
-            (id, TaskUsage(milliCPUs: numbers.0, memory: numbers.1, metric: metrics?[id]))
+        (0..<min(tasks.count, milliCPUs.count, memory.count)).map { index in
+            let usage = TaskUsage(
+                milliCPUs: milliCPUs[index], memory: memory[index], cache: cache?.dropFirst(index).first ?? 0,
+                metric: metrics?[tasks[index]])
+            return (tasks[index], usage)
         }
     }
 
@@ -84,6 +101,7 @@ public struct UsageReport: Codable, Sendable, Equatable {
         case tasks = "t"
         case milliCPUs = "c"
         case memory = "m"
+        case cache = "f"
         case metrics = "x"
         case removed = "gone"
     }

@@ -9,7 +9,7 @@ extension SettingTable {
         martlet.update.canary martlet.update.strategy martlet.update.keep martlet.update.max-errors
         martlet.update.share-volumes martlet.init.order martlet.init.once martlet.placement.lost-node
         martlet.backup martlet.backup.exclude martlet.backup.pause martlet.stopped martlet.allow.mode
-        martlet.job.timeout martlet.update.check martlet.traefik.redirect
+        martlet.job.timeout martlet.update.check martlet.traefik.redirect martlet.placement.rebalance
         martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep
         """: .harmless,
         "martlet.backup.command martlet.backup.check": .init(.runsCommand),

@@ -1,6 +1,6 @@
 public import Platform
 
-/// The last run of moves between nodes, which evens out what they do, and whether such runs begin by themselves. There is one object.
+/// The latest run of moves between nodes, and whether the leader starts such runs by itself. There is one object.
 public struct Rebalance: ClusterObject {
     public static let table = "rebalance"
     /// Of the only object.
@@ -10,8 +10,12 @@ public struct Rebalance: ClusterObject {
     public var version = ObjectVersion()
     public var createdAt: Timestamp
     public var updatedAt: Timestamp
-    /// Whether a run begins when a node has much less to do than others.
+    /// Whether the leader moves tasks off overloaded and faulty nodes, and spreads replicas that share a node.
     public var isAutomatic: Bool
+    /// True once a user has set `isAutomatic`, so that `status` no longer offers it. An extra field, as is the next.
+    public var isChosen: Bool?
+    /// The automatic moves of earlier runs in the last day. They keep tasks from moving back and forth.
+    public var history: [TaskMove]?
     /// In the order in which they are carried out, one at a time.
     public var moves: [TaskMove]
 
@@ -30,8 +34,13 @@ public struct Rebalance: ClusterObject {
         case createdAt = "CreatedAt"
         case updatedAt = "UpdatedAt"
         case isAutomatic = "Automatic"
+        case isChosen = "Chosen"
+        case history = "History"
         case moves = "Moves"
     }
+
+    /// Whether a move has yet to finish.
+    public var isUnderWay: Bool { moves.contains { !$0.isOver } }
 }
 
 /// A task that gives its place to one on another node.
@@ -60,6 +69,8 @@ public struct TaskMove: Codable, Sendable, Equatable {
     public var successorID: String?
     public var startedAt: Timestamp?
     public var message: String?
+    /// True if the leader has started it by itself. It then follows the service's update order. An extra field.
+    public var isAutomatic: Bool?
 
     public init(
         taskID: String, taskName: String, serviceID: String, from: String, to: String, reason: String,
@@ -88,6 +99,7 @@ public struct TaskMove: Codable, Sendable, Equatable {
         case successorID = "SuccessorID"
         case startedAt = "StartedAt"
         case message = "Message"
+        case isAutomatic = "Automatic"
     }
 }
 

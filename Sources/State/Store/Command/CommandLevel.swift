@@ -103,6 +103,8 @@ public enum CommandLevel {
     public static let moves = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
+    /// `LearnedUsage`, and automatic moves that follow the update order.
+    public static let learnedUsage = 16
     /// The level of managers that announce none.
     public static let first = 1
 }
