@@ -212,7 +212,7 @@ let testTargets: [[Target]] = [
         "Hosts",
         tests("ProvisioningTests", of: ["Provisioning", "Doctor", "APIClient", "Model", "Platform"]),
         tests("ImportersTests", of: ["Importers", "APIClient", "Model", "HTTP", "Platform"]),
-        tests("DoctorTests", of: ["Doctor", "Platform"]),
+        tests("DoctorTests", of: ["Doctor", "Model", "Platform"]),
         tests("SSHTests", of: ["SSH", "Platform"])),
     testFolder(
         "Manager",

@@ -59,6 +59,7 @@ extension Story {
         Story("moves", seconds: 35),
         Story("no-trace", seconds: 30),
         Story("node-alone", seconds: 50, needs: "docker"),
+        Story("node-conditions", seconds: 35, needs: "fsfreeze", "nft"),
         Story("node-networks", seconds: 30, needs: "docker", "curl"),
         Story("older-disks", seconds: 50, needs: "docker"),
         Story("options", seconds: 15, needs: "docker"),

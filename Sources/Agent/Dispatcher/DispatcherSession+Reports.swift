@@ -35,19 +35,26 @@ extension DispatcherSession {
         return statuses.count
     }
 
-    /// Tells the leader, and each later one, which nodes do not answer this node's probes.
-    public func report(silentNodes nodeIDs: [String]) {
-        let reported = Array(nodeIDs.prefix(DispatchLimits.silentNodes))
-        guard reported != silentNodes else { return }
-        silentNodes = reported
+    /// Reports to the leader, and each later one, which nodes answer none of this node's probes, and which only the small ones.
+    public func report(silentNodes: [String], losingLargePackets: [String]) {
+        let silent = Array(silentNodes.prefix(DispatchLimits.silentNodes))
+        let losing = Array(losingLargePackets.prefix(DispatchLimits.silentNodes))
+        guard silent != self.silentNodes || losing != nodesLosingLargePackets else { return }
+        self.silentNodes = silent
+        nodesLosingLargePackets = losing
         pathChanges.wake()
     }
 
-    func reportPaths(_ connection: any DispatcherConnection) async throws {
+    /// - Parameter level: the `DispatchLevel` of the leader.
+    func reportPaths(_ connection: any DispatcherConnection, level: Int) async throws {
         let changes = Signal()
         pathChanges = changes
-        if !silentNodes.isEmpty { changes.wake() }
-        for await _ in changes.wakes { try await connection.send(.silentNodes(silentNodes)) }
+        if !silentNodes.isEmpty || !nodesLosingLargePackets.isEmpty { changes.wake() }
+        for await _ in changes.wakes {
+            try await connection.send(.silentNodes(silentNodes))
+            guard level >= DispatchLevel.largeProbes else { continue }
+            try await connection.send(.nodesLosingLargePackets(nodesLosingLargePackets))
+        }
         throw CancellationError()
     }
 

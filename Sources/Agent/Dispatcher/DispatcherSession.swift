@@ -48,6 +48,8 @@ public actor DispatcherSession {
     private var sessionID: String?
     /// The IDs of the nodes that do not answer this node's probes.
     var silentNodes: [String] = []
+    /// The IDs of the nodes that answer only its small probes.
+    var nodesLosingLargePackets: [String] = []
     /// Wakes the loop that reports them.
     var pathChanges = Signal()
     let probeNodes: @Sendable ([String: IPv4Address]) async -> [String]
@@ -243,7 +245,7 @@ public actor DispatcherSession {
                 }
             }
             if session.level ?? 0 >= DispatchLevel.pathProbes {
-                group.addTask { try await self.reportPaths(connection) }
+                group.addTask { try await self.reportPaths(connection, level: session.level ?? 0) }
             }
             if features.contains(.usage) {
                 group.addTask { [worker, jitter] in

@@ -37,6 +37,8 @@ package actor Dispatcher {
     nonisolated let floating: FloatingPlacement
     package nonisolated let volumes: VolumeSessions
     package private(set) var brokenPaths = BrokenPaths()
+    /// The paths that lose only large packets.
+    package private(set) var narrowPaths = BrokenPaths()
     /// When each machine has sent its last notice.
     var excluded: [ExcludedMachine: Duration] = [:]
     /// Images that each agent was told to keep, by session id.
@@ -212,6 +214,7 @@ package actor Dispatcher {
         floating.disconnect(nodeID)
         volumes.disconnect(nodeID)
         brokenPaths.note(silent: [], from: nodeID, at: clock.monotonic)
+        narrowPaths.note(silent: [], from: nodeID, at: clock.monotonic)
     }
 
     private func listen(to session: AgentSession) async throws {
@@ -276,6 +279,8 @@ package actor Dispatcher {
         case .probed(let nodeIDs, let nanoseconds):
             liveness.hostsAnswered(nodeIDs, requestedAt: .nanoseconds(nanoseconds), at: clock.monotonic)
         case .silentNodes(let nodeIDs): brokenPaths.note(silent: nodeIDs, from: session.nodeID, at: clock.monotonic)
+        case .nodesLosingLargePackets(let nodeIDs):
+            narrowPaths.note(silent: nodeIDs, from: session.nodeID, at: clock.monotonic)
         }
     }
 

@@ -28,7 +28,8 @@ package struct MonitoringFeature: LeaderFeature {
                 members: term.members.members(), failover: (dispatcher.volumes.failover, clock.monotonic),
                 proxies: dispatcher.proxies.status, usage: dispatcher.usage.figures,
                 probes: prober?.results ?? ProbeResults(), logs: logs.matches,
-                brokenPaths: dispatcher.brokenPaths, excluded: dispatcher.excludedMachines, now: clock.monotonic)
+                brokenPaths: dispatcher.brokenPaths, narrowPaths: dispatcher.narrowPaths,
+                excluded: dispatcher.excludedMachines, now: clock.monotonic)
         }
         let merge = own.flatMap { own in
             term.nodeClient.map { TimelineMerge(own, store: term.store, clock: clock, client: $0) }

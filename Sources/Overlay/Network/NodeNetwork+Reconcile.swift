@@ -202,14 +202,19 @@ extension NodeNetwork {
         let ports = tenants(of: network)
         // These addresses are here now, even if the state still has a task that had one before.
         for address in ports.values { remotes[address] = nil }
-        let usual = underlay.mtu - (network.isEncrypted ? Underlay.encryptionOverhead : 0)
-        let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
         return Segment.Desire(
             tunnel: VXLANParameters(
                 vni: network.deviceVNI, local: source(isEncrypted: network.isEncrypted),
                 port: configuration.dataPathPort),
             gateway: IPv4Prefix(address: network.gateway, length: network.subnet.length), subnets: network.subnets,
-            mtu: min(max(network.mtu ?? usual, smallest), Underlay.largestMTU), remotes: remotes, ports: ports)
+            mtu: mtu(of: network), remotes: remotes, ports: ports)
+    }
+
+    /// The MTU of a network's interfaces on this node.
+    func mtu(of network: OverlayNetwork) -> UInt32 {
+        let usual = underlay.mtu - (network.isEncrypted ? Underlay.encryptionOverhead : 0)
+        let smallest = network.ipv6Subnet == nil ? Underlay.smallestMTU : Underlay.smallestIPv6MTU
+        return min(max(network.mtu ?? usual, smallest), Underlay.largestMTU)
     }
 
     // MARK: The host

@@ -3,14 +3,26 @@ public import Platform
 
 /// The state of a node's probes.
 struct PathProbes {
+    /// Where the probes of a path go.
+    struct Target {
+        let address: IPv4Address
+        let tag: MACAddress
+        /// The largest MTU of the networks that use the path.
+        let mtu: UInt32
+
+        /// The tag of large probes. It differs from every `tag` in its first byte.
+        var largeTag: MACAddress { MACAddress(value: tag.value | 0x04 << 40) }
+    }
+
     /// The device for encrypted networks under `true`, and the other one under `false`.
     var devices: [Bool: ProbeDevice] = [:]
     var health = PathHealth()
+    var large = LargeProbes()
     /// The paths to the nodes with ready tasks on this node's networks, sorted.
     var used: [OverlayPath] = []
-    /// Where the probes of each path go, and their tag.
-    var targets: [OverlayPath: (address: IPv4Address, tag: MACAddress)] = [:]
+    var targets: [OverlayPath: Target] = [:]
     var pathsByTag: [MACAddress: OverlayPath] = [:]
+    var pathsByLargeTag: [MACAddress: OverlayPath] = [:]
     /// The paths that have answered in the current round.
     var answered: Set<OverlayPath> = []
     /// The probes of the leader's last request, by tag.
@@ -25,11 +37,14 @@ extension NodeNetwork {
     /// The VXLAN network identifier of the probes, the highest one.
     public static let probeVNI: UInt32 = (1 << 24) - 1
 
-    /// Wakes the listener from now on when `silentNodes` or `unreachableTasks` may have changed.
+    /// Wakes the listener from now on when `silentNodes`, `nodesLosingLargePackets` or `unreachableTasks` may have changed.
     public func reportPaths(to listener: Signal) { probes.listener = listener }
 
     /// The IDs of the nodes that do not answer probes, sorted.
     public var silentNodes: [String] { Set(probes.broken.map(\.nodeID)).sorted() }
+
+    /// The IDs of the nodes that answer small probes but no large ones, sorted. Their tasks stay in use.
+    public var nodesLosingLargePackets: [String] { Set(probes.large.losing.map(\.nodeID)).sorted() }
 
     /// The IDs of the tasks behind broken paths.
     public var unreachableTasks: Set<String> {
@@ -74,18 +89,20 @@ extension NodeNetwork {
 
     private func findUsedPaths(in state: NetworkState) {
         let skipped = Set(paths.probing?.skipped ?? []).union([configuration.nodeID])
-        var targets: [OverlayPath: (address: IPv4Address, tag: MACAddress)] = [:]
+        var targets: [OverlayPath: PathProbes.Target] = [:]
         for network in state.networks where paths.probing != nil && probes.devices[network.isEncrypted] != nil {
+            let size = mtu(of: network)
             for endpoint in network.endpoints where endpoint.isReady {
                 let path = OverlayPath(nodeID: endpoint.nodeID, isEncrypted: network.isEncrypted)
-                guard targets[path] == nil, !skipped.contains(path.nodeID) else { continue }
+                guard targets[path]?.mtu ?? 0 < size, !skipped.contains(path.nodeID) else { continue }
                 let address = path.isEncrypted ? endpoint.tunnelAddress : paths.address(for: endpoint.tunnelAddress)
-                targets[path] = (address, probes.targets[path]?.tag ?? tag(of: path))
+                targets[path] = .init(address: address, tag: probes.targets[path]?.tag ?? tag(of: path), mtu: size)
             }
         }
         probes.targets = targets
         probes.used = targets.keys.sorted()
         probes.pathsByTag = Dictionary(targets.map { ($0.value.tag, $0.key) }) { first, _ in first }
+        probes.pathsByLargeTag = Dictionary(targets.map { ($0.value.largeTag, $0.key) }) { first, _ in first }
         if !probes.broken.isEmpty { probes.listener?.wake() }
         scheduleProbes()
     }
@@ -97,12 +114,15 @@ extension NodeNetwork {
     }
 
     private func scheduleProbes() {
-        guard !probes.isScheduled, !probes.used.isEmpty || !probes.broken.isEmpty else { return }
+        guard !probes.isScheduled, !probes.used.isEmpty || !probes.broken.isEmpty || !probes.large.losing.isEmpty else {
+            return
+        }
         probes.isScheduled = true
         loop.schedule(after: .seconds(max(1, paths.probing?.seconds ?? 1))) { [weak self] in
             self?.assumeIsolated { network in
                 network.probes.isScheduled = false
                 network.probe()
+                network.sendLargeProbes()
                 network.scheduleProbes()
             }
         }
@@ -112,6 +132,7 @@ extension NodeNetwork {
     func collectAnswers() {
         for tag in probes.devices.values.flatMap({ $0.answers() }) {
             if let path = probes.pathsByTag[tag] { probes.answered.insert(path) }
+            if let path = probes.pathsByLargeTag[tag] { probes.large.note(answerOf: path) }
             probes.requested[tag]?.hasAnswered = true
         }
     }
@@ -120,7 +141,9 @@ extension NodeNetwork {
         collectAnswers()
         let answered = exchange(&probes.answered, with: [])
         for path in probes.health.round(of: probes.used, answered: answered) {
-            if let (address, tag) = probes.targets[path] { probes.devices[path.isEncrypted]?.send(tag, to: address) }
+            if let target = probes.targets[path] {
+                probes.devices[path.isEncrypted]?.send(target.tag, to: target.address)
+            }
         }
         guard case let broken = probes.health.broken, broken != probes.broken, let state else { return }
         probes.broken = broken
@@ -133,6 +156,15 @@ extension NodeNetwork {
         do { _ = try reconcile(state, isRepair: false) } catch {
             log.error("cannot lead connections past broken paths", ["reason": "\(error)"])
         }
+    }
+
+    private func sendLargeProbes() {
+        let (before, used, broken) = (probes.large.losing, probes.used, probes.broken)
+        for path in probes.large.round(of: used, broken: broken) {
+            guard let target = probes.targets[path] else { continue }
+            probes.devices[path.isEncrypted]?.send(target.largeTag, to: target.address, size: target.mtu)
+        }
+        if probes.large.losing != before { probes.listener?.wake() }
     }
 }
 

@@ -28,6 +28,9 @@ struct PathHealth: Sendable {
 
     var broken: Set<OverlayPath> { Set(misses.filter { $0.value >= Limits.misses }.keys) }
 
+    /// Whether the last probe of some path got no answer.
+    var hasMisses: Bool { !misses.isEmpty }
+
     /// Ends a round, and returns the paths to probe in the next one.
     ///
     /// - Parameter used: the paths that this node uses, sorted.

@@ -12,6 +12,10 @@ final class ProbeDevice: Sendable {
     private static let mtu: UInt32 = 1280
     /// The most answers that one call reads.
     private static let answerLimit = 1_000
+    /// The largest inner packet of a probe, that of jumbo frames.
+    private static let largestSize: UInt32 = 9_000
+    /// Holds the probes of several rounds.
+    private static let sendBufferBytes: Int32 = 1 << 20
 
     let parameters: VXLANParameters
     private let segment: Segment
@@ -26,6 +30,13 @@ final class ProbeDevice: Sendable {
                 let socket = try Self.open(AF_INET, 0)
                 let number = socket.rawValue
                 try checked(try SocketAddress.ipv4(parameters.local, 0).withSockaddr { bind(number, $0, $1) }, "bind")
+                // Routers may fragment the packets of VXLAN devices, so a narrow path that does so is no fault.
+                for (level, option, value) in [
+                    (Int32(IPPROTO_IP), IP_MTU_DISCOVER, IP_PMTUDISC_DONT),
+                    (SOL_SOCKET, SO_SNDBUFFORCE, Self.sendBufferBytes),
+                ] {
+                    _ = setsockopt(number, level, option, [value], socklen_t(MemoryLayout<Int32>.size))
+                }
                 return socket.release()
             })
         receiver = Descriptor(owning: try segment.namespace.run { try Self.openReceiver() })
@@ -49,13 +60,17 @@ final class ProbeDevice: Sendable {
 
     /// Sends a probe. One that cannot be sent counts as lost.
     ///
-    /// - Parameter tag: returns with the answer. No other node may use it towards the same target.
-    func send(_ tag: MACAddress, to target: IPv4Address) {
+    /// - Parameters:
+    ///   - tag: returns with the answer. No other node may use it towards the same target.
+    ///   - size: pads the probe to a packet of an overlay network with this MTU. The answer stays small.
+    func send(_ tag: MACAddress, to target: IPv4Address, size: UInt32 = 0) {
         let vxlan: [UInt8] = [8, 0, 0, 0] + IPv4Address(value: parameters.vni << 8).bytes
         let ethernet: [UInt8] = [UInt8](repeating: 0xFF, count: 6) + tag.bytes + [8, 6]
         let header: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
         let unknown = [UInt8](repeating: 0, count: 10)
-        let packet = [vxlan, ethernet, header, tag.bytes, unknown, Self.address.bytes].flatMap(\.self)
+        let request = [header, tag.bytes, unknown, Self.address.bytes].flatMap(\.self)
+        let padding = [UInt8](repeating: 0, count: max(0, Int(min(size, Self.largestSize)) - request.count))
+        let packet = vxlan + ethernet + request + padding
         let number = sender.rawValue
         _ = try? SocketAddress.ipv4(target, parameters.port).withSockaddr {
             sendto(number, packet, packet.count, 0, $0, $1)

@@ -1,4 +1,4 @@
-import Glibc
+import Model
 package import Platform
 
 /// The checks of a host that need nothing from the daemon but its settings.
@@ -11,6 +11,8 @@ extension NodeReport {
         /// Managers elect a new leader after half a second of silence.
         static let sync: Duration = .milliseconds(500)
         static let syncAttempts = 3
+        /// How long one attempt waits for the disk.
+        static let diskWait: Duration = .seconds(15)
         static let nameServerMilliseconds: Int32 = 1500
     }
 
@@ -25,52 +27,57 @@ extension NodeReport {
         firewall = [("ufw", "ufw"), ("firewall-cmd", "firewalld")].first { Program($0.0).path != nil }?.1
     }
 
-    /// Checks that the disk of the data directory has room, and takes a durable write in time.
-    package mutating func checkDisk(of directory: String, time: any TimeSource) async {
-        let freeSpace = "Free some space. 'clusterctl system df' on that node shows what uses it."
-        do {
-            let (volume, quickestSync) = try await runOnThread(named: "diagnosis") {
-                var volume = statvfs()
-                try checked(statvfs(directory, &volume), "statvfs", directory)
-                return (volume, try Self.quickestSync(in: directory, time: time))
-            }
-            let (free, size) = (UInt64(volume.f_bavail &* volume.f_frsize), UInt64(volume.f_blocks &* volume.f_frsize))
-            if free < max(Limits.full, min(size / 100 * Limits.freePercent, Limits.nearlyFull)) {
-                add(
-                    free < Limits.full ? .error : .warning, .disks,
-                    "the disk of \(directory) has only \(free >> 20) MiB free", advice: freeSpace)
-            }
-            if volume.f_favail < volume.f_files / 50 {
-                add(
-                    .warning, .disks, "the disk of \(directory) has room for \(volume.f_favail) more files",
-                    advice: freeSpace)
-            }
-            if quickestSync > Limits.sync {
-                add(
-                    .warning, .disks, "a write to \(directory) takes more than half a second",
-                    advice:
-                        "Find out what loads the disk, or use a faster one. A slow disk on a manager delays every change."
-                )
-            }
-        } catch {
-            let isFull = (error as? SystemError)?.errno == ENOSPC
-            add(
-                .error, .disks, "cannot write to \(directory): \((error as? SystemError)?.reason ?? "\(error)")",
-                advice: isFull ? freeSpace : "Look for errors of the disk with 'journalctl -k'.")
+    /// Checks the disk, memory, processes and connection tracking by the rules of the node's conditions.
+    ///
+    /// - Parameter cgroup: the control group above the node's containers.
+    package mutating func checkHost(directory: String, cgroup: String, time: any TimeSource) async {
+        let deadline = time.monotonic + Limits.diskWait
+        for attempt in 1...Limits.syncAttempts {
+            // A new probe begins with a write.
+            let reading = await HostProbe(directory: directory, cgroup: cgroup, time: time).read(
+                within: Limits.diskWait)
+            let isSlow = reading.disk.writeTime ?? .zero > Limits.sync
+            if !isSlow || attempt == Limits.syncAttempts || time.monotonic >= deadline { return record(reading) }
         }
     }
 
-    private static func quickestSync(in directory: String, time: any TimeSource) throws -> Duration {
-        let path = "\(directory)/diagnosis-\(Identifier.random())"
-        let file = try Files.open(path, O_WRONLY | O_CREAT | O_EXCL | O_DSYNC, mode: 0o600)
-        try Files.unlink(path)
-        var quickest = Duration.seconds(Int32.max)
-        for _ in 0..<Limits.syncAttempts where quickest > Limits.sync {
-            let start = time.monotonic
-            try Files.write(file.rawValue, [0])
-            quickest = min(quickest, time.monotonic - start)
+    /// Adds the faults of a reading, and warnings about a disk that is close to one.
+    mutating func record(_ reading: HostReading) {
+        let (disk, name, faults) = (reading.disk, "the disk of \(reading.directory)", reading.faults())
+        let kinds = Set(faults.map(\.kind))
+        let isFull = disk.space.map { $0.free < Limits.full } ?? false
+        for fault in faults {
+            let (severity, check): (Finding.Severity, Finding.Check) =
+                switch fault.kind {
+                case .diskFull: (isFull || disk.failure != nil ? .error : .warning, .disks)
+                case .memoryPressure: (.warning, .nodes)
+                case .noProcesses: (.error, .nodes)
+                case .connectionTableFull: (.error, .network)
+                default: (.error, .disks)
+                }
+            add(severity, check, fault.problem, advice: fault.advice + ".")
         }
-        return quickest
+        let freeSpace = HostFault.freeSpace + "."
+        if !kinds.contains(.diskFull), let space = disk.space,
+            isFull || space.free < min(space.total / 100 * Limits.freePercent, Limits.nearlyFull)
+        {
+            add(isFull ? .error : .warning, .disks, "\(name) has only \(space.free >> 20) MiB free", advice: freeSpace)
+        }
+        if kinds.isDisjoint(with: [.diskFull, .noInodes]), let inodes = disk.inodes, inodes.free < inodes.total / 50 {
+            add(.warning, .disks, "\(name) has room for \(inodes.free) more files", advice: freeSpace)
+        }
+        if kinds.isDisjoint(with: [.diskFull, .noInodes, .diskReadOnly]), let failure = disk.failure {
+            add(
+                .error, .disks, "cannot write to \(reading.directory): \(failure.reason)",
+                advice: HostFault.checkDisk + ".")
+        }
+        if disk.writeTime ?? .zero > Limits.sync {
+            add(
+                .warning, .disks, "a write to \(reading.directory) takes more than half a second",
+                advice:
+                    "Find out what loads the disk, or use a faster one. A slow disk on a manager delays every change."
+            )
+        }
     }
 
     /// Checks that one of the servers answers which resolve outside names for containers.

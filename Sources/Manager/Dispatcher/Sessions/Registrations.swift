@@ -10,6 +10,8 @@ actor Registrations {
     enum Limits {
         /// Of what a node says is wrong with it.
         static let problemCharacters = 500
+        static let conditions = 16
+        static let conditionKindBytes = 32
         static let abilities = 64
         static let abilityBytes = 32
         static let batch = Command.writesLimit
@@ -82,6 +84,7 @@ actor Registrations {
         }
         node.problem = registration.problem.map { String($0.prefix(Limits.problemCharacters)) }
         node.hasFullDisk = registration.hasFullDisk == true
+        node.conditions = limited(registration.conditions ?? [])
         node.isShuttingDown = registration.isShuttingDown == true ? true : nil
         if let role = registration.role { node.note(certifiedRole: role, incarnation: registration.incarnation ?? 0) }
         if let expiry = registration.certificateExpiry { node.certificate?.expiresAt = expiry }
@@ -93,5 +96,14 @@ actor Registrations {
         node.status.state = registration.isStopping == true ? .unknown : .ready
         node.status.note(registration.isStopping == true ? .daemonStopped : nil)
         try transaction.put(node)
+    }
+
+    /// The conditions within the limits, one of each kind; nil for none.
+    static func limited(_ conditions: [NodeCondition]) -> [NodeCondition]? {
+        var kinds: Set<NodeCondition.Kind> = []
+        let kept = conditions.prefix(Limits.conditions).filter {
+            $0.kind.rawValue.utf8.count <= Limits.conditionKindBytes && kinds.insert($0.kind).inserted
+        }.map { NodeCondition($0.kind, message: String($0.message.unicodeScalars.prefix(Limits.problemCharacters))) }
+        return kept.isEmpty ? nil : kept
     }
 }

@@ -42,6 +42,8 @@ public enum DispatchLevel {
     public static let records = 2
     /// An agent answers `probe`.
     public static let nodeProbes = 3
+    /// A manager takes `nodesLosingLargePackets`.
+    public static let largeProbes = 3
 }
 
 /// A program or kernel feature that a host may lack. Unknown names are kept and ignored.

@@ -38,6 +38,8 @@ public enum AgentMessage: Codable, Sendable, Equatable {
     case floatingAddress(FloatingReport)
     /// The IDs of the nodes that do not answer this node's probes, after a change. For managers that reach `DispatchLevel.pathProbes`.
     case silentNodes([String])
+    /// The IDs of the nodes that answer small probes but no large ones, after a change. For managers that reach `DispatchLevel.largeProbes`.
+    case nodesLosingLargePackets([String])
     /// The answer to `ManagerMessage.challenge`.
     case present(UInt64)
     /// The response to `ManagerMessage.probe`: the IDs of the nodes whose hosts have answered, and the time of that request.
@@ -136,7 +138,7 @@ public enum DispatchLimits {
     public static let endpointPause: Duration = .milliseconds(50)
     /// The longest of these pauses.
     public static let networkInterval: Duration = .seconds(5)
-    /// The nodes that one report of `silentNodes` names.
+    /// The nodes that one report of `silentNodes` or `nodesLosingLargePackets` names.
     public static let silentNodes = 64
     /// The nodes that one `probe` names.
     public static let probedNodes = 256
@@ -162,10 +164,13 @@ public struct Registration: Codable, Sendable, Equatable {
     /// The agent's `DispatchLevel`, and the abilities of its host. Both are nil at level 0.
     public var level: Int?
     public var abilities: [HostAbility]?
-    /// What needs a person on the node: other nodes do not reach these addresses, or its disk is full.
+    /// What needs a person on the node: other nodes do not reach these addresses, or its disk fills up. It ends with the messages of
+    /// `conditions`, for managers up to version 0.5.0.
     public var problem: String?
     /// True if `problem` includes the disk.
     public var hasFullDisk: Bool?
+    /// The faults of the host; nil for none, and from earlier versions.
+    public var conditions: [NodeCondition]?
     /// Whether the node's host shuts down or reboots; nil for no. Managers that take `.hostShutdown` move its tasks.
     public var isShuttingDown: Bool?
     /// True if the node's daemon is about to stop while its tasks keep running. Managers that take `.plannedStop` wait for it.

@@ -36,7 +36,7 @@ public struct Node: SpecifiedObject {
     public var role: NodeRole?
     /// How often it was made a manager since it joined; nil for never. An extra field.
     public var incarnation: UInt32?
-    /// What the node reports about its host: an unreachable address or a full disk. An extra field.
+    /// What the node reports about its host, such as an unreachable address. It ends with the messages of `conditions`. An extra field.
     public var problem: String? { didSet { statedFullDisk = nil } }
     /// An extra field, which earlier releases leave out.
     private var statedFullDisk: Bool?

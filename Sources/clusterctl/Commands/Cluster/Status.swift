@@ -98,8 +98,8 @@ enum Status: Command {
             [
                 node.id + (node.id == info.swarm.nodeID ? " *" : ""), node.displayName, node.status.state.rawValue,
                 node.spec.availability.rawValue, node.roleText, node.status.address ?? "",
-                [node.status.message, node.status.state == .down ? node.problem : nil].compactMap { $0 }.joined(
-                    separator: "; "),
+                [node.status.message, node.status.state == .down ? node.problem : node.conditionsText].compactMap { $0 }
+                    .joined(separator: "; "),
             ]
         }
         if !nodes.isEmpty {
@@ -112,7 +112,8 @@ enum Status: Command {
             text += "\n" + table(["SERVICE", "MODE", "REPLICAS", "IMAGE", "PORTS"], rows)
         }
         // This node reports some of its warnings to the managers as well.
-        let reported = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }?.problem ?? ""
+        let own = nodes.first { $0.id == info.swarm.nodeID && $0.status.state != .down }
+        let reported = (own?.reportedAlerts ?? []).map(\.reason).joined(separator: "\n")
         let lines =
             warnings(info).filter { !reported.contains($0) }.map { "Warning: \($0)" }
             + (alerts?.map(line) ?? warnings(withoutAlerts: nodes, services).map { "Warning: \($0)" })

@@ -47,6 +47,7 @@ enum NodeInspect: Command {
             ["Engine", node.description.engine.engineVersion],
         ]
         if let message = node.status.message, !message.isEmpty { rows.append(["Message", message]) }
+        rows += (node.conditions ?? []).map { ["Condition", Terminal.harmless($0.text)] }
         if let manager = node.managerStatus { rows.append(["Manager", "\(manager.text), \(manager.address)"]) }
         for (name, value) in (node.spec.labels ?? [:]).sorted(by: { $0.key < $1.key }) {
             rows.append(["Label", "\(name)=\(value)"])

@@ -19,6 +19,12 @@ enum NodeList: Command {
         for node in nodes.map(\.value) where node.status.reason == .certificateExpired {
             session.console.warn(Terminal.harmless("\(node.displayName): \(node.status.message ?? "")"))
         }
+        // A column would change the table that scripts read.
+        for node in nodes.map(\.value) where node.status.state != .down {
+            for condition in node.conditions ?? [] {
+                session.console.warn(Terminal.harmless("\(node.displayName): \(condition.text)"))
+            }
+        }
     }
 
     static func listing(_ nodes: [Fetched<Node>], own: String) -> Listing {

@@ -69,8 +69,12 @@ struct SystemRoutes: Sendable {
         info.deviceDirectories = node.agent.engine.containers.deviceDirectories
         let discovered = devices.names.map { SystemInfo.DiscoveredDevice(source: "cdi", id: $0) }
         if !discovered.isEmpty { info.discoveredDevices = discovered }
-        let disk = await DiskWatch.problem(of: node.agent.engine.configuration.dataDirectory)
-        let problems = [await node.names.problem, disk].compactMap(\.self) + devices.problems
+        // A sole manager cannot store that its own disk is broken, so `status` learns it from here.
+        let conditions =
+            if let agent = await node.membership?.agent { await agent.conditions } else {
+                await HostWatch.diskConditions(of: node.agent.engine.configuration.dataDirectory)
+            }
+        let problems = [await node.names.problem].compactMap(\.self) + conditions.map(\.message) + devices.problems
         if !problems.isEmpty { info.warnings = problems.map { "WARNING: \($0)" } }
         return info
     }

@@ -22,6 +22,7 @@ actor AgentRole {
     private let proxy: NodeProxy
     private let floating: FloatingHolder
     private let search: ManagerSearch
+    private let watch: HostWatch
     private let whereabouts: Whereabouts
     private let time: any TimeSource
     private let onRemoval: @Sendable () -> Void
@@ -83,7 +84,9 @@ actor AgentRole {
             let outer = await sites.managerHosts.map { $0.withPort(port) }
             return (outer.isEmpty ? await network.peers().map { .ipv4($0, port) } : outer).map(\.description)
         }
-        let disk = DiskWatch(directory: engine.configuration.dataDirectory, time: links.loop.time)
+        let watch = await HostWatch(
+            directory: engine.configuration.dataDirectory, cgroup: engine.configuration.cgroupParent,
+            time: links.loop.time)
         var places = configuration.proxyPlaces
         places.cgroup = "\(engine.configuration.cgroupParent)/proxy"
         let dashboard = DashboardRelay(ownID: identity.nodeID, links: links) {
@@ -109,14 +112,14 @@ actor AgentRole {
             onConnection: { changes in
                 await network.report(to: changes)
                 await sites.report(to: changes)
-                await disk.report(to: changes)
+                await watch.report(to: changes)
                 await proxy.reportInstallation(to: changes)
                 await environment.volumes?.reportInstallation(to: changes)
             },
             probeNodes: { await network.probe(nodes: $0) },
             registration: {
                 var registration = await Registration(
-                    of: identity, description, whereabouts, network: network, sites: sites, disk: disk)
+                    of: identity, description, whereabouts, network: network, sites: sites, host: watch.current)
                 let own = links.authentication.credentials.value.node
                 (registration.role, registration.incarnation) = (
                     own.role == .manager ? .manager : .worker, own.incarnation
@@ -126,8 +129,8 @@ actor AgentRole {
             })
         let role = AgentRole(
             worker: worker, agent: environment.agent, network: network, resolver: resolver, session: session,
-            proxy: proxy, floating: floating, search: search, whereabouts: whereabouts, time: links.loop.time,
-            onRemoval: onRemoval)
+            proxy: proxy, floating: floating, search: search, watch: watch, whereabouts: whereabouts,
+            time: links.loop.time, onRemoval: onRemoval)
         await role.connectTransfers(of: environment, through: links)
         let reach = ManagerReach(links: links) { [weak role] in await role?.leader() }
         environment.discovery.changeWay { way in
@@ -137,7 +140,7 @@ actor AgentRole {
                 return told.isEmpty ? identity.managers : told
             }
         }
-        await role.start(reach, disk)
+        await role.start(reach)
         return role
     }
 
@@ -160,7 +163,7 @@ actor AgentRole {
 
     private init(
         worker: Worker, agent: NodeAgent, network: NodeNetwork, resolver: ResolverClient, session: DispatcherSession,
-        proxy: NodeProxy, floating: FloatingHolder, search: ManagerSearch, whereabouts: Whereabouts,
+        proxy: NodeProxy, floating: FloatingHolder, search: ManagerSearch, watch: HostWatch, whereabouts: Whereabouts,
         time: any TimeSource, onRemoval: @escaping @Sendable () -> Void
     ) {
         self.onRemoval = onRemoval
@@ -168,6 +171,7 @@ actor AgentRole {
         self.floating = floating
         self.proxy = proxy
         self.search = search
+        self.watch = watch
         self.whereabouts = whereabouts
         self.worker = worker
         self.agent = agent
@@ -176,7 +180,7 @@ actor AgentRole {
         self.session = session
     }
 
-    private func start(_ reach: ManagerReach, _ disk: DiskWatch) async {
+    private func start(_ reach: ManagerReach) async {
         let (session, resolver, proxy) = (session, resolver, proxy)
         await agent.engine.use(
             ContainerAttachments(worker: worker, session: session) { try await reach.rename(container: $0, to: $1) })
@@ -186,7 +190,7 @@ actor AgentRole {
                 if await session.run() == .removed { await self?.removeTasksAndNetworks() }
             },
             // The same holds for these.
-            Task { await resolver.supervise() }, Task { await disk.run() }, Task { await proxy.run() },
+            Task { await resolver.supervise() }, Task { [watch] in await watch.run() }, Task { await proxy.run() },
             Task { [agent, worker] in await agent.usage.run(worker, proxy) },
             Task { [agent, worker] in await agent.logs.run(worker, proxy) },
             Task { [network, time] in
@@ -194,7 +198,8 @@ actor AgentRole {
                 await network.reportPaths(to: loop.signal)
                 await loop.run {
                     await proxy.avoid(tasks: await network.unreachableTasks)
-                    await session.report(silentNodes: await network.silentNodes)
+                    await session.report(
+                        silentNodes: network.silentNodes, losingLargePackets: network.nodesLosingLargePackets)
                     return nil
                 }
             },
@@ -233,6 +238,9 @@ actor AgentRole {
 
     /// Whether a manager has this node registered.
     var isConnected: Bool { get async { await session.isConnected } }
+
+    /// The faults of this host, whether or not the managers have stored them.
+    var conditions: [NodeCondition] { get async { await watch.current.conditions } }
 
     /// Compares the node's networks with the desired state now, and repairs them.
     func repairNetwork() async throws -> NetworkReport { try await network.repair() }
@@ -377,20 +385,20 @@ extension Registration {
     /// What a member says of itself now.
     fileprivate init(
         of identity: NodeIdentity, _ facts: NodeDescription, _ whereabouts: Whereabouts, network: NodeNetwork,
-        sites: SiteTunnels, disk: DiskWatch
+        sites: SiteTunnels, host report: HostWatch.Report
     ) async {
         var description = facts
         if let host = await network.hostNetwork { description.hostNetwork = host }
         description.tunnelEnd = await network.findTunnelEnd()
         description.siteEnd = await sites.end
-        let fullDisk = await disk.problem
-        let problems = [whereabouts.problem, await sites.problem, fullDisk].compactMap(\.self)
+        let problems = [whereabouts.problem, await sites.problem].compactMap(\.self) + report.messages
         self.init(
             description: description, dataPathAddress: whereabouts.dataPath.map { "\($0)" } ?? identity.dataPathAddress,
             clusterAddress: whereabouts.own?.address ?? identity.advertiseAddress, statuses: [],
             features: .current.subtracting(await network.missingFeatures),
             problem: problems.isEmpty ? nil : problems.joined(separator: "; "))
-        if fullDisk != nil { hasFullDisk = true }
+        if report.hasFullDisk { hasFullDisk = true }
+        if !report.conditions.isEmpty { conditions = report.conditions }
     }
 }
 

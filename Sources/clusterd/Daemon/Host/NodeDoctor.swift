@@ -90,7 +90,9 @@ final class NodeDoctor: Sendable {
             report.programs[runtime.name] = runtime.description
         }
         await report.checkPrograms(loop: loop)
-        await report.checkDisk(of: configuration.dataDirectory, time: node.time)
+        await report.checkHost(
+            directory: configuration.dataDirectory, cgroup: node.agent.engine.configuration.cgroupParent,
+            time: node.time)
         await checkNames(of: node, &report)
         if await node.locked != nil {
             report.isConnected = false

@@ -94,6 +94,37 @@ struct ClusterSurveyTests {
         #expect(cluster.list() == ["warning disk-full node1", "warning node-problem node2"])
     }
 
+    @Test(arguments: [
+        (NodeCondition.Kind.diskFull, "warning disk-full node1"), (.noInodes, "warning disk-full node1"),
+        (.memoryPressure, "warning memory-full node1"), (.diskHanging, "critical node-problem node1"),
+        (.init(rawValue: "of-a-later-version"), "critical node-problem node1"),
+    ])
+    func conditionIsOneAlertAlthoughTheProblemRepeatsIt(kind: NodeCondition.Kind, alert: String) throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.change(Node.self, "node1") {
+            $0.problem = "it is broken"
+            $0.hasFullDisk = kind == .diskFull
+            $0.conditions = [NodeCondition(kind, message: "it is broken")]
+        }
+        #expect(cluster.list() == [alert])
+    }
+
+    @Test func otherProblemsKeepTheirAlertBesideConditions() throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.change(Node.self, "node1") {
+            $0.problem = "its address is gone; no space; no writes"
+            $0.hasFullDisk = true
+            $0.conditions = [
+                NodeCondition(.diskFull, message: "no space"), NodeCondition(.diskReadOnly, message: "no writes"),
+            ]
+        }
+        let alerts = cluster.findings().map { "\($0.alert.kind) \($0.alert.reason)" }
+        #expect(
+            alerts.sorted() == [
+                "disk-full node1: no space", "node-problem node1: its address is gone", "node-problem node1: no writes",
+            ])
+    }
+
     @Test func aTaskWithoutANodeIsListedAfterADelayWithTheReason() throws {
         var cluster = try WatchedWorld(nodes: 1)
         try cluster.world.add("big", replicas: 2, memory: 6)

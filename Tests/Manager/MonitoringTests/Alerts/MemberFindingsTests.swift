@@ -25,6 +25,17 @@ struct MemberFindingsTests {
         #expect(try reasons(silent, after: 9).isEmpty)
     }
 
+    @Test func pathThatLosesLargePacketsIsOneAlertAboutTheMTU() throws {
+        var reports = ClusterSurvey.Reports()
+        reports.narrowPaths.note(silent: ["node2"], from: "node1", at: .zero)
+        reports.narrowPaths.note(silent: ["node1"], from: "node2", at: .zero)
+        reports.now = .seconds(10)
+        let found = MemberFindings(snapshot: try WatchedWorld().world.snapshot).all(reports)
+        let text = try #require(found.first?.alert.text)
+        #expect(found.count == 1 && text.hasPrefix("large packets between containers on node1 and those on node2"))
+        #expect(text.contains("Lower the MTU"))
+    }
+
     @Test(arguments: [("node1", "a copy of node1"), ("removed", "a former manager")])
     func excludedMachineIsAnAlertThatSaysWhatToDo(nodeID: String, words: String) throws {
         var reports = ClusterSurvey.Reports()

@@ -18,6 +18,8 @@ struct ClusterSurvey {
         var probes = ProbeResults()
         var logs: [String: LogMatches] = [:]
         var brokenPaths = BrokenPaths()
+        /// The paths that lose only large packets.
+        var narrowPaths = BrokenPaths()
         var excluded: [ExcludedMachine] = []
         /// The monotonic time.
         var now = Duration.zero

@@ -13,14 +13,31 @@ struct MemberFindings {
 
     func all(_ reports: ClusterSurvey.Reports) -> [Finding] {
         let limits = AlertLimits(snapshot)
-        let ofNodes = paths(reports.brokenPaths.peers(at: reports.now)) + reports.members.compactMap(outdated)
+        let broken = paths(reports.brokenPaths.peers(at: reports.now)) { node, peers in
+            Alert(
+                .pathBroken, .critical, about: node.alertObject,
+                reason: "containers on \(node.displayName) cannot reach those on \(peers)",
+                advice: ("Find the closed port or the missing route", "clusterctl doctor"))
+        }
+        let narrow = paths(reports.narrowPaths.peers(at: reports.now)) { node, peers in
+            Alert(
+                .pathBroken, .critical, about: node.alertObject, key: "large-packets",
+                reason: "large packets between containers on \(node.displayName) and those on \(peers) are lost, so "
+                    + "connections open and then hang",
+                advice: (
+                    "Lower the MTU of these hosts' interfaces. This finds a size that arrives", "clusterctl doctor"
+                ))
+        }
+        let ofNodes = broken + narrow + reports.members.compactMap(outdated)
         return ofNodes.compactMap { node, alert in
             limits.with(node.spec.labels).applied(to: Finding(alert, of: node, snapshot))
         } + reports.excluded.compactMap { limits.applied(to: finding(of: $0)) }
     }
 
     /// One alert for all paths of a node. The node with the most broken paths comes first, because its firewall is the likely cause.
-    private func paths(_ reported: [String: Set<String>]) -> [(Node, Alert)] {
+    ///
+    /// - Parameter alert: makes the alert from a node and the names of its peers.
+    private func paths(_ reported: [String: Set<String>], alert: (Node, String) -> Alert) -> [(Node, Alert)] {
         var nodes: [String: Node] = [:]
         for id in reported.keys {
             // Other alerts are about nodes that are down, and nothing is wrong with one that reboots.
@@ -37,11 +54,7 @@ struct MemberFindings {
             guard !peers.isEmpty else { return nil }
             let rest = peers.count - Self.namedPeers
             let names = peers.prefix(Self.namedPeers).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-            let alert = Alert(
-                .pathBroken, .critical, about: node.alertObject,
-                reason: "containers on \(node.displayName) cannot reach those on \(names)",
-                advice: ("Find the closed port or the missing route", "clusterctl doctor"))
-            return (node, alert)
+            return (node, alert(node, names))
         }
     }
 
