@@ -46,6 +46,35 @@ struct TaskStateMachineTests {
         #expect(states == [.preparing, .starting, .running, .complete])
     }
 
+    @Test func endlessKillsOfWorkersAreReportedAtOnceAndThenRarely() {
+        var machine = machine()
+        for event in [.assign(machine.task), .prepared, .started(pid: 7)] as [TaskStateMachine.Event] {
+            _ = machine.handle(event)
+        }
+        let reported = (0..<720).filter { round in
+            let kills = MemoryKills(count: round + 1, hasReachedLimit: true)
+            return machine.handle(.memoryKills(kills), now: now + .seconds(5 * round)) == [.report]
+        }
+        #expect(reported.map { $0 * 5 } == [0, 10, 30, 70, 150, 310, 630, 1_270, 2_170, 3_070])
+        #expect(machine.status.state == .running && machine.status.wasNodeOutOfMemory == nil)
+        let last = TaskStateMachine.Event.memoryKills(MemoryKills(count: 720, hasReachedLimit: true))
+        #expect(machine.handle(last, now: now + .seconds(5_000)) == [.report])
+        #expect(machine.handle(last, now: now + .seconds(9_000)) == [])
+        _ = machine.handle(.exited(exit(0)))
+        #expect(machine.status.memoryKills == 720)
+    }
+
+    @Test(arguments: [true, false]) func aKilledTaskReportsTheCause(hasReachedLimit: Bool) {
+        var machine = machine()
+        var exit = ContainerExit(code: 137, wasOutOfMemory: true, at: now)
+        exit.memoryKills = MemoryKills(count: 1, hasReachedLimit: hasReachedLimit)
+        for event in [.assign(machine.task), .prepared, .started(pid: 7), .exited(exit)] as [TaskStateMachine.Event] {
+            _ = machine.handle(event)
+        }
+        #expect(machine.status.reason == .outOfMemory && machine.status.memoryKills == 1)
+        #expect(machine.status.wasNodeOutOfMemory == (hasReachedLimit ? nil : true))
+    }
+
     @Test(arguments: [0, 137] as [Int32]) func aTaskLeavesLoadBalancingBeforeItStopsWithItsHost(code: Int32) {
         var machine = machine()
         for event in [.assign(machine.task), .prepared, .started(pid: 7)] as [TaskStateMachine.Event] {

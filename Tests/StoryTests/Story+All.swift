@@ -72,6 +72,7 @@ extension Story {
         Story("swarm-api", seconds: 25, needs: "docker", "dig"),
         Story("preview-data", seconds: 50, needs: "git", "haproxy", "restic", "btrfs", "openssl"),
         Story("project-data", seconds: 25),
+        Story("protection", seconds: 30),
         Story("published-ports", seconds: 30, needs: "docker", "python3", "tcpdump", "wg", "wireguard-go"),
         Story("pushes", seconds: 25, needs: "docker"),
         Story("recovery", seconds: 95),

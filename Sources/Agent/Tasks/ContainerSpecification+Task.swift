@@ -59,6 +59,8 @@ extension ContainerSpecification {
             limits = ContainerLimits(
                 nanoCPUs: resources.nanoCPUs, memoryBytes: resources.memoryBytes, processes: resources.pids)
         }
+        reservedMemory = task.spec.resources?.reservations?.memoryBytes
+        priority = task.labels?["martlet.priority"].flatMap { Int($0) }
         resourceLimits = (spec.ulimits ?? []).map { ResourceLimit(name: $0.name, soft: $0.soft, hard: $0.hard) }
         if task.followsCompose, !resourceLimits.contains(where: { $0.name.lowercased() == "nofile" }) {
             resourceLimits.append(.mostOpenFiles)

@@ -26,6 +26,8 @@ extension TaskStateMachine {
         case primed(String?)
         /// Its health has changed, or a check has failed while it starts. `failedCheck` is `ContainerHealth.lastFailure`.
         case health(ContainerHealth.Status, failedCheck: String? = nil)
+        /// The kernel has killed processes of its running container. The event is repeated for as long as that runs.
+        case memoryKills(MemoryKills)
         /// The pause after `.drain` is over.
         case drained
         /// The work under way has failed.

@@ -42,6 +42,7 @@ struct TaskStateMachine: Sendable, Equatable {
     /// An end that was seen while a start was still to be answered.
     private var pendingExit: ContainerExit?
     private(set) var restarts = OwnRestarts()
+    private var killReports = ReportThrottle()
     private let containerID: String
 
     /// A task as the managers assign it first.
@@ -146,6 +147,10 @@ struct TaskStateMachine: Sendable, Equatable {
         case .passed(let isFirst):
             status.containerStatus?.awaitsSecondAnswer = isFirst ? true : nil
             if !isFirst { actions.append(.report) }
+        case .memoryKills(let kills):
+            guard isRunning, kills.count > status.memoryKills ?? 0, killReports.admit(at: now) else { break }
+            status.note(kills)
+            actions.append(.report)
         case .drained:
             isDraining = false
         case .failed(let reason):
@@ -384,6 +389,9 @@ struct TaskStateMachine: Sendable, Equatable {
         var changed = TaskStatus(
             timestamp: now, state: state, message: message, error: error, containerStatus: container)
         changed.reason = reason
+        changed.memoryKills = status.memoryKills
+        changed.wasNodeOutOfMemory = status.wasNodeOutOfMemory
+        if let kills = exit?.memoryKills { changed.note(kills) }
         changed.awaitsHealth = awaitsHealth
         if state == .starting || state == .failed && isUnhealthy { changed.failedCheck = failedCheck }
         if changed.state == status.state, changed.error == status.error, changed.message == status.message,
@@ -393,5 +401,12 @@ struct TaskStateMachine: Sendable, Equatable {
         }
         status = changed
         return [.report]
+    }
+}
+
+extension TaskStatus {
+    fileprivate mutating func note(_ kills: MemoryKills) {
+        memoryKills = kills.count
+        wasNodeOutOfMemory = kills.hasReachedLimit ? nil : true
     }
 }

@@ -100,11 +100,15 @@ public struct UsageRoutes: Sendable {
     private func pruneContainers(_ request: HTTPRequest) async throws -> HTTPResponse {
         let filters = try PruneFilters(request, now: node.time.wall)
         var (deleted, reclaimed) = ([String](), Int64(0))
-        // A task's container is its managers' business.
-        for record in await node.containers.list()
-        where record.isStandalone && !record.isAlive && record.state != .starting {
+        for record in await node.containers.list() where !record.isAlive && record.state != .starting {
             guard filters.match(createdAt: record.createdAt, labels: record.specification.labels) else { continue }
             let size = await node.containers.writtenBytes(record.id)
+            // Only the managers remove a task's container, which has its logs.
+            guard record.isStandalone else {
+                await node.containers.freeLayer(of: record.id)
+                reclaimed += max(0, size - (await node.containers.writtenBytes(record.id)))
+                continue
+            }
             do {
                 try await node.containers.remove(record.id)
             } catch let error as EngineError where error.code == .conflict || error.code == .notFound {

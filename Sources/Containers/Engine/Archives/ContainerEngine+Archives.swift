@@ -62,7 +62,7 @@ extension ContainerEngine {
     }
 
     private func unmountRootIfExited(_ id: String) async {
-        try? await roots.unmount(id, at: paths(id).root) { table[id]?.state == .exited }
+        _ = try? await roots.unmount(id, at: paths(id).root) { table[id]?.state == .exited }
     }
 
     /// The binds and volumes among the mounts, those with the shortest targets first.

@@ -3,13 +3,6 @@ import Platform
 
 /// Figures and abilities of the kernel's control groups that matter to containers.
 extension Cgroups {
-    /// How many of its processes the kernel killed for want of memory.
-    func outOfMemoryKills(_ path: String) -> Int {
-        let file = isUnified ? "memory.events" : "memory.oom_control"
-        let lines = read(path, controller: "memory", file: file)?.split(byte: "\n") ?? []
-        return lines.first { $0.hasPrefix("oom_kill ") }.flatMap { Int($0.dropFirst(9)) } ?? 0
-    }
-
     /// Whether the kernel limits the swap that a group uses.
     var limitsSwap: Bool {
         guard isUnified, let unified else {

@@ -50,10 +50,14 @@ extension ContainerEngine {
     func exit(of record: ContainerRecord, code: Int32, error: String? = nil) -> ContainerExit {
         let id = record.id
         log.info("container ended", ["container": id, "name": table[id]?.name ?? record.name, "code": code])
-        let wasOutOfMemory =
-            Files.exists(paths(id).outOfMemoryFile)
-            || cgroups.outOfMemoryKills(cgroupPath(id, record.specification.options)) > 0
-        return ContainerExit(code: code, wasOutOfMemory: wasOutOfMemory, at: exits.time(of: id), error: error)
+        let kills = memoryKills(of: record)
+        let wasKilled = kills?.count ?? 0 > 0
+        // With cgroup v1, conmon creates this file for every container when the node runs out of memory.
+        let wasNotified = Files.exists(paths(id).outOfMemoryFile) && kills?.hasReachedLimit != false
+        var exit = ContainerExit(
+            code: code, wasOutOfMemory: wasKilled || wasNotified, at: exits.time(of: id), error: error)
+        if wasKilled { exit.memoryKills = kills }
+        return exit
     }
 
     /// The exit of a container that went down with its node.

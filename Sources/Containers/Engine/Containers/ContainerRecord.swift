@@ -75,6 +75,8 @@ public struct ContainerExit: Codable, Sendable, Equatable {
     public var isLost: Bool?
     /// True if a user has stopped the container of a task.
     public var isByUser: Bool?
+    /// Nil if the kernel has killed none of its processes, and in records of earlier releases.
+    public var memoryKills: MemoryKills?
 
     public init(code: Int32, wasOutOfMemory: Bool, at: Timestamp, error: String? = nil) {
         self.code = code

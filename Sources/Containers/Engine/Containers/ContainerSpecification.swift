@@ -46,6 +46,10 @@ public struct ContainerSpecification: Codable, Sendable {
     public var files: [ContainerFile] = []
 
     public var limits = ContainerLimits()
+    /// The bytes of memory that the scheduler has reserved for its task. See `KillOrder`.
+    public var reservedMemory: Int64?
+    /// The priority of its task, from 0 to 100; nil for the default. See `KillOrder`.
+    public var priority: Int?
     /// By their names in setrlimit(2), without `RLIMIT_`.
     public var resourceLimits: [ResourceLimit] = []
     public var sysctls: [String: String] = [:]

@@ -16,6 +16,8 @@ struct ContainerSurroundings: Sendable {
     var cgroups: Cgroups
     /// Nil if the machine has none: then it does not matter which profile a container names.
     var appArmor: AppArmor?
+    /// The limits of all containers together; nil for none.
+    var reserve: SystemReserve?
     /// Variables about linked containers.
     var linkVariables: [String] = []
     /// By ID.
@@ -46,6 +48,7 @@ extension ContainerEngine {
     /// The present surroundings of a container.
     func surroundings(of specification: ContainerSpecification) -> ContainerSurroundings {
         var result = ContainerSurroundings(cgroups: cgroups, appArmor: appArmor)
+        result.reserve = configuration.reserve
         result.deviceDirectories = configuration.deviceDirectories
         for mode in [specification.options?.ipcMode, specification.options?.pidMode].compactMap(\.self)
         where mode.hasPrefix("container:") {

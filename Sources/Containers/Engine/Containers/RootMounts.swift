@@ -24,11 +24,21 @@ final class RootMounts: Sendable {
 
     /// Unmounts the root unless it is borrowed.
     ///
-    /// - Parameter isUnused: whether the container itself no longer needs it. It is asked when no mount can be under way.
-    nonisolated(nonsending) func unmount(_ id: String, at root: String, if isUnused: () -> Bool) async throws {
+    /// - Parameters:
+    ///   - isUnused: whether the container itself no longer needs it. It is called when no mount can be under way.
+    ///   - cleanup: blocking work that runs after the unmount, before the root can be mounted again.
+    /// - Returns: false if the root is still needed.
+    @discardableResult
+    nonisolated(nonsending) func unmount(
+        _ id: String, at root: String, if isUnused: () -> Bool, then cleanup: @escaping @Sendable () throws -> Void = {}
+    ) async throws -> Bool {
         await locks.enter(id)
         defer { locks.leave(id) }
-        guard isUnused(), !isBorrowed(id) else { return }
-        try await runOnThread(named: "bundle") { try Mounts.detach(root) }
+        guard isUnused(), !isBorrowed(id) else { return false }
+        try await runOnThread(named: "bundle") {
+            try Mounts.detach(root)
+            try cleanup()
+        }
+        return true
     }
 }

@@ -78,6 +78,9 @@ extension RuntimeConfigurationBuilder {
 
     func resources() throws(EngineError) -> RuntimeResources {
         var result = try RuntimeResources(specification.limits, options, on: surroundings.cgroups)
+        if specification.limits.processes ?? 0 == 0, let limit = surroundings.reserve?.defaultProcessLimit {
+            result.pids = .init(limit: limit)
+        }
         if isPrivileged {
             result.devices = [.init(allow: true, access: "rwm")]
             return result

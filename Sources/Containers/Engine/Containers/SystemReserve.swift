@@ -16,9 +16,29 @@ public struct SystemReserve: Sendable {
 
     /// - Parameter reserved: the bytes to keep back; nil for the default, which is at most half of a very small machine.
     public init(ofMemory total: Int64, reserving reserved: Int64?) {
+        hostMemory = total
         let share = total / 100 * Limits.memoryPercent
         let kept = reserved ?? min(max(share, Limits.memory.lowerBound), Limits.memory.upperBound, total / 2)
         containerMemory = kept > 0 && kept < total ? total - kept : nil
+    }
+
+    private let hostMemory: Int64
+
+    /// The memory that containers compete for.
+    var usableMemory: Int64 { containerMemory ?? hostMemory }
+
+    /// The limit of processes and threads for a container that sets none; nil if the host cannot limit them.
+    var defaultProcessLimit: Int64? {
+        guard Cgroups.system.isUnified || Cgroups.system.controllers["pids"] != nil else { return nil }
+        return containerProcesses.map { $0 / 2 }
+    }
+
+    /// The processes and threads that all containers together may have.
+    private var containerProcesses: Int64? {
+        let limits = ["pid_max", "threads-max"].compactMap { name in
+            (try? Files.readText("/proc/sys/kernel/\(name)")).flatMap { Int64($0.trimmed) }
+        }
+        return limits.min().map { $0 / 100 * (100 - Limits.processPercent) }
     }
 
     /// Applies the limits again if the group has lost them. It is removed when the node leaves its cluster.
@@ -30,12 +50,8 @@ public struct SystemReserve: Sendable {
     func apply(to group: String) {
         let cgroups = Cgroups.system
         let log = Logger("containers")
-        let processes = ["pid_max", "threads-max"].compactMap { name in
-            (try? Files.readText("/proc/sys/kernel/\(name)")).flatMap { Int64($0.trimmed) }
-        }.min()
         do {
-            if let processes {
-                let allowed = processes / 100 * (100 - Limits.processPercent)
+            if let allowed = containerProcesses {
                 try cgroups.write("\(allowed)", to: group, controller: "pids", file: "pids.max")
             }
             // A lower limit than the present use would kill containers during an upgrade.

@@ -73,7 +73,10 @@ actor StatusReports {
         guard var task = transaction.get(ClusterTask.self, id), task.nodeID == report.nodeID,
             !task.status.state.isTerminal, report.status.state >= task.status.state
         else { return }
-        task.status = TaskNote.kept(from: task.status, in: report.status)
+        let previous = task.status
+        task.status = TaskNote.kept(from: previous, in: report.status)
+        let hasNewKills = task.status.memoryKills != nil && task.status.memoryKills != previous.memoryKills
+        task.status.memoryKillsReportedAt = hasNewKills ? transaction.now : previous.memoryKillsReportedAt
         transaction.putLast(task)
     }
 }

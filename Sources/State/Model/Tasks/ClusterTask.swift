@@ -217,8 +217,16 @@ extension ClusterTask {
         status.state == .running && desiredState == .running && status.isUnhealthy != true
     }
 
-    /// Whether the kernel killed it for lack of memory.
+    /// Whether the kernel killed it for lack of memory, at its own limit or at that of its node.
     public var ranOutOfMemory: Bool { status.state == .failed && status.reason == .outOfMemory }
+
+    /// When the managers last learned that the kernel had killed it, or one of its processes, for lack of memory.
+    public var lastMemoryKill: Timestamp? { ranOutOfMemory ? updatedAt : status.memoryKillsReportedAt }
+
+    /// For a task with a `lastMemoryKill`: its own limit in bytes if that was the cause; nil if its node ran out of memory.
+    public var exceededMemoryLimit: Int64? {
+        status.wasNodeOutOfMemory == true ? nil : spec.resources?.limits?.memoryBytes.flatMap { $0 > 0 ? $0 : nil }
+    }
 }
 
 /// A task's place on one network.

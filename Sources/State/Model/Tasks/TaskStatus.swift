@@ -13,6 +13,12 @@ public struct TaskStatus: Codable, Sendable, Equatable {
     public var isUnhealthy: Bool?
     /// One line of the output of its failing health check, while it starts and after it failed as unhealthy. An extra field.
     public var failedCheck: String?
+    /// How many of its processes the kernel has killed for lack of memory, as far as reported; nil for none. An extra field.
+    public var memoryKills: Int?
+    /// True if these kills happened because its node ran out of memory, and the task had not reached a limit of its own. An extra field.
+    public var wasNodeOutOfMemory: Bool?
+    /// When `memoryKills` last changed, by the leader's clock. An extra field.
+    public var memoryKillsReportedAt: Timestamp?
     /// Extra fields, which earlier releases leave out.
     private var statedReason: TaskReason?
     private var statedAwaitsHealth: Bool?
@@ -49,6 +55,9 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         case portStatus = "PortStatus"
         case isUnhealthy = "Unhealthy"
         case failedCheck = "FailedCheck"
+        case memoryKills = "MemoryKills"
+        case wasNodeOutOfMemory = "NodeOutOfMemory"
+        case memoryKillsReportedAt = "MemoryKillsReportedAt"
         case statedReason = "Reason"
         case statedAwaitsHealth = "AwaitsHealth"
     }

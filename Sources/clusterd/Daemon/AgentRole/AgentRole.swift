@@ -193,6 +193,8 @@ actor AgentRole {
             Task { await resolver.supervise() }, Task { [watch] in await watch.run() }, Task { await proxy.run() },
             Task { [agent, worker] in await agent.usage.run(worker, proxy) },
             Task { [agent, worker] in await agent.logs.run(worker, proxy) },
+            Task { [agent, worker] in await worker.reportMemoryKills(in: agent.engine.containers) },
+            Task { [agent] in await agent.engine.containers.freeLayersWhenDiskFills() },
             Task { [network, time] in
                 let loop = ControlLoop(to: "report broken paths", on: time)
                 await network.reportPaths(to: loop.signal)

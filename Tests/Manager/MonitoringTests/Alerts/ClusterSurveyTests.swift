@@ -193,6 +193,24 @@ struct ClusterSurveyTests {
         #expect(cluster.list().isEmpty)
     }
 
+    @Test(arguments: [true, false]) func aKilledWorkerIsListedWithItsCause(isNodeTheCause: Bool) throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.add("web") { $0.taskTemplate.resources = .init(limits: Resources(memoryBytes: 64 << 20)) }
+        try cluster.run(seconds: 15)
+        let (now, id) = (cluster.world.now, try #require(cluster.world.running("web").first).id)
+        try cluster.world.change(ClusterTask.self, id) {
+            $0.status.memoryKills = 1
+            $0.status.memoryKillsReportedAt = now
+            $0.status.wasNodeOutOfMemory = isNodeTheCause ? true : nil
+        }
+        #expect(cluster.list() == ["warning out-of-memory web"])
+        #expect(
+            cluster.findings().first?.alert.command
+                == (isNodeTheCause ? "clusterctl top" : "clusterctl service update web --limit-memory 128M"))
+        cluster.world.elapsed += .seconds(3_601)
+        #expect(cluster.list().isEmpty)
+    }
+
     @Test(arguments: ["pause", "rollback"]) func aFailedUpdateIsOneAlert(action: String) throws {
         var cluster = try WatchedWorld()
         cluster.world.broken = ["bb:2"]

@@ -33,6 +33,18 @@ import Testing
         #expect(entries.allSatisfy { $0.stack == "shop" && $0.serviceID == "web" && $0.node == "n1" })
     }
 
+    @Test func eachReportOfKilledWorkersIsRecordedOnce() async throws {
+        let world = try await TimelineWorld()
+        try await world.end("a", as: .running)
+        for count in [1, 1, 3] {
+            try await world.cluster.change(ClusterTask.self, "a") { $0.status.memoryKills = count }
+        }
+        let entries = world.recorder.take().map(\.entry)
+        let text = "A process of task web.1 was killed for lack of memory on n1 (the node had none left)."
+        #expect(entries.map(\.text) == [text, text + " That makes 3 since the task started."])
+        #expect(Set(entries.map(\.id)).count == 2)
+    }
+
     @Test func managersWithDifferentClocksAndStartsDeriveTheSameRecords() async throws {
         let world = try await TimelineWorld()
         try await world.cluster.change(Service.self, "web") { $0.spec.labels?["team"] = "blue" }

@@ -73,13 +73,15 @@ struct ServiceFindings {
 
     private func memory(_ health: ServiceHealth, _ time: inout SurveyTime) -> Finding? {
         // The alert about a job's run has the error of its task.
-        guard !service.spec.isJob, let task = health.outOfMemory,
-            time.isRecent(task.updatedAt, within: limits.duration(.killWindow))
+        guard let task = health.outOfMemory, !(service.spec.isJob && task.status.state == .failed),
+            time.isRecent(task.lastMemoryKill ?? .zero, within: limits.duration(.killWindow))
         else { return nil }
-        let limit = (task.spec.resources?.limits?.memoryBytes).flatMap { $0 > 0 ? $0 >> 20 : nil }
+        let limit = task.exceededMemoryLimit.map { $0 >> 20 }
+        let node = snapshot.hostname(of: task.nodeID ?? "")
         let reason =
-            "\(task.placeName(in: snapshot)) ran out of memory on \(snapshot.hostname(of: task.nodeID ?? ""))"
-            + (limit.map { " at its limit of \($0) MiB" } ?? "")
+            "\(task.placeName(in: snapshot)) ran out of memory on \(node)"
+            + (limit.map { " at its limit of \($0) MiB" } ?? " because the node had none left")
+            + (task.ranOutOfMemory ? "" : ". The kernel killed some of its processes")
         let advice =
             limit.map { ("Raise the limit", "clusterctl service update \(name) --limit-memory \(max(1, $0) * 2)M") }
             ?? ("See what uses the node's memory", "clusterctl top")

@@ -30,7 +30,7 @@ struct ServiceHealth {
     private(set) var wanted = 0
     /// The worst slot; nil if all is well.
     private(set) var trouble: Trouble?
-    /// The last task that the kernel killed for lack of memory.
+    /// The last task in which the kernel killed a process for lack of memory.
     private(set) var outOfMemory: ClusterTask?
 
     init(of service: Service, in snapshot: Snapshot, _ limits: AlertLimits, _ time: inout SurveyTime) {
@@ -44,8 +44,8 @@ struct ServiceHealth {
             if task.desiredState <= .running { filled.insert(key) }
             if task.isServing, task.nodeID.map(snapshot.isUp) == true { serving.insert(key) }
             if RestartPolicy.hasEnded(task) || task.quickEnds != nil { failed.insert(key) }
-            if task.ranOutOfMemory, task.specVersion == service.specVersion,
-                task.updatedAt > outOfMemory?.updatedAt ?? .zero
+            if let killedAt = task.lastMemoryKill, task.specVersion == service.specVersion,
+                killedAt > outOfMemory?.lastMemoryKill ?? .zero
             {
                 outOfMemory = task
             }

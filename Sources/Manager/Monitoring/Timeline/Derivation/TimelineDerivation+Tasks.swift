@@ -18,9 +18,30 @@ extension TimelineDerivation {
             return record
         }
         if oldState < .assigned, task.status.state == .assigned { return record(ofAssigned: task) }
-        guard task.status.state.isTerminal else { return nil }
+        guard task.status.state.isTerminal else { return record(ofKillsIn: task, since: old) }
         let nodeName = task.nodeID.map(name(ofNode:))
         return Self.record(ofEnded: task, labels: services[task.serviceID]?.labels, on: nodeName)
+            ?? record(ofKillsIn: task, since: old)
+    }
+
+    /// The record of processes that the kernel has killed in a task that survived it.
+    private func record(ofKillsIn task: ClusterTask, since old: ClusterTask?) -> TimelineRecord? {
+        guard let total = task.status.memoryKills, total != old?.status.memoryKills,
+            DrillName.drillID(in: task.serviceName) == nil
+        else { return nil }
+        let node = name(ofNode: task.nodeID ?? "")
+        var record = Self.record(
+            .outOfMemory, of: task, at: task.updatedAt, labels: services[task.serviceID]?.labels,
+            "A process of task \(task.serviceName).\(task.slot.map(String.init) ?? node) was killed for lack of memory on \(node) "
+                + Self.memoryCause(of: task) + (total > 1 ? ". That makes \(total) since the task started" : ""))
+        record.entry.id += "/kills/\(total)/\(task.updatedAt.seconds)"
+        record.entry.node = node
+        record.entry.severity = .warning
+        return record
+    }
+
+    private static func memoryCause(of task: ClusterTask) -> String {
+        task.exceededMemoryLimit.map { "(its limit is \($0 >> 20) MiB)" } ?? "(the node had none left)"
     }
 
     /// The record of a task that has failed or ended by itself; nil for other tasks, and for those whose purpose is to end.
@@ -39,7 +60,7 @@ extension TimelineDerivation {
         let code = task.status.containerStatus?.exitCode
         let event =
             if task.ranOutOfMemory {
-                "was killed for lack of memory\(place)" + (limit.map { " (its limit is \($0 >> 20) MiB)" } ?? "")
+                "was killed for lack of memory\(place) \(memoryCause(of: task))"
             } else if let code, state == .complete || task.status.reason == .exited {
                 "exited with code \(code)\(place)"
             } else {
