@@ -41,6 +41,26 @@ class ViewTests(PageTest):
                 expect(self.main).to_contain_text(text)
                 self.inspect(f"view-{address}")
 
+    def test_capacity_shows_that_the_database_goes_down_with_its_node(self):
+        self.open("capacity", "Capacity")
+        expect(self.main.locator(".capacity-bar")).to_have_count(3)
+        self.main.get_by_label("Filter").fill("shop_db.1")
+        node = self.main.locator(".capacity > li").filter(has=self.page.locator(".capacity-bar"))
+        expect(node).to_have_count(1)
+        expect(node.locator(".amounts")).to_contain_text(re.compile(r"of [\d.,]+ [MGT]iB needed"))
+        node.get_by_role("button", expanded=False).first.press("Enter")
+        expect(node.locator(".facts").get_by_role("link", name="shop_db", exact=True)).to_be_visible()
+        expect(self.row("On this node").filter(has_text="shop_db.1")).to_be_visible()
+        self.main.get_by_label("Filter").fill("")
+        self.inspect("view-capacity")
+        self.main.get_by_label("Resource").select_option(label="CPU")
+        expect(node.first.locator(".amounts")).to_contain_text(re.compile(r"of [\d.]+ CPUs? needed"))
+
+    def test_capacity_of_an_older_manager_asks_for_an_upgrade(self):
+        self.page.route("**/api/cluster/capacity", lambda route: route.fulfill(status=404, body="page not found"))
+        self.open("capacity", "Capacity")
+        expect(self.main).to_contain_text("Upgrade the managers")
+
     def test_named_images_come_first(self):
         images = [{"Id": f"sha256:{index}", "RepoTags": tags, "Size": 1, "Nodes": []}
                   for index, tags in enumerate([[], ["web:1"], ["db:1"]])]

@@ -13,6 +13,7 @@ const LEAST_PAUSE_MS = 500;
  * @typedef {object} QueryOptions
  * @property {string[]} [on] Kinds of objects whose changes make it load again.
  * @property {number} [everyMs]
+ * @property {boolean} [isExpensive] Whether it ignores reconnects and the user's actions, which make others load again.
  * @property {(target: string, signal: AbortSignal) => Promise<any>} [load] For answers that are not plain JSON.
  */
 
@@ -22,10 +23,10 @@ const LEAST_PAUSE_MS = 500;
  * @param {QueryOptions} options
  * @returns {Query<any>}
  */
-export function query(target, { on = [], everyMs = REFRESH_MS, load = get } = {}) {
+export function query(target, { on = [], everyMs = REFRESH_MS, isExpensive = false, load = get } = {}) {
   /** @type {Query<any> & {signal: AbortSignal, endedAt: number, revision: string}} */
   const state = retain(`query ${target}`, (signal) => ({ signal, endedAt: -Infinity, revision: '' }));
-  const revision = ['connection', 'action', ...on].map((kind) => cluster.revisions[kind]).join();
+  const revision = (isExpensive ? on : ['connection', 'action', ...on]).map((kind) => cluster.revisions[kind]).join();
   const pauseMs = revision === state.revision ? everyMs : LEAST_PAUSE_MS;
   if (performance.now() - state.endedAt >= pauseMs) {
     Object.assign(state, { revision, endedAt: Infinity });

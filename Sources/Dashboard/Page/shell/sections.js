@@ -22,6 +22,7 @@ const sections = [
   { name: 'services', title: 'Services', key: '3', isAllowed: readsSome('service') },
   { name: 'jobs', title: 'Jobs', key: '4', isAllowed: readsSome('service') },
   { name: 'nodes', title: 'Nodes', key: '5', isAllowed: () => cluster.node.all().length > 0 },
+  { name: 'capacity', title: 'Capacity', isAllowed: readsAll('cluster') },
   { name: 'routes', title: 'Routes', key: '6', isAllowed: readsSome('service') },
   { name: 'volumes', title: 'Volumes', group: 'Data', key: '7', isAllowed: readsSome('volume') },
   { name: 'backups', title: 'Backups', group: 'Data', isAllowed: readsAll('volume') },

@@ -2,6 +2,7 @@
 
 import { auditView } from '../views/audit.js';
 import { backupsView } from '../views/backups.js';
+import { capacityView } from '../views/capacity.js';
 import { catalogView } from '../views/catalog.js';
 import { deployView } from '../views/deploy.js';
 import { configView, filesView } from '../views/files.js';
@@ -38,6 +39,7 @@ export const views = {
   tasks: { detail: taskView },
   jobs: { list: jobsView },
   nodes: { list: mapView, detail: nodeView },
+  capacity: { list: capacityView },
   routes: { list: routesView, detail: routeView },
   volumes: { list: volumesView, detail: volumeView },
   backups: { list: backupsView },
