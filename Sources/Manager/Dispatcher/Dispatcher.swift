@@ -134,6 +134,7 @@ package actor Dispatcher {
         }
         let isJoining = store.snapshot.read(Node.self, nodeID) { $0.status.reason == .joined } == true
         try await storeFirst(registration, of: nodeID)
+        liveness.beginSession(of: nodeID)
         // Nothing else may reach the agent before this.
         try await confirmRegistration(to: session)
         guard !isOver, enter(session, registration) else { return }

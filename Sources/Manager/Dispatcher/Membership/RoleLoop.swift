@@ -128,13 +128,14 @@ package final class RoleLoop: Sendable {
                 isNew ? "a node is now a manager" : "a manager has moved to another address",
                 ["node": nodeID, "address": address])
         } catch {
-            if failures.withLock({ $0.updateValue("\(error)", forKey: nodeID) }) != "\(error)" {
+            let previous = failures.withLock { $0.updateValue("\(error)", forKey: nodeID) }
+            if previous != "\(error)" {
                 log.info(
                     isNew ? "cannot promote a node yet" : "cannot note the new address of a manager yet",
                     ["node": nodeID, "address": address, "error": "\(error)"])
             }
-            // The job keeps the node's key meanwhile, so that the next attempt waits.
-            try? await clock.sleep(for: Limits.retry)
+            // The job keeps the node's key meanwhile, so that the next attempt waits. The first one often comes just before the node listens.
+            try? await clock.sleep(for: previous == nil ? Limits.retry / 10 : Limits.retry)
         }
     }
 

@@ -120,6 +120,12 @@ struct Liveness {
         heard(nodeID, at: now)
     }
 
+    /// Notes that the node is told the current period at the start of a session. It uses no earlier one from then on.
+    mutating func beginSession(of nodeID: String) {
+        words[nodeID]?.period = period
+        words[nodeID]?.next = period
+    }
+
     /// Notes that the node is told the present period, in answer to a heartbeat.
     mutating func told(_ nodeID: String) {
         guard var word = words[nodeID] else { return }

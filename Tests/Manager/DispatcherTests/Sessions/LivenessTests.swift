@@ -55,6 +55,10 @@ extension Liveness.Findings {
         try await setPeriod(seconds: 1)
         #expect(liveness.look(cluster.snapshot, at: .seconds(30)) { _ in true }.silent.isEmpty)
         #expect(liveness.look(cluster.snapshot, at: .seconds(31)) { _ in true }.silent.map(\.id) == ["n1"])
+        // A new session has the new period at once.
+        liveness.heard("n1", at: .seconds(40))
+        liveness.beginSession(of: "n1")
+        #expect(liveness.look(cluster.snapshot, at: .seconds(44)) { _ in true }.silent.map(\.id) == ["n1"])
     }
 
     @Test func newLeaderAwaitsTheNodesThatWereUpUntilItHearsThemOrItsGraceEnds() async throws {
