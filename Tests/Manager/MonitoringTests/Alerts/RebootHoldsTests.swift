@@ -68,6 +68,14 @@ struct RebootHoldsTests {
             ])
     }
 
+    @Test func aShorterLimitAppliesToARebootThatIsUnderWay() throws {
+        var cluster = try rebootingCluster()
+        try cluster.run(seconds: 100)
+        try cluster.world.change(Node.self, "node2") { $0.spec.labels = ["martlet.alert.node-down.reboot": "20s"] }
+        try cluster.run(seconds: 10)
+        #expect(cluster.list().contains("critical service-degraded db"))
+    }
+
     @Test func onlyTheStackOfTheWaitingTaskIsHeldAndOnlyUntilSoonAfterTheReboot() throws {
         var cluster = try rebootingCluster()
         cluster.world.broken = ["bb:2"]

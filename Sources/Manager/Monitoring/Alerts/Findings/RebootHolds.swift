@@ -36,6 +36,7 @@ struct RebootHolds {
         let current = Set(snapshot.all(Node.self) { $0.isShuttingDown == true }.map(\.id))
         for id in rebooting.subtracting(current) { ends[.node(id: id)] = now + Limits.recovery }
         rebooting = current
+        var waits: [Subject: Timestamp] = [:]
         for finding in findings where finding.alert.kind == Alert.Kind.serviceDegraded.rawValue {
             guard let service = snapshot.get(Service.self, finding.alert.object.id) else { continue }
             let slots = Slot.group(snapshot.tasks(ofService: service.id))
@@ -43,8 +44,10 @@ struct RebootHolds {
                 continue
             }
             let subject = service.spec.stack.map(Subject.stack) ?? .service(id: service.id)
-            ends[subject] = max(end, ends[subject] ?? end)
+            waits[subject] = max(end, waits[subject] ?? end)
         }
+        // A wait that goes on replaces what was held for it before, so that a shorter limit applies at once.
+        ends.merge(waits) { _, current in current }
     }
 
     /// Takes the delay from each finding that a reboot explains, so that it begins no alert.
