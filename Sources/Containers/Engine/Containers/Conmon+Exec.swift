@@ -3,6 +3,9 @@ import Glibc
 import Platform
 
 extension Conmon {
+    /// Runs a program with another `oom_score_adj`. It is part of util-linux.
+    private static let choom = "/usr/bin/choom"
+
     /// Starts a process in a running container. conmon only waits for its end: the process gets its streams from here
     /// (`-l passthrough`), or a terminal that the runtime hands over.
     ///
@@ -22,7 +25,10 @@ extension Conmon {
         let (console, child) = try await runOnThread(named: "exec") {
             try Files.write(files.process, JSON.encode(process), mode: 0o600)
             let console = hasTerminal ? try ConsoleSocket(path: files.console) : nil
-            return (console, try spawnExec(record, runtime, paths, wanted, mergesErrors, files, cgroup))
+            return (
+                console,
+                try spawnExec(record, runtime, paths, wanted, mergesErrors, files, cgroup, process.oomScoreAdj ?? 0)
+            )
         }
         let owner = record.specification.users?.outside(process.user.uid) ?? process.user.uid
         async let terminal = terminal(from: console, for: runtime.kind == .crun && process.user.uid != 0 ? owner : nil)
@@ -77,12 +83,16 @@ extension Conmon {
     private func spawnExec(
         _ record: ContainerRecord, _ runtime: OCIRuntime, _ paths: ContainerPaths, _ streams: ExecSpecification.Streams,
         _ mergesErrors: Bool,
-        _ files: ExecFiles, _ cgroup: String
+        _ files: ExecFiles, _ cgroup: String, _ killScore: Int
     ) throws -> ExecChild {
         let (id, limits) = (record.id, ResourceLimits.all(besides: record.specification.resourceLimits))
         var arguments = ["--api-version", "1", "--sync", "-e", "--exec-process-spec", files.process]
-        arguments += ["-c", id, "-u", id, "-n", id, "-r", runtime.path, "-p", files.pid]
-        for argument in runtime.flags + ["--log=\(files.log)"] { arguments += ["--runtime-arg", argument] }
+        // `crun exec` 1.8 ignores `oomScoreAdj`, so the process would outlive all containers. It passes on the score that it starts with.
+        let wrapper: [String] =
+            killScore > 0 && Files.exists(Self.choom) ? [Self.choom, "--adjust=\(killScore)", "--"] : []
+        let call: [String] = wrapper + [runtime.path] + runtime.flags + ["--log=\(files.log)"]
+        arguments += ["-c", id, "-u", id, "-n", id, "-r", call[0], "-p", files.pid]
+        arguments += call.dropFirst().map { "--runtime-arg=\($0)" }
         arguments += ["-l", "passthrough", "--no-sync-log"]
         if !runtime.sharesKernel { arguments += ["--runtime-opt", "--internal-pid-file=\(files.sandboxPid)"] }
         if Files.exists(files.console) { arguments += ["--runtime-opt", "--console-socket=\(files.console)"] }
