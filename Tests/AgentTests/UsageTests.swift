@@ -13,6 +13,14 @@ struct UsageTests {
         Consumption(processorTime: milliseconds * 1_000_000, memory: memory)
     }
 
+    @Test func memoryThatTakesThePlaceOfFileCacheIsReported() throws {
+        var reports = UsageReports()
+        _ = reports.next(["a": TaskUsage(milliCPUs: 0, memory: 900 << 20, cache: 800 << 20)], node: nil)
+        let report = reports.next(["a": TaskUsage(milliCPUs: 0, memory: 900 << 20, cache: 100 << 20)], node: nil)
+        let received = try JSON.decode(UsageReport.self, from: JSON.encode(try #require(report)))
+        #expect(received.figures.map(\.usage.size.memoryBytes) == [800 << 20])
+    }
+
     @Test func usageIsWhatWasConsumedBetweenTwoLooks() {
         var sampler = UsageSampler()
         let gauge = MetricReading(value: 7, isCounter: false)

@@ -18,7 +18,7 @@ struct ExamineTests {
         task.companions.apart = [.init(id: "other", name: "other")]
         let verdict = try Scheduler.examine(task, on: [full])[0]
         #expect(
-            verdict.objections.map(\.description) == [
+            verdict.objections == [
                 "node.labels.zone is 'b', not 'a'", "node.labels.kernel is '5.4', not >= 5.10",
                 "node.labels.disk is not set, not 'ssd'", "runs no task of db", "runs a task of other",
                 "0.5 CPUs short (asks 1, free 0.5)", "200 MB of memory short (asks 512 MB, free 312 MB)",
@@ -35,6 +35,6 @@ struct ExamineTests {
         ]
         let verdicts = try Scheduler.examine(PendingTask(id: "t", serviceID: "web"), on: nodes)
         #expect(verdicts.map(\.rank) == [3, 2, nil, 1])
-        #expect(verdicts.map(\.tasks) == [1, 3, 0, 1])
+        #expect(verdicts.map(\.merits.last) == ["1 task in all", "3 tasks in all", "0 tasks in all", "1 task in all"])
     }
 }

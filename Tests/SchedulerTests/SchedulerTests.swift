@@ -301,7 +301,7 @@ struct SchedulerTests {
         #expect(Scheduler.place([task], on: [Self.node("a"), node]).map(\.nodeID) == ["b"])
         let waiting = Scheduler.place([task], on: [Self.node("a")])
         #expect(waiting.map(\.nodeID) == [nil])
-        let reasons = try Scheduler.examine(task, on: [Self.node("a"), node]).map { $0.objections.map(\.description) }
+        let reasons = try Scheduler.examine(task, on: [Self.node("a"), node]).map { $0.objections }
         #expect(reasons.first?.first?.contains("install wireguard-tools") == true && reasons.last == [])
     }
 
@@ -313,7 +313,7 @@ struct SchedulerTests {
         #expect(Scheduler.place([task], on: [Self.node("a"), node]).map(\.nodeID) == ["b"])
         #expect(Scheduler.place([task], on: [Self.node("a")]).map(\.nodeID) == [nil])
         let reasons = try Scheduler.examine(task, on: [Self.node("a"), node]).map(\.objections)
-        #expect(reasons == [[.ipv6], []])
+        #expect(reasons.map { $0.map { $0.prefix(26) } } == [["has no IPv6 for containers"], []])
     }
 
     @Test func answersComeInTheOrderOfTheTasks() {

@@ -63,6 +63,7 @@ extension Story {
         Story("node-networks", seconds: 30, needs: "docker", "curl"),
         Story("older-disks", seconds: 50, needs: "docker"),
         Story("options", seconds: 15, needs: "docker"),
+        Story("needs", seconds: 35),
         Story("partition", seconds: 65),
         Story("paths", seconds: 65, needs: "haproxy", "nft", "python3"),
         Story("placement", seconds: 25, needs: "docker"),

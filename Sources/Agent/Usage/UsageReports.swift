@@ -23,6 +23,8 @@ struct UsageReports {
             toldOfNode.map {
                 Self.differs(node.milliCPUs, from: $0.milliCPUs) || node.diskPercent != $0.diskPercent
                     || Self.differs(node.memory, from: $0.memory, by: Limits.nodeMemoryShare)
+                    || Self.differs(
+                        node.containerMemory ?? 0, from: $0.containerMemory ?? 0, by: Limits.nodeMemoryShare)
             } ?? true ? node : nil
         }
         if former != nil, news.isEmpty, removed.isEmpty, nodeNews == nil { return nil }
@@ -36,6 +38,7 @@ struct UsageReports {
 
     private static func differs(_ usage: TaskUsage, from told: TaskUsage) -> Bool {
         if differs(usage.milliCPUs, from: told.milliCPUs) || differs(usage.memory, from: told.memory) { return true }
+        if differs(usage.size.memoryBytes, from: told.size.memoryBytes) { return true }
         guard let metric = usage.metric, let former = told.metric else { return usage.metric != told.metric }
         return abs(metric - former) > abs(former) * Limits.share
     }

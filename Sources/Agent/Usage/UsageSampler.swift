@@ -27,7 +27,8 @@ struct UsageSampler {
             tasks[id] = sample
             guard let before = former[id], let milliCPUs = Self.milliCPUs(before, sample) else { continue }
             result[id] = TaskUsage(
-                milliCPUs: milliCPUs, memory: max(0, consumption.memory), metric: Self.metric(before, sample))
+                milliCPUs: milliCPUs, memory: max(0, consumption.memory), cache: consumption.cache,
+                metric: Self.metric(before, sample))
         }
         return result
     }
@@ -37,8 +38,10 @@ struct UsageSampler {
         let before = host
         host = consumption.map { Sample(time: now, consumption: $0) }
         guard let before, let host, let milliCPUs = Self.milliCPUs(before, host) else { return nil }
-        return NodeUsage(
+        var usage = NodeUsage(
             milliCPUs: milliCPUs, memory: host.consumption.memory, diskPercent: host.consumption.diskPercent)
+        usage.containerMemory = host.consumption.containerMemory
+        return usage
     }
 
     /// Nil if no time has passed, or where another container counts anew.

@@ -123,6 +123,7 @@ public final class Manager: Sendable {
         let scaling = ScalingLoop(store: store, proposer: proposer, clock: clock, usage: dispatcher.usage) {
             proxies.status?.requestsByService ?? [:]
         }
+        let balancing = BalancingLoop(store: store, proposer: proposer, clock: clock, usage: dispatcher.usage)
         let errors = ErrorRateLoop(store: store, proposer: proposer, clock: clock, traffic: proxies.traffic)
         let certificates = CertificateLoop(
             store: store, proposer: proposer, clock: clock, proxies: CertificateLoop.Proxies(proxies), environment: acme
@@ -139,7 +140,7 @@ public final class Manager: Sendable {
             if !Task.isCancelled { await controlPlane.run() }
         }
         return [
-            planning, dispatcher.run, rotation.run, roles.run, scaling.run, errors.run, certificates.run,
+            planning, dispatcher.run, rotation.run, roles.run, scaling.run, balancing.run, errors.run, certificates.run,
             { await controllers?.run() }, architectures.run,
             { [standbys, members] in await standbys.invite(naming: members.managers()) },
         ]

@@ -1,61 +1,42 @@
-/// Why no node takes a task, counted by cause: what a waiting task says of itself. It begins as Docker words it.
+/// The error of a task that no node takes, with the nodes counted by cause. It begins as Docker's does.
 struct Summary {
-    /// Constraints, services and ports that are named; more would fill a screen.
-    private static let namedCauses = 3
+    /// The nodes whose first broken rule is the same.
+    struct Tally {
+        /// Constraints, services and ports that are named; more would fill a screen.
+        private static let namedCauses = 3
 
-    private struct Count {
-        var nodes = 0
-        /// How many nodes have each cause.
-        var causes: [String: Int] = [:]
+        fileprivate var count = 0
+        fileprivate var nodesByCause: [String: Int] = [:]
         /// The least that is missing on a node.
-        var shortage: Int64?
-        var kind: String?
-    }
+        fileprivate(set) var shortage = Int64.max
 
-    private var counts: [Obstacle: Count] = [:]
+        /// `2 nodes`
+        var nodes: String { count == 1 ? "1 node" : "\(count) nodes" }
 
-    /// Counts a node by the first rule that keeps the task from it.
-    mutating func add(_ objection: Objection) {
-        var count = counts[objection.obstacle] ?? Count()
-        count.nodes += 1
-        if let cause = objection.cause { count.causes[cause, default: 0] += 1 }
-        if let shortage = objection.shortage { count.shortage = min(count.shortage ?? shortage, shortage) }
-        if case .otherResource(let kind, _, _) = objection { count.kind = kind }
-        counts[objection.obstacle] = count
-    }
-
-    /// The most frequent cause first.
-    var text: String {
-        guard !counts.isEmpty else { return "no suitable node" }
-        let parts = counts.sorted { left, right in
-            left.value.nodes != right.value.nodes
-                ? left.value.nodes > right.value.nodes : left.key.rawValue < right.key.rawValue
-        }.map { Self.text($0.key, $0.value) }
-        return "no suitable node (\(parts.joined(separator: "; ")))"
-    }
-
-    private static func text(_ obstacle: Obstacle, _ count: Count) -> String {
-        let several = count.nodes == 1 ? "1 node" : "\(count.nodes) nodes"
-        let causes = count.causes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map(\.key)
-        let named = causes.prefix(namedCauses).joined(separator: ", ") + (causes.count > namedCauses ? ", ..." : "")
-        let shortage = count.shortage ?? 0
-        return switch obstacle {
-        case .unavailable: "\(several) not available for new tasks"
-        case .platform: "unsupported platform on \(several)"
-        case .version: "\(several) to be upgraded first, for options that the version there does not know"
-        case .encryption: "no encryption on \(several): install wireguard-tools there"
-        case .ipv6: "no IPv6 for containers on \(several)"
-        case .btrfs: "no volumes of the driver martlet on \(several): install btrfs-progs there"
-        case .isolation: "\(named) on \(several)"
-        case .constraints: "scheduling constraints not satisfied on \(several): \(named)"
-        case .without: "no task of \(named) on \(several)"
-        case .beside: "to be apart from \(named) on \(several)"
-        case .processors: "insufficient resources (CPUs) on \(several): \(Amount.processors(shortage)) short"
-        case .memory: "insufficient resources (memory) on \(several): \(Amount.memory(shortage)) short"
-        case .otherResource:
-            "insufficient resources (\(count.kind ?? "")) on \(several): \(shortage) short"
-        case .hostPort: "host-mode port already in use on \(several): \(named)"
-        case .replicasPerNode: "max replicas per node limit exceed"
+        /// The most frequent first.
+        var causes: String {
+            let all = nodesByCause.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map(\.key)
+            return all.prefix(Self.namedCauses).joined(separator: ", ") + (all.count > Self.namedCauses ? ", ..." : "")
         }
+    }
+
+    private var tallies = [Tally](repeating: Tally(), count: Filter.all.count)
+
+    /// Counts a node by the first rule that it breaks.
+    mutating func add(_ node: NodeLoad, _ request: Request) {
+        for index in request.filters {
+            guard let objection = Filter.all[index].check(request, node).first else { continue }
+            tallies[index].count += 1
+            if let cause = objection.cause { tallies[index].nodesByCause[cause, default: 0] += 1 }
+            if let shortage = objection.shortage { tallies[index].shortage = min(tallies[index].shortage, shortage) }
+            return
+        }
+    }
+
+    /// The most frequent rule first.
+    var text: String {
+        let parts = tallies.indices.filter { tallies[$0].count > 0 }
+            .sorted { (tallies[$1].count, $0) < (tallies[$0].count, $1) }.map { Filter.all[$0].summary(tallies[$0]) }
+        return parts.isEmpty ? "no suitable node" : "no suitable node (\(parts.joined(separator: "; ")))"
     }
 }

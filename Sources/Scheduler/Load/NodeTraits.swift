@@ -20,6 +20,10 @@ public struct NodeTraits: Sendable, Equatable {
     /// Whether it can encrypt what containers send to other nodes.
     public var encrypts = false
     public var isolation = NodeIsolation.ofEarlierVersion
+    /// Nil for the first site.
+    public var site: String?
+    /// The messages of its `NodeCondition`s.
+    public var conditions: [String] = []
 
     public init(
         id: String, hostname: String, role: NodeRole = .worker,
@@ -50,6 +54,8 @@ public struct NodeTraits: Sendable, Equatable {
         features = node.features ?? []
         dispatchLevel = node.dispatchLevel ?? 0
         encrypts = node.description.tunnelEnd != nil
+        site = node.site
+        conditions = node.conditions?.map(\.message) ?? []
         if let reported = node.description.isolation { isolation = reported }
     }
 

@@ -24,6 +24,12 @@ public struct PendingTask: Sendable, Equatable {
     public var isolations: [IsolationDemand] = []
     /// Whether its data is on `nodeID`, so that it runs there although the node is paused or drained.
     public var isBoundToData = false
+    /// Its need, with that of the members of its group.
+    public var need = Need(nil, peak: nil)
+    /// Whether it will keep data on the node that it gets.
+    public var keepsData = false
+    /// If its slot keeps failing, the nodes on which it has failed, the latest last.
+    public var failedNodeIDs: [String] = []
 
     public init(
         id: String, serviceID: String, reservation: Reservation = .none, placement: Placement? = nil,
@@ -78,6 +84,7 @@ public struct PendingTask: Sendable, Equatable {
             && placement == other.placement && image == other.image
             && isBeyondFirstRelease == other.isBeyondFirstRelease && companions == other.companions
             && features == other.features && isEncrypted == other.isEncrypted && isolations == other.isolations
-            && dispatchLevel == other.dispatchLevel
+            && dispatchLevel == other.dispatchLevel && need == other.need && keepsData == other.keepsData
+            && failedNodeIDs == other.failedNodeIDs
     }
 }

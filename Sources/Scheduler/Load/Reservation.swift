@@ -40,29 +40,11 @@ public struct Reservation: Sendable, Hashable {
         return rest
     }
 
-    /// The missing resource if `held` of `total` is taken; `nil` if it fits. Resources that are not wanted do not
-    /// matter: a node that has too much reserved still takes a task that reserves nothing.
-    func obstacle(in total: Reservation, besides held: Reservation) -> Obstacle? {
-        if nanoCPUs > 0, saturatingSum(nanoCPUs, held.nanoCPUs) > total.nanoCPUs { return .processors }
-        if memoryBytes > 0, saturatingSum(memoryBytes, held.memoryBytes) > total.memoryBytes { return .memory }
-        for (kind, count) in others
-        where saturatingSum(count, held.others[kind] ?? 0) > total.others[kind] ?? 0 {
-            return .otherResource
-        }
-        return nil
-    }
+    /// Its memory and CPUs.
+    public var size: ComputeSize { ComputeSize(memoryBytes: memoryBytes, milliCPUs: nanoCPUs / 1_000_000) }
 
-    /// The same with its figures, for each resource that is missing.
-    func objections(in total: Reservation, besides held: Reservation) -> [Objection] {
-        let free = total - held
-        var objections: [Objection] = []
-        if nanoCPUs > free.nanoCPUs { objections.append(.processors(asked: nanoCPUs, free: free.nanoCPUs)) }
-        if memoryBytes > free.memoryBytes { objections.append(.memory(asked: memoryBytes, free: free.memoryBytes)) }
-        for (kind, count) in others.sorted(by: { $0.key < $1.key }) where count > free.others[kind] ?? 0 {
-            objections.append(.otherResource(kind, asked: count, free: free.others[kind] ?? 0))
-        }
-        return objections
-    }
+    /// Whether it holds nothing.
+    var isEmpty: Bool { nanoCPUs == 0 && memoryBytes == 0 && others.values.allSatisfy { $0 == 0 } }
 
     /// Which part of `missing` this would give, from 0 to the number of resources.
     func share(of missing: Reservation) -> Double {

@@ -78,7 +78,9 @@ extension Scheduler {
         _ task: PendingTask, _ node: NodeLoad, without left: [Displacement.Tenant]
     ) -> Reservation? {
         let held = left.reduce(node.reserved) { $0 - $1.reservation }
-        guard task.reservation.obstacle(in: node.capacity, besides: held) != nil else { return nil }
-        return task.reservation - (node.capacity - held)
+        var capacity = node.capacity
+        capacity.memoryBytes = node.reservableMemory(for: task)
+        let missing = task.reservation - (capacity - held)
+        return missing.isEmpty ? nil : missing
     }
 }

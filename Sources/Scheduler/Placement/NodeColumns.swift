@@ -2,10 +2,9 @@ import DockerAPI
 import Model
 import Platform
 
-/// Properties of the nodes that do not change while tasks are placed, computed once for all groups with the same
-/// demands.
+/// Properties of the nodes that do not change while tasks are placed, computed once for all groups with the same demands.
 struct NodeColumns {
-    /// Kinds of placement whose answers are kept; with more, the oldest answers go.
+    /// The number of demands and of subjects whose results are cached. The cache is emptied when it is full.
     private static let maximumKept = 64
 
     /// The values of one subject on all nodes, as numbers from zero.
@@ -15,7 +14,7 @@ struct NodeColumns {
         var ties: [UInt64] = []
     }
 
-    /// Demands of tasks on a node that do not depend on its load.
+    /// The fields of a task that the filters on `Filter.Basis.traits` read.
     struct Demand: Hashable {
         let constraints: [String]
         let platforms: [NodeDescription.Platform]
@@ -36,97 +35,54 @@ struct NodeColumns {
             isolations = task.isolations
             isBoundToData = task.isBoundToData
         }
-
-        /// Why the node does not take the task at present; nil if it does.
-        func unavailability(of node: NodeTraits) -> String? {
-            isBoundToData && node.takesBoundTasks ? nil : node.unavailability
-        }
-
-        /// Whether the version there would leave out something that the task needs.
-        func isBeyond(_ node: NodeTraits) -> Bool {
-            isBeyondFirstRelease && node.isOfFirstRelease || node.dispatchLevel < dispatchLevel
-                || !features.subtracting([.ipv6, .btrfs, .policies]).isSubset(of: node.features)
-        }
-
-        /// Whether the task would have no IPv6 address there, and needs one. No upgrade helps where the host has no IPv6.
-        func lacksIPv6(_ node: NodeTraits) -> Bool { features.contains(.ipv6) && !node.features.contains(.ipv6) }
-
-        func lacksBtrfs(_ node: NodeTraits) -> Bool { features.contains(.btrfs) && !node.features.contains(.btrfs) }
-
-        func missingIsolation(on node: NodeTraits) -> String? {
-            if features.contains(.policies), !node.features.contains(.policies) {
-                return "no network policies (they need a newer clusterd, and the kernel module br_netfilter)"
-            }
-            return isolations.lazy.compactMap(node.isolation.lack).first
-        }
-
-        /// Everything in which the node fails it.
-        func objections(to node: NodeTraits, _ constraints: ConstraintSet) -> [Objection] {
-            var objections: [Objection] = []
-            if let word = unavailability(of: node) { objections.append(.unavailable(word)) }
-            if !node.supports(platforms) {
-                let (system, architecture) = (node.platform.os ?? "", node.platform.architecture ?? "")
-                objections.append(.platform("\(system)/\(Architecture.name(of: architecture))"))
-            }
-            if isBeyond(node) { objections.append(.version) }
-            if isEncrypted && !node.encrypts { objections.append(.encryption) }
-            if lacksIPv6(node) { objections.append(.ipv6) }
-            if lacksBtrfs(node), !isBeyond(node) { objections.append(.btrfs) }
-            if let lack = missingIsolation(on: node) { objections.append(.isolation(lack)) }
-            for constraint in constraints.constraints where !constraint.isSatisfied(by: node) {
-                objections.append(.constraint(constraint, actual: constraint.subject.value(on: node)))
-            }
-            return objections
-        }
     }
 
-    private let nodes: [NodeLoad]
     private let seed: UInt64
-    private var obstacles: [Demand: [Obstacle?]] = [:]
+    private var suitable: [Demand: [Int]] = [:]
     private var values: [Constraint.Subject: Values] = [:]
+    private var sites: Values?
 
-    init(nodes: [NodeLoad], seed: UInt64) {
-        self.nodes = nodes
-        self.seed = seed
-    }
+    init(seed: UInt64) { self.seed = seed }
 
-    /// For each node whether it is unavailable, of another platform or too early a version, cannot encrypt, has no IPv6, or fails the
-    /// constraints; nil if nothing of that.
-    mutating func obstacles(to task: PendingTask) throws(ConstraintError) -> [Obstacle?] {
-        let demand = Demand(task)
-        if let known = obstacles[demand] { return known }
-        let constraints = try ConstraintSet(demand.constraints)
-        let found = nodes.map { node -> Obstacle? in
-            if demand.unavailability(of: node.traits) != nil { return .unavailable }
-            if !node.traits.supports(demand.platforms) { return .platform }
-            if demand.isBeyond(node.traits) { return .version }
-            if demand.isEncrypted && !node.traits.encrypts { return .encryption }
-            if demand.lacksIPv6(node.traits) { return .ipv6 }
-            if demand.lacksBtrfs(node.traits) { return .btrfs }
-            if demand.missingIsolation(on: node.traits) != nil { return .isolation }
-            return constraints.isSatisfied(by: node.traits) ? nil : .constraints
-        }
-        if obstacles.count >= NodeColumns.maximumKept { obstacles = [:] }
-        obstacles[demand] = found
+    /// The indices of the nodes whose traits pass the filters.
+    mutating func suitable(for request: Request, among nodes: [NodeLoad]) -> [Int] {
+        let demand = Demand(request.task)
+        if let known = suitable[demand] { return known }
+        let filters = request.filters(on: .traits)
+        let found = nodes.indices.filter { request.passes(filters, on: nodes[$0]) }
+        if suitable.count >= Self.maximumKept { suitable = [:] }
+        suitable[demand] = found
         return found
     }
 
-    mutating func values(of subject: Constraint.Subject) -> Values {
+    mutating func values(of subject: Constraint.Subject, on nodes: [NodeLoad]) -> Values {
         if let known = values[subject] { return known }
+        let found = numbered(nodes.map { subject.value(on: $0.traits) })
+        if values.count >= Self.maximumKept { values = [:] }
+        values[subject] = found
+        return found
+    }
+
+    /// Nil if all nodes are in one site.
+    mutating func sites(of nodes: [NodeLoad]) -> Values? {
+        let found =
+            sites
+            ?? (nodes.contains { $0.traits.site != nil } ? numbered(nodes.map { $0.traits.site ?? "" }) : Values())
+        sites = found
+        return found.ties.count > 1 ? found : nil
+    }
+
+    private func numbered(_ texts: [String]) -> Values {
         var found = Values()
         var numbers: [String: Int] = [:]
-        for node in nodes {
-            let value = subject.value(on: node.traits)
-            if let number = numbers[value] {
-                found.numbers.append(number)
-            } else {
-                numbers[value] = found.ties.count
-                found.numbers.append(found.ties.count)
-                found.ties.append(mixed(seed, value))
+        for text in texts {
+            let number = numbers[text] ?? found.ties.count
+            if number == found.ties.count {
+                numbers[text] = number
+                found.ties.append(mixed(seed, text))
             }
+            found.numbers.append(number)
         }
-        if values.count >= NodeColumns.maximumKept { values = [:] }
-        values[subject] = found
         return found
     }
 }

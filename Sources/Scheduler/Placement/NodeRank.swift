@@ -1,24 +1,24 @@
-/// Which node is preferred: the one with the least rank.
+/// The scores of a node for a task, by the lists of `Ranking`. The node with the least rank is preferred.
 struct NodeRank: Comparable {
-    /// A task of the same image failed there before it could start: the image is missing, perhaps. Others are tried first.
-    let hasRejected: Bool
-    /// Wishes for the company of other services that the node does not fulfil.
-    let unmetWishes: Int
-    /// Tasks of the service at hand on the node.
-    var serviceTasks: Int
-    var tasks: Int
+    let drawbacks: UInt64
+    let spread: UInt64
+    let balance: UInt64
     /// Decides between equals, differently for each seed.
     let tie: UInt64
     /// Which node.
     let index: Int
 
+    init(_ task: PendingTask, on node: NodeLoad, tie: UInt64, index: Int) {
+        drawbacks = Ranking.drawbacks.score(task, on: node)
+        spread = Ranking.spread.score(task, on: node)
+        balance = Ranking.balance.score(task, on: node)
+        self.tie = tie
+        self.index = index
+    }
+
     static func < (left: NodeRank, right: NodeRank) -> Bool {
-        if left.hasRejected != right.hasRejected { return !left.hasRejected }
-        if left.unmetWishes != right.unmetWishes { return left.unmetWishes < right.unmetWishes }
-        if left.serviceTasks != right.serviceTasks { return left.serviceTasks < right.serviceTasks }
-        if left.tasks != right.tasks { return left.tasks < right.tasks }
-        if left.tie != right.tie { return left.tie < right.tie }
-        return left.index < right.index
+        (left.drawbacks, left.spread, left.balance, left.tie, left.index)
+            < (right.drawbacks, right.spread, right.balance, right.tie, right.index)
     }
 }
 
@@ -35,19 +35,14 @@ struct NodeHeap {
 
     var top: NodeRank? { ranks.first }
 
-    /// The most preferred first.
-    var sorted: [NodeRank] { ranks.sorted() }
-
-    /// Counts one more task on the top node, and moves it where it belongs.
-    mutating func countTaskOnTop() {
-        ranks[0].serviceTasks += 1
-        ranks[0].tasks += 1
-        siftDown(0)
-    }
-
-    mutating func removeTop() {
-        ranks.swapAt(0, ranks.count - 1)
-        ranks.removeLast()
+    /// Gives the top node a new rank, or removes it.
+    mutating func replaceTop(by rank: NodeRank?) {
+        if let rank {
+            ranks[0] = rank
+        } else {
+            ranks.swapAt(0, ranks.count - 1)
+            ranks.removeLast()
+        }
         siftDown(0)
     }
 

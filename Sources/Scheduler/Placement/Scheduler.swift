@@ -3,11 +3,7 @@ public enum Scheduler {
     /// Places all tasks that fit, counting each placement before the next choice. The answer has one entry for each task, in the
     /// order of `tasks`.
     ///
-    /// A node must take tasks, run the platform, fulfil the constraints, run tasks of the services that the task belongs with and none
-    /// of those that it is to be apart from, have room for the reservations, have the host ports free and be below the service's
-    /// replicas per node. Of those that do: first even out the service over the placement preferences, then choose a node that has not
-    /// rejected the image, the one with the preferred company, the one with the fewest tasks of the service, then with the fewest
-    /// tasks, then by `seed`.
+    /// A node must pass every rule of `Filter.all`. The rules of `Ranking` choose among those that do, and `seed` between equals.
     ///
     /// Tasks that ask the same are placed as one group, where the first of them stands: a group costs one look at every node,
     /// and each of its tasks the logarithm of their number.
@@ -45,11 +41,9 @@ public enum Scheduler {
 
     /// Why the task cannot be on the node now; nil if it can. For tasks that are not on the node yet.
     public static func objection(to task: PendingTask, on node: NodeLoad) -> String? {
-        var task = task
-        task.nodeID = node.traits.id
         do {
-            let objections = try examine(task, on: [node])[0].objections
-            return objections.isEmpty ? nil : objections.map(\.description).joined(separator: ", ")
+            let objections = try Request(task).objections(to: node)
+            return objections.isEmpty ? nil : objections.joined(separator: ", ")
         } catch { return "\(error)" }
     }
 

@@ -1,7 +1,7 @@
-/// The candidates of one group, branched by the values of the labels that its placement preferences name.
+/// The candidates of one group, branched by the values of the labels that its placement preferences name, and then by site.
 ///
 /// The next node is found from the root downwards: at each branching the branch with the fewest tasks of the service, at the
-/// end of it the most preferred node. Without preferences there is just one branch.
+/// end of it the most preferred node. Without preferences and sites there is just one branch.
 struct SpreadTree {
     /// Preferences beyond these are not looked at.
     static let maximumDepth = 8
@@ -10,6 +10,8 @@ struct SpreadTree {
         /// Tasks of the service on all nodes of the branch, those that take no more among them.
         var tasks = 0
         let tie: UInt64
+        /// The branch of a site has nodes, and no children.
+        var isSite = false
         /// By the number of the label's value.
         var children: [Int: Int] = [:]
         /// Children with nodes left, the order of no meaning: the least is searched for.
@@ -25,7 +27,12 @@ struct SpreadTree {
     ///   - candidates: the nodes that take a task of the group now, with what they hold.
     ///   - serviceCounts: what the service has on every node: it counts for the node's branch, candidate or not.
     ///   - labels: the values of the labels to even out over, the outermost first.
-    init(candidates: [NodeRank], serviceCounts: [Int], labels: [NodeColumns.Values]) {
+    ///   - sites: nil if there is only one.
+    init(
+        candidates: [NodeRank], serviceCounts: [Int] = [], labels: [NodeColumns.Values] = [],
+        sites: NodeColumns.Values? = nil
+    ) {
+        let labels = labels + [sites].compactMap(\.self)
         branches = [Branch(tie: 0)]
         guard !labels.isEmpty else {
             branches[0].nodes = NodeHeap(candidates)
@@ -36,6 +43,7 @@ struct SpreadTree {
             let leaf = leaf(for: rank.index, labels)
             while ranks.count < branches.count { ranks.append([]) }
             ranks[leaf].append(rank)
+            branches[leaf].isSite = sites != nil
         }
         for (index, count) in serviceCounts.enumerated() where count > 0 {
             var branch = 0
@@ -53,35 +61,27 @@ struct SpreadTree {
     }
 
     /// The node for the next task; nil when none takes one any more.
-    mutating func next() -> Int? {
+    mutating func next() -> NodeRank? {
         path = [0]
         var branch = 0
         while let child = branches[branch].open.min(by: { isPreferred($0, to: $1) }) {
             path.append(child)
             branch = child
         }
-        return branches[branch].nodes.top?.index
+        return branches[branch].nodes.top
     }
 
-    /// All candidates: each is the next one as long as those before it take none.
-    var ordered: [Int] { ordered(below: 0) }
-
-    private func ordered(below branch: Int) -> [Int] {
-        branches[branch].nodes.sorted.map(\.index)
-            + branches[branch].open.sorted(by: isPreferred).flatMap { ordered(below: $0) }
-    }
-
-    /// Counts a task on the node that `next` gave.
-    mutating func countTask(nodeTakesMore: Bool) {
+    /// Counts a task in the branches of the node that `next` gave.
+    mutating func countTask() {
         for branch in path {
             branches[branch].tasks += 1
         }
+    }
+
+    /// Gives that node a new rank, or removes it.
+    mutating func replaceNode(by rank: NodeRank?) {
         guard let leaf = path.last else { return }
-        if nodeTakesMore {
-            branches[leaf].nodes.countTaskOnTop()
-            return
-        }
-        branches[leaf].nodes.removeTop()
+        branches[leaf].nodes.replaceTop(by: rank)
         for (parent, child) in zip(path.dropLast(), path.dropFirst()).reversed() {
             guard branches[child].open.isEmpty, branches[child].nodes.top == nil else { return }
             branches[parent].open.removeAll { $0 == child }
@@ -90,6 +90,10 @@ struct SpreadTree {
 
     private func isPreferred(_ left: Int, to right: Int) -> Bool {
         let (left, right) = (branches[left], branches[right])
+        // A second replica on one node is worse than a second one in a site.
+        if left.isSite, let one = left.nodes.top, let other = right.nodes.top {
+            return (one.spread, left.tasks, one) < (other.spread, right.tasks, other)
+        }
         return left.tasks != right.tasks ? left.tasks < right.tasks : left.tie < right.tie
     }
 

@@ -8,9 +8,9 @@ enum CommandScope: Sendable {
     /// The commands, and groups of commands, that are about the cluster. One that is not listed is never sent to another manager.
     static let clusterPaths: [[String]] =
         [
-            "alert", "app", "catalog", "cluster", "config", "dashboard", "data", "doctor", "explain", "job", "kv",
-            "log",
-            "node", "proxy", "rebalance", "route", "secret", "service", "stack", "status", "task", "template",
+            "alert", "app", "capacity", "catalog", "cluster", "config", "dashboard", "data", "doctor", "explain", "job",
+            "kv", "log", "node", "proxy", "rebalance", "route", "secret", "service", "stack", "status", "task",
+            "template",
             "timeline", "token", "user", "watch",
         ].map { [$0] }
         + [

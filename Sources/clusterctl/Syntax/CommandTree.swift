@@ -15,7 +15,7 @@ enum CommandTree {
         ClusterCreate.self, ClusterUpgrade.self, ClusterRemove.self,
         ServiceDeploy.self, ServiceList.self, ServiceTasks.self, ServiceInspect.self, ServiceScale.self,
         ServiceUpdate.self, ServicePromote.self, ServiceRollback.self, ServiceVersions.self, ServiceDiff.self,
-        ServiceRestart.self, ServiceLogs.self, ServiceRemove.self, Explain.self, RebalanceCommand.self,
+        ServiceRestart.self, ServiceLogs.self, ServiceRemove.self, Explain.self, Capacity.self, RebalanceCommand.self,
         StackDeploy.self, StackPlan.self, StackList.self, StackServices.self, StackTasks.self, StackLogs.self,
         StackReleases.self, StackDiff.self, StackRollback.self, StackRun.self, StackRestart.self, StackStop.self,
         StackStart.self, StackExec.self, StackPolicy.self,

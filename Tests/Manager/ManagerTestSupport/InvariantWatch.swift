@@ -109,6 +109,8 @@ struct InvariantWatch {
             return true
         }
         if new.status.reason == .displaced { return true }
+        // Its node has a condition, and has not started it.
+        if task.status.state < .running, before.get(Node.self, task.nodeID ?? "")?.conditions != nil { return true }
         // Its move was cancelled, or the task that it was to move has finished its work.
         if task.movesFrom != nil, task.desiredState == .ready || Succession.origin(of: task, in: before) != nil {
             return true

@@ -12,7 +12,7 @@ public struct SystemReserve: Sendable {
     }
 
     /// The memory that all containers together may use; nil for no limit.
-    let containerMemory: Int64?
+    public let containerMemory: Int64?
 
     /// - Parameter reserved: the bytes to keep back; nil for the default, which is at most half of a very small machine.
     public init(ofMemory total: Int64, reserving reserved: Int64?) {

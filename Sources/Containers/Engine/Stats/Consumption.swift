@@ -7,6 +7,10 @@ public struct Consumption: Sendable, Equatable {
     public var processorTime: UInt64
     /// Bytes that are not free for others.
     public var memory: Int64
+    /// The part of `memory` that is file cache in recent use; zero for the machine.
+    public var cache: Int64 = 0
+    /// The memory of all of the machine's containers, without file cache; nil for a container.
+    public var containerMemory: Int64?
     /// The used percentage of the disk of the data directory, as `df` counts it; nil for a container.
     public var diskPercent: Int?
 
@@ -43,10 +47,12 @@ extension ContainerEngine {
 
     /// Consumption of the whole machine; nil if it cannot be read.
     public nonisolated func hostConsumption() async -> Consumption? {
-        try? await runOnThread(named: "usage") { [directory = configuration.dataDirectory] in
+        try? await runOnThread(named: "usage") {
+            [directory = configuration.dataDirectory, group = configuration.cgroupParent] in
             var consumption = Consumption(
                 stat: try Files.readText("/proc/stat", limit: 16 << 20),
                 memory: try Files.readText("/proc/meminfo", limit: 1 << 20))
+            consumption?.containerMemory = Cgroups.system.consumption(group).map { $0.memory - $0.cache }
             var disk = statvfs()
             if statvfs(directory, &disk) == 0, disk.f_blocks > disk.f_bfree {
                 let used = Double(disk.f_blocks - disk.f_bfree)

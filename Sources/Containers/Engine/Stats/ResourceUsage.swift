@@ -71,7 +71,10 @@ extension Cgroups {
             usage.memory = number(path, "memory", "memory.usage_in_bytes") ?? 0
         }
         usage.memoryDetails = pairs(path, "memory", "memory.stat")
-        return Consumption(processorTime: usage.processorTime, memory: Int64(clamping: usage.neededMemory))
+        var consumption = Consumption(processorTime: usage.processorTime, memory: Int64(clamping: usage.neededMemory))
+        let cache = usage.memoryDetails["total_active_file"] ?? usage.memoryDetails["active_file"] ?? 0
+        consumption.cache = min(Int64(clamping: cache), consumption.memory)
+        return consumption
     }
 
     private func readSecond(_ path: String, _ usage: inout ResourceUsage) {

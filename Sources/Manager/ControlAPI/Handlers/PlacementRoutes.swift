@@ -6,7 +6,7 @@ import Planning
 import Platform
 import Store
 
-/// Why tasks are where they are, and moves to other nodes: `/cluster/explain` and `/cluster/rebalance`. Docker has neither.
+/// The routes about placement: `/cluster/explain`, `/cluster/capacity` and `/cluster/rebalance`. Docker has none of them.
 struct PlacementRoutes: Sendable {
     let api: ClusterAPI
 
@@ -15,12 +15,34 @@ struct PlacementRoutes: Sendable {
             let explanation = try PlacementExplanation(try api.view(for: request), try request.capture("name"))
             return try .json(try explanation.report(scalingNotes: api.operations.usage.notes))
         }
+        leader.get("/cluster/capacity", .read(.cluster, .all)) { api, request in
+            let (snapshot, usage, now, isBrief) = (
+                api.snapshot, api.operations.usage, api.now(), request.query.flag("brief")
+            )
+            let report = try await RehearsalBudget.run { budget in
+                let survey = CapacitySurvey(snapshot, UsageSurvey(snapshot, usage), at: now)
+                return isBrief ? survey.briefReport { budget.isCancelled } : survey.report { budget.isCancelled }
+            }
+            return try .json(report)
+        }
+        leader.get("/cluster/capacity/drain", .read(.cluster, .all)) { api, request in
+            let (snapshot, now) = (api.snapshot, api.now())
+            let ids = Set(try request.query.values(of: "node").map { try snapshot.findNode($0).id }).sorted()
+            let rehearsal = DepartureRehearsal(
+                .drain(stopsAll: request.query.flag("stop-all")), of: ids, in: snapshot, at: now)
+            let name = ids.map(snapshot.hostname).sorted().joined(separator: ", ")
+            return try .json(
+                try await RehearsalBudget.run { budget in rehearsal.outcome(named: name) { budget.isCancelled } })
+        }
         leader.get("/cluster/rebalance", .read(.cluster, .all)) { api, _ in
             try .json(api.snapshot.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: api.now()))
         }
         leader.get("/cluster/rebalance/plan", .read(.cluster, .all)) { api, _ in
-            let snapshot = api.snapshot
-            return try .json(try await runOnThread(named: "rebalance-plan") { RebalancePlan.moves(snapshot) })
+            let (snapshot, usage) = (api.snapshot, api.operations.usage)
+            return try .json(
+                try await runOnThread(named: "rebalance-plan") {
+                    RebalancePlan.moves(snapshot, UsageSurvey(snapshot, usage))
+                })
         }
         leader.post("/cluster/rebalance", .admin(.cluster, .all)) { api, request in
             try await Self(api: api).change(try await request.decode(RebalanceRequest.self))
@@ -43,12 +65,15 @@ struct PlacementRoutes: Sendable {
         try await api.update { transaction in
             var rebalance =
                 transaction.get(Rebalance.self, Rebalance.onlyID) ?? Rebalance(createdAt: transaction.now)
-            if let isAutomatic = wish.isAutomatic { rebalance.isAutomatic = isAutomatic }
+            if let isAutomatic = wish.isAutomatic {
+                rebalance.isAutomatic = isAutomatic
+                rebalance.isChosen = true
+            }
             if let moves = wish.moves {
-                guard !rebalance.moves.contains(where: { !$0.isOver }) else {
+                guard !rebalance.isUnderWay else {
                     throw HTTPError(.conflict, "tasks are being moved already. 'clusterctl rebalance --stop' ends that")
                 }
-                rebalance.moves = try moves.map { try planned($0, transaction.snapshot) }
+                rebalance.begin(try moves.map { try planned($0, transaction.snapshot) }, at: transaction.now)
             }
             try transaction.put(rebalance)
         }

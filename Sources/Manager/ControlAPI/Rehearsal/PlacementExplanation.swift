@@ -86,11 +86,8 @@ struct PlacementExplanation {
         let rooms = service.spec.group == nil ? context.keptRoom(in: snapshot) : []
         let kept = Dictionary(grouping: rooms.filter { $0.mainTaskID != task?.id }, by: \.nodeID)
         let loads = nodes.map { node in
-            var load = NodeLoad(node)
+            var load = snapshot.load(of: node) { $0.id != task?.id }
             for room in kept[node.id] ?? [] { load.reserved = load.reserved + room.reservation }
-            for other in snapshot.tasks(onNode: node.id) where other.status.state >= .assigned && other.id != task?.id {
-                load.add(other)
-            }
             return load
         }
         // With one slot, the next task of the service is the next one of that slot.
@@ -102,6 +99,11 @@ struct PlacementExplanation {
         let data = volumes.map { VolumeHome($0, snapshot).records } ?? []
         var pending = context.pending(examined)
         pending.nodeID = nil
+        let restart =
+            task ?? snapshot.tasks(ofService: service.id).last { $0.slot == slot && $0.desiredState <= .running }
+        if let restart {
+            pending.failedNodeIDs = SlotHistory(of: [restart], in: snapshot).failedNodeIDs[restart.id] ?? []
+        }
         pending.isBoundToData = !data.isEmpty && volumes?.isBinding == true
         let found: [NodeVerdict]
         do { found = try Scheduler.examine(pending, on: loads) } catch {
@@ -110,8 +112,7 @@ struct PlacementExplanation {
         let mayDisplace = context.mayDisplace(service.id) && found.allSatisfy { $0.rank == nil }
         return zip(nodes, zip(loads, found)).map { node, examined in
             let (load, verdict) = examined
-            var reasons = verdict.objections.map(\.description)
-            if verdict.rank != nil { reasons = merits(of: verdict) }
+            var reasons = verdict.rank == nil ? verdict.objections : verdict.merits
             if mayDisplace, let reason = reasonNotToDisplace(for: pending, on: load, context) { reasons.append(reason) }
             var rank = verdict.rank
             if data.contains(where: { $0.nodeID == node.id }), !data.contains(where: { $0.state == .missing }) {
@@ -137,18 +138,16 @@ struct PlacementExplanation {
         return "\(count) tasks of lower priority would have to stop, and one task displaces at most \(most)"
     }
 
-    /// Reasons for a node's rank, the weightiest first.
-    private func merits(of verdict: NodeVerdict) -> [String] {
-        var merits: [String] = []
-        if verdict.hasRejected { merits.append("a task with this image could not start there") }
-        if verdict.unmetWishes > 0 { merits.append("does not have the preferred company") }
-        let others = task == nil ? "" : "other "
-        let noun = verdict.serviceTasks == 1 ? "task" : "tasks"
-        merits.append("\(verdict.serviceTasks) \(others)\(noun) of the service, \(verdict.tasks) in all")
-        return merits
-    }
-
     // MARK: Further reasons
+
+    private var need: String {
+        guard let peak = snapshot.learnedUsage(of: service.id) else {
+            let guess = Need(service.spec.taskTemplate.resources, peak: nil).expected
+            return "not measured yet, so \(Amount.memory(guess.memoryBytes)) of memory are assumed"
+        }
+        return
+            "\(Amount.memory(peak.memoryBytes)) of memory and \(Amount.cpus(milli: peak.milliCPUs)) CPUs, by its peaks"
+    }
 
     private func sections(_ wanted: [ClusterTask], _ all: [ClusterTask], _ scalingNote: String?) -> [PlacementReport
         .Section]
@@ -169,6 +168,7 @@ struct PlacementExplanation {
         let scaled = (service.scaling?.decisions ?? []).map { "\($0.at): \($0.from) to \($0.to), \($0.reason)" }
         let status = service.updateStatus.map { "\($0.state): \($0.message ?? "")" }
         let sections: [PlacementReport.Section] = [
+            .init("Need of one task", [need]),
             // The list of tasks has the reasons too, unless it is cut.
             .init("Waiting", wanted.count > Limits.tasks ? waiting : []),
             .init(

@@ -2,8 +2,8 @@ import DockerAPI
 import Model
 import Planning
 import Platform
+import Scheduler
 import Store
-import Synchronization
 
 /// Tries a change of a service on a copy of the state: the real planners plan round by round, and all tasks are supposed to start and stop as
 /// they are told. Nothing is written.
@@ -16,12 +16,7 @@ struct UpdateRehearsal {
         static let waits = 6
     }
 
-    /// Numbers in their order.
-    final class Identifiers: IdentifierSource {
-        private let count = Atomic(0)
-
-        func next() -> String { "planned\(count.add(1, ordering: .relaxed).newValue)" }
-    }
+    typealias Identifiers = Rehearsal.Identifiers
 
     /// How far a rehearsal has come.
     struct Stage {
@@ -75,7 +70,8 @@ struct UpdateRehearsal {
         return ServicePlan(
             steps: steps(to: stage.state, promotion: stage.promotion),
             warnings: ServiceWarnings.list(for: service, after: former, before) + warnings
-                + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state),
+                + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state)
+                + overloads(in: stage.state),
             image: service.spec.taskTemplate.containerSpec?.image)
     }
 
@@ -92,7 +88,7 @@ struct UpdateRehearsal {
             let draft = reconciler.plan(
                 state, .services([service.id]), triesAll: false, folders: .known, now: now, monotonic: now - begin,
                 identifiers: stage.identifiers)
-            let moved = step(draft.snapshot, at: now)
+            let moved = Rehearsal.step(draft.groups.completing([service.id]), in: draft.snapshot, at: now)
             state = moved ?? draft.snapshot
             // So that later tasks are younger.
             now = now + .milliseconds(1)
@@ -127,26 +123,6 @@ struct UpdateRehearsal {
         service.promotedVersion = service.specVersion
         service.updateStatus = UpdateStatus(state: UpdateState.updating, startedAt: now)
         return service
-    }
-
-    /// The state after the tasks of the service's group, and those that they displace, did what they were told; nil if none had anything
-    /// to do.
-    private func step(_ snapshot: Snapshot, at now: Timestamp) -> Snapshot? {
-        var transaction = Transaction(snapshot, at: now)
-        let services = ServiceGroups(snapshot).completing([service.id])
-        let ending = Set(services.filter { snapshot.get(Service.self, $0)?.spec.group?.role == .before })
-        let tasks = services.flatMap { snapshot.tasks(ofService: $0) }
-        let displaced = tasks.flatMap { $0.displaces ?? [] }.compactMap { snapshot.get(ClusterTask.self, $0) }
-        for var task in tasks + displaced
-        where !task.status.state.isTerminal && task.status.state >= .assigned {
-            let runs: TaskState = ending.contains(task.serviceID) ? .complete : .running
-            let next: TaskState =
-                task.desiredState > .running ? .shutdown : task.desiredState == .running ? runs : .ready
-            guard next != task.status.state else { continue }
-            task.status = TaskNote.kept(from: task.status, in: TaskStatus(timestamp: now, state: next))
-            try? transaction.put(task)
-        }
-        return transaction.isEmpty ? nil : transaction.snapshot
     }
 
     // MARK: The result in words
@@ -263,6 +239,18 @@ struct UpdateRehearsal {
         (have.placement, want.placement) = (nil, nil)
         return have.means(want) && !(former?.spec.endpointSpec != service.spec.endpointSpec)
             ? "its node does not meet the new constraints" : nil
+    }
+
+    /// Warns of nodes that get more tasks of the service, and whose learned needs then exceed their size.
+    private func overloads(in after: Snapshot) -> [String] {
+        let nodeIDs = Set(
+            after.taskSet(ofService: service.id).filter { $0.desiredState <= .running }.compactMap(\.nodeID))
+        return nodeIDs.compactMap { id -> String? in
+            guard after.learnedUsage(of: service.id) != nil, let node = after.get(Node.self, id) else { return nil }
+            let load = after.load(of: node)
+            guard load.need.learned - before.load(of: node).need.learned != .zero else { return nil }
+            return load.overload().map { "\(service.name ?? "") does not fit: \($0)" }
+        }.sorted()
     }
 
     /// Warns if the update stops watching a new task before its health check can fail.

@@ -69,6 +69,7 @@ package struct Admission: Sendable {
                     ]),
                     ingress: true))
             try transaction.put(Self.node(first, at: now))
+            try transaction.put(Rebalance(createdAt: now, isAutomatic: true))
         }
     }
 

@@ -76,7 +76,11 @@ actor Registrations {
         _ registration: Registration, of nodeID: String, to transaction: inout Transaction
     ) throws {
         guard var node = transaction.get(Node.self, nodeID) else { return }
+        let largest = max(node.previousMemory ?? 0, node.description.memoryForContainers)
         node.description = registration.description
+        // Memory that the host no longer has cannot be promised to anybody.
+        let previous = min(largest, node.description.resources.memoryBytes ?? 0)
+        node.previousMemory = previous > node.description.memoryForContainers ? previous : nil
         node.dataPathAddress = registration.dataPathAddress
         if let address = registration.clusterAddress, SocketAddress.parse(address) != nil {
             node.clusterAddress = address

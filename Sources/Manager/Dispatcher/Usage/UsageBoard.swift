@@ -1,4 +1,5 @@
 public import Model
+import Planning
 import Synchronization
 
 /// Usage of nodes and tasks, as last reported by their agents.
@@ -20,6 +21,8 @@ public struct UsageFigures: Sendable {
     /// The whole node's.
     public func of(node nodeID: String) -> NodeUsage? { nodes[nodeID]?.node }
 }
+
+extension UsageFigures: UsageSource {}
 
 /// The leader's memory of what is used. It is in no replicated state: a new leader hears it anew from the agents.
 package final class UsageBoard: Sendable {

@@ -166,7 +166,8 @@ package final class ControlPlane: Sendable {
                 store.snapshot, scope, triesAll: hasRoom, storesVolumes: proposer.reaches(level: CommandLevel.volumes),
                 folders: proposer.reaches(level: CommandLevel.folders) ? .asking : .ignored,
                 plansRoutes: proposer.reaches(level: CommandLevel.routes),
-                labelsLogs: proposer.reaches(level: CommandLevel.keptLogs), now: now, monotonic: monotonic,
+                labelsLogs: proposer.reaches(level: CommandLevel.keptLogs),
+                learnsNeeds: proposer.reaches(level: CommandLevel.learnedUsage), now: now, monotonic: monotonic,
                 identifiers: identifiers)
         }
         inbox.withLock { inbox in

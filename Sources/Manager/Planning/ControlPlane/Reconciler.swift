@@ -8,7 +8,6 @@ package import Store
 package struct Reconciler {
     private var allocator = Allocator()
     private var settling = Settling()
-    private var rebalancer = Rebalancer()
     private var loads = LoadBook()
     private var stops = StopTimes()
     private var lastFolderMode: FolderSurvey.Mode?
@@ -24,15 +23,18 @@ package struct Reconciler {
     ///   - folders: `ignored` unless all managers know `CommandLevel.folders`.
     ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
     ///   - labelsLogs: whether all managers know `CommandLevel.keptLogs`.
+    ///   - learnsNeeds: whether all managers know `CommandLevel.learnedUsage`.
     package mutating func plan(
         _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
         folders: FolderSurvey.Mode = .asking, plansRoutes: Bool = true, labelsLogs: Bool = true,
+        learnsNeeds: Bool = true,
         now: Timestamp, monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
         var draft = Draft(snapshot, now: now, monotonic: monotonic, identifiers: identifiers)
         draft.storesVolumes = storesVolumes
         draft.labelsLogs = labelsLogs
+        draft.learnsNeeds = learnsNeeds
         draft.folders = storesVolumes ? folders : .ignored
         // The upgrade of the last manager binds the folders of all tasks that run.
         let scope = lastFolderMode == .ignored && draft.folders != .ignored ? .all : scope
@@ -58,7 +60,7 @@ package struct Reconciler {
             allocator.plan(id, ports: &ports, &draft)
             planTasks(of: id, &draft)
         }
-        rebalancer.plan(&draft)
+        Rebalancer.plan(&draft)
         if plansRoutes { planRoutes(of: Set(serviceIDs).union(draft.snapshot.newTasks.map(\.serviceID)), &draft) }
         let waiting = triesAll || scope.isWide ? nil : serviceIDs
         allocator.planTasks(&draft, of: waiting)

@@ -18,6 +18,8 @@ package struct Draft {
     var storesVolumes = true
     /// Whether all managers know `ClusterTask.serviceLabels`.
     var labelsLogs = true
+    /// Whether all managers know `LearnedUsage`.
+    var learnsNeeds = true
     var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource
     private var lastStartLimit: (serviceID: String, specVersion: ObjectVersion, value: Int64?)?

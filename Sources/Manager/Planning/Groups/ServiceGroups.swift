@@ -83,8 +83,9 @@ package struct ServiceGroups: Sendable {
             if !demand.isEmpty { task.isolations.append(demand) }
         }
         for id in besides[task.serviceID] ?? [] {
-            guard let resources = snapshot.get(Service.self, id)?.spec.taskTemplate.resources else { continue }
-            task.reservation = task.reservation + Reservation(resources.reservations)
+            let resources = snapshot.get(Service.self, id)?.spec.taskTemplate.resources
+            task.reservation = task.reservation + Reservation(resources?.reservations)
+            task.need = task.need + Need(resources, peak: snapshot.learnedUsage(of: id))
         }
     }
 
@@ -127,6 +128,13 @@ package struct ServiceGroups: Sendable {
         task.boundVolumes != nil || task.spec.hasLocalVolume || task.mayHaveFolder
             || membersHaveLocalVolumes(task.serviceID, snapshot)
             || Self.hasAnonymousVolume(task, snapshot)
+    }
+
+    /// Whether a move would leave data of the task behind, or would have to detach a volume.
+    package func keepsData(_ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+        hasLocalVolume(task, snapshot) || !task.spec.clusterMounts.isEmpty
+            || task.passesAnonymousVolumes && snapshot.read(Service.self, task.serviceID, \.spec.replicas) == 1
+                && !task.anonymousVolumes(in: snapshot).isEmpty
     }
 
     /// Only nodes know of anonymous volumes, which an image may declare.

@@ -14,6 +14,8 @@ enum Departure {
     case eviction
     /// The node no longer meets the constraints, or cannot run the image of a member of the task's group.
     case mismatch
+    /// The node has a condition, and has not started the task.
+    case stalled
     case rebalance
 }
 
@@ -24,7 +26,10 @@ enum Departure {
 struct DepartureRules {
     private let service: Service
     private let snapshot: Snapshot
+    private let groups: ServiceGroups
     private let now: Timestamp
+    /// When a task may have to leave although nothing changes.
+    private(set) var nextDeadline: Timestamp?
     /// The members of its group whose images need certain nodes. Empty if no node could run them all.
     private var demandingMembers: [Service] = []
     private let hasDemands: Bool
@@ -36,6 +41,7 @@ struct DepartureRules {
         let snapshot = draft.snapshot
         self.service = service
         self.snapshot = snapshot
+        groups = draft.groups
         now = draft.now
         let members = (draft.groups.beside(service.id) + draft.groups.before(service.id))
             .compactMap { snapshot.get(Service.self, $0) }.filter { $0.imageArchitectures != nil }
@@ -54,7 +60,8 @@ struct DepartureRules {
         guard let nodeID = task.nodeID, !task.status.state.isTerminal else { return nil }
         // Most services have no demands, and most nodes are well.
         if task.id != rebalancedTaskID, !hasDemands || fitting[nodeID] == true && demandingMembers.isEmpty,
-            snapshot.read(Node.self, nodeID, { $0.status.state != .down && !$0.isDrained }) == true
+            snapshot.read(Node.self, nodeID, { $0.status.state != .down && !$0.isDrained && $0.conditions == nil })
+                == true
         {
             return nil
         }
@@ -74,6 +81,13 @@ struct DepartureRules {
         let fits = fitting[nodeID] ?? service.fits(on: node)
         fitting[nodeID] = fits
         if !fits, !isLeftToUpdate(task, on: node) { return .mismatch }
+        if let deadline = StalledStart.deadline(of: task, on: node, groups, snapshot) {
+            if deadline > now {
+                nextDeadline = min(nextDeadline ?? deadline, deadline)
+            } else if StalledStart.hasHealthyNode(for: task, in: snapshot) {
+                return .stalled
+            }
+        }
         return task.id == rebalancedTaskID ? .rebalance : nil
     }
 

@@ -39,6 +39,7 @@ struct MovePlanner {
             if let departure { departures[task.id] = departure }
             if departure != nil || task.movesFrom != nil || task.status.reason == .cannotMove { concerned.append(task) }
         }
+        if let instant = rules.nextDeadline { draft.wake(service.id, at: instant) }
         for task in concerned {
             if departures[task.id] == nil { note(nil, on: task, &draft) }
             if let old = task.movesFrom.flatMap({ draft.snapshot.get(ClusterTask.self, $0) }), departures[old.id] == nil
@@ -47,11 +48,7 @@ struct MovePlanner {
             }
         }
         guard !departures.isEmpty else { return }
-        var settings = service
-        // A rollback has settings of its own.
-        settings.updateStatus = nil
-        let mayOverlap = draft.mayOverlap(service) && !service.spec.waitsForLostNode
-        MovePlanner(service: service, plan: UpdatePlan(settings, mayOverlap: mayOverlap))
+        MovePlanner(service: service, plan: Succession.movePlan(of: service, draft.groups, draft.snapshot))
             .takeAway(concerned.compactMap { task in departures[task.id].map { (task, $0) } }, &draft)
     }
 
@@ -225,7 +222,8 @@ struct MovePlanner {
             of: move.old, in: move.slot, of: service, like: model(after: move.old, draft), &draft)
         task.quickEnds = failures
         // Nothing can stop a task on a silent node, so there is nothing to wait for.
-        let startsFirst = plan.startsFirst || plan.mayOverlap && service.spec.isBlueGreen || move.departure == .silence
+        let startsFirst =
+            move.departure == .silence || Succession.movesStartFirst(service, draft.groups, draft.snapshot)
         if !startsFirst { task.replaces = move.old.id }
         draft.put(task)
     }

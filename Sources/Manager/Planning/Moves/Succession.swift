@@ -33,6 +33,20 @@ enum Succession {
         return task
     }
 
+    /// The order and parallelism of the service's moves, which are those of its updates.
+    static func movePlan(of service: Service, _ groups: ServiceGroups, _ snapshot: Snapshot) -> UpdatePlan {
+        var settings = service
+        // A rollback has settings of its own.
+        settings.updateStatus = nil
+        return UpdatePlan(settings, mayOverlap: groups.mayOverlap(service, snapshot) && !service.spec.waitsForLostNode)
+    }
+
+    /// Whether the successor of a move runs before the old task stops.
+    static func movesStartFirst(_ service: Service, _ groups: ServiceGroups, _ snapshot: Snapshot) -> Bool {
+        let plan = movePlan(of: service, groups, snapshot)
+        return plan.startsFirst || plan.mayOverlap && service.spec.isBlueGreen
+    }
+
     /// Tells the old task to stop if its successor is ready, or is held and has its image. Returns whether it was told.
     ///
     /// A held successor waits while the old task's node is `unknown`, because that node would not hear of the stop.
@@ -92,13 +106,13 @@ enum Succession {
         guard let old = leaving.first, let node = old.nodeID.flatMap({ snapshot.get(Node.self, $0) }),
             pending.nodeID == nil || pending.nodeID == node.id
         else { return nil }
-        var load = NodeLoad(node)
-        for other in snapshot.tasks(onNode: node.id) where !leaving.contains(where: { $0.id == other.id }) {
-            if other.status.state >= .assigned {
-                if !afterStops || other.desiredState <= .running { load.add(other) }
-            } else if other.displaces != nil, other.desiredState <= .running {
-                load.add(context.pending(other))
-            }
+        let tasks = snapshot.tasks(onNode: node.id)
+        var load = NodeLoad(node, tasks: tasks) { other in
+            !leaving.contains { $0.id == other.id } && (!afterStops || other.desiredState <= .running)
+        }
+        for other in tasks
+        where other.status.state < .assigned && other.displaces != nil && other.desiredState <= .running {
+            load.add(context.pending(other))
         }
         for room in context.keptRoom(in: snapshot) where room.nodeID == node.id && room.mainTaskID != old.id {
             load.reserved = load.reserved + room.reservation
@@ -107,12 +121,14 @@ enum Succession {
     }
 }
 
-extension Draft {
+extension ServiceGroups {
     /// Whether two tasks of a slot may run at the same time, as far as the service's directories and its members' volumes are concerned.
-    func mayOverlap(_ service: Service) -> Bool {
-        groups.exclusiveVolume(beside: service.id, snapshot) == nil && snapshot.exclusiveFolder(of: service) == nil
+    func mayOverlap(_ service: Service, _ snapshot: Snapshot) -> Bool {
+        exclusiveVolume(beside: service.id, snapshot) == nil && snapshot.exclusiveFolder(of: service) == nil
     }
+}
 
+extension Draft {
     /// Keeps a task that has not started from doing so until `old` stops.
     mutating func hold(_ task: ClusterTask, behind old: ClusterTask) {
         guard var current = snapshot.get(ClusterTask.self, task.id) else { return }

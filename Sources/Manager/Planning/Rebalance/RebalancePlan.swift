@@ -2,33 +2,49 @@ package import Model
 import Scheduler
 package import Store
 
-/// Moves that make room for tasks that fit nowhere, and then even out what nodes do. Pure.
+/// Moves that relieve strained nodes, make room for tasks that fit nowhere, and even out what nodes do. Pure.
 ///
 /// A task moves only where the scheduler would place it today, and only for a clear improvement: the next plan after these moves is empty.
 package struct RebalancePlan {
     package enum Limits {
         package static let moves = 100
-        /// Tasks that move so that one other gets a node.
+        /// Tasks that move so that one other gets a node, or that one node is relieved.
         static let forOne = 4
-        /// Tasks that are looked at for that.
+        /// Tasks that are looked at to make room, and to relieve a node.
         static let candidates = 200
+        static let candidatesForRelief = 20
+        /// The percentage of an overloaded node that a task must use to be worth a move.
+        static let leastShare: Int64 = 2
         /// How many more tasks than another a node has to run before one moves for that alone; or a quarter of its tasks, if these are
         /// more.
         static let difference = 2
     }
 
-    private let snapshot: Snapshot
+    let snapshot: Snapshot
+    let survey: UsageSurvey
+    /// Nil in a plan for a user.
+    let restraint: MoveRestraint?
     private let context: PlacementContext
-    private let nodes: [Node]
-    private let indices: [String: Int]
-    private var loads: [NodeLoad]
-    /// Tasks on each node that have not ended.
-    private var tasks: [[ClusterTask]]
+    let nodes: [Node]
+    let indices: [String: Int]
+    // By the index of the node, after the moves so far.
+    private(set) var loads: [NodeLoad]
+    private(set) var tasks: [[ClusterTask]]
+    private(set) var uses: [ComputeSize]
     private(set) var moves: [TaskMove] = []
 
-    /// The moves as of now, in the order in which they are to be carried out.
-    package static func moves(_ snapshot: Snapshot) -> [TaskMove] {
-        var plan = RebalancePlan(snapshot)
+    var limit: Int { restraint == nil ? Limits.moves : AutoRebalancer.Limits.moves }
+
+    /// The moves that a user is offered, in the order in which they are to be carried out.
+    package static func moves(_ snapshot: Snapshot, _ survey: UsageSurvey = UsageSurvey()) -> [TaskMove] {
+        moves(snapshot, survey, relieving: NodeStrain.all(in: snapshot, survey), within: nil)
+    }
+
+    static func moves(
+        _ snapshot: Snapshot, _ survey: UsageSurvey, relieving strains: [NodeStrain], within restraint: MoveRestraint?
+    ) -> [TaskMove] {
+        var plan = RebalancePlan(snapshot, survey, restraint)
+        for strain in strains { plan.relieve(strain) }
         plan.makeRoom()
         plan.evenOut()
         return plan.moves
@@ -36,26 +52,34 @@ package struct RebalancePlan {
 
     /// The moves after which a waiting task would have a node; none if it has to wait for something else.
     package static func moves(makingRoomFor task: ClusterTask, _ snapshot: Snapshot) -> [TaskMove] {
-        var plan = RebalancePlan(snapshot)
+        var plan = RebalancePlan(snapshot, UsageSurvey(), nil)
         plan.makeRoom(for: task)
         return plan.moves
     }
 
-    private init(_ snapshot: Snapshot) {
+    /// The node that could take a task off a strained node, whatever keeps the task from moving by itself.
+    package static func target(
+        for task: ClusterTask, _ strain: NodeStrain, _ snapshot: Snapshot, _ survey: UsageSurvey
+    ) -> String? {
+        let plan = RebalancePlan(snapshot, survey, nil)
+        let target = plan.indices[strain.nodeID].flatMap {
+            plan.place(task, from: $0, avoidsIt: true, for: strain.cause)
+        }
+        return target.map { plan.nodes[$0].id }
+    }
+
+    private init(_ snapshot: Snapshot, _ survey: UsageSurvey, _ restraint: MoveRestraint?) {
         self.snapshot = snapshot
+        self.survey = survey
+        self.restraint = restraint
         context = PlacementContext(snapshot)
         nodes = snapshot.all(Node.self)
         indices = Dictionary(nodes.indices.map { [nodes] in (nodes[$0].id, $0) }) { first, _ in first }
         tasks = nodes.map { node in
-            snapshot.tasks(onNode: node.id).filter { $0.status.state >= .assigned && !$0.status.state.isTerminal }
+            snapshot.taskSet(onNode: node.id).filter { $0.status.state >= .assigned && !$0.status.state.isTerminal }
         }
-        loads = zip(nodes, tasks).map { node, tasks in Self.load(of: node, with: tasks) }
-    }
-
-    private static func load(of node: Node, with tasks: [ClusterTask]) -> NodeLoad {
-        var load = NodeLoad(node)
-        for task in tasks { load.add(task) }
-        return load
+        loads = zip(nodes, tasks).map { node, tasks in snapshot.load(of: node, with: tasks) }
+        uses = nodes.map { survey.nodes[$0.id]?.total ?? .zero }
     }
 
     // MARK: Movable tasks
@@ -63,7 +87,7 @@ package struct RebalancePlan {
     /// Whether tasks of the service may run twice for a moment, and are not being changed.
     static func mayMove(_ service: Service) -> Bool {
         service.spec.replicas != nil && service.spec.group == nil && !service.spec.waitsForLostNode
-            && service.serving == nil
+            && service.serving == nil && service.spec.labels?[PlacementLabels.rebalance] != "false"
             && ["", UpdateState.completed, UpdateState.rollbackCompleted].contains(service.updateStatus?.state ?? "")
     }
 
@@ -79,38 +103,46 @@ package struct RebalancePlan {
             }
     }
 
-    private func mayMove(_ task: ClusterTask) -> Bool {
-        guard let service = snapshot.get(Service.self, task.serviceID), Self.mayMove(service) else { return false }
+    /// - Parameter cause: nil for a move that spreads replicas or makes room.
+    func mayMove(_ task: ClusterTask, for cause: NodeStrain.Cause? = nil) -> Bool {
+        guard let service = snapshot.get(Service.self, task.serviceID), Self.mayMove(service),
+            restraint?.allows(task, of: service, for: cause) ?? true, !moves.contains(where: { $0.taskID == task.id })
+        else { return false }
         return Self.mayMove(task, of: service, in: snapshot)
     }
 
-    private func unbound(_ task: ClusterTask) -> PendingTask {
+    /// Where the scheduler would place the task if it was new.
+    func place(_ task: ClusterTask, from index: Int, avoidsIt: Bool, for cause: NodeStrain.Cause? = nil) -> Int? {
         var pending = context.pending(task)
         pending.nodeID = nil
-        return pending
+        let name = task.placeName(in: snapshot)
+        let targets = nodes.indices.filter { target in
+            guard target != index else { return false }
+            guard restraint != nil || cause != nil else { return true }
+            return restraint?.allows(task, named: name, on: nodes[target].id) ?? true
+                && hasRoom(for: task, needing: pending.need, on: target, cause)
+        }
+        var loads = loads
+        loads[index] = snapshot.load(of: nodes[index], with: tasks[index].filter { $0.id != task.id })
+        // The others stay in the list, because their tasks count for the spread over labels and sites.
+        for other in Set(nodes.indices).subtracting(targets) where other != index || avoidsIt {
+            loads[other].traits.unavailability = "not a target"
+        }
+        return Scheduler.place([PendingGroup(pending, count: 1)], on: loads)[0].nodeIDs.first.flatMap { indices[$0] }
     }
 
-    /// Where the scheduler would place the task if it was new.
-    private mutating func place(_ task: ClusterTask, from index: Int, avoidsIt: Bool) -> Int? {
-        let former = loads[index]
-        defer { loads[index] = former }
-        loads[index] = Self.load(of: nodes[index], with: tasks[index].filter { $0.id != task.id })
-        if avoidsIt { loads[index].traits.unavailability = "to be left" }
-        let nodeID = Scheduler.place([PendingGroup(unbound(task), count: 1)], on: loads)[0].nodeIDs.first
-        return nodeID.flatMap { indices[$0] }
-    }
-
-    private mutating func move(_ task: ClusterTask, from index: Int, to target: Int, _ reason: String) {
+    mutating func move(_ task: ClusterTask, from index: Int, to target: Int, _ reason: String) {
         tasks[index].removeAll { $0.id == task.id }
-        loads[index] = Self.load(of: nodes[index], with: tasks[index])
-        var moved = task
-        moved.nodeID = nodes[target].id
-        tasks[target].append(moved)
-        loads[target].add(moved)
-        moves.append(
-            TaskMove(
-                taskID: task.id, taskName: task.placeName(in: snapshot), serviceID: task.serviceID,
-                from: nodes[index].id, to: nodes[target].id, reason: reason))
+        loads[index] = snapshot.load(of: nodes[index], with: tasks[index])
+        tasks[target].append(task)
+        loads[target].add(task, peak: snapshot.learnedUsage(of: task.serviceID))
+        uses[index] = uses[index] - survey.use(of: task)
+        uses[target] = uses[target] + survey.use(of: task)
+        var move = TaskMove(
+            taskID: task.id, taskName: task.placeName(in: snapshot), serviceID: task.serviceID, from: nodes[index].id,
+            to: nodes[target].id, reason: reason)
+        move.isAutomatic = restraint == nil ? nil : true
+        moves.append(move)
     }
 
     // MARK: Room for others
@@ -122,7 +154,7 @@ package struct RebalancePlan {
         where task.status.state == .pending && task.status.error != nil && task.displaces == nil
             && seen.insert("\(task.serviceID) \(task.nodeID ?? "")").inserted
         {
-            guard moves.count < Limits.moves else { return }
+            guard moves.count < limit else { return }
             makeRoom(for: task)
         }
     }
@@ -136,7 +168,7 @@ package struct RebalancePlan {
             return tasks[index].filter { task in
                 guard left > 0, task.serviceID != waiting.serviceID, mayMove(task) else { return false }
                 left -= 1
-                return plan.place(task, from: index, avoidsIt: true) != nil
+                return place(task, from: index, avoidsIt: true) != nil
             }.map { Displacement.Tenant($0, priority: context.priority(of: $0.serviceID)) }
         }
         guard let choice, let index = indices[choice.nodeID] else { return }
@@ -159,8 +191,9 @@ package struct RebalancePlan {
             for task in tasks { places[task.serviceID, default: []].insert(index) }
         }
         for service in snapshot.all(Service.self) where Self.mayMove(service) {
+            if restraint != nil, service.spec.replicas == 1 { continue }
             var indices = places[service.id] ?? []
-            while moves.count < Limits.moves, let target = improve(service, on: indices) { indices.insert(target) }
+            while moves.count < limit, let target = improve(service, on: indices) { indices.insert(target) }
         }
     }
 
@@ -172,12 +205,10 @@ package struct RebalancePlan {
             return one == other ? left < right : other.lexicographicallyPrecedes(one)
         }
         for index in ordered {
-            let task = tasks[index].first {
-                $0.serviceID == service.id && Self.mayMove($0, of: service, in: snapshot)
-            }
+            let task = tasks[index].first { $0.serviceID == service.id && mayMove($0) }
             guard let task else { continue }
             guard let target = place(task, from: index, avoidsIt: false), target != index,
-                let reason = view.gain(from: loads[index], to: loads[target])
+                let reason = view.gain(from: loads[index], to: loads[target], countsAllTasks: restraint == nil)
             else { return nil }
             move(task, from: index, to: target, reason)
             return target
@@ -219,9 +250,11 @@ private struct ServiceSpread {
     }
 
     /// The benefit of moving a task; nil if there clearly is none.
-    func gain(from load: NodeLoad, to target: NodeLoad) -> String? {
+    ///
+    /// - Parameter countsAllTasks: whether a node with many tasks of other services is a reason.
+    func gain(from load: NodeLoad, to target: NodeLoad, countsAllTasks: Bool) -> String? {
         let (has, gets) = (figures(of: load), figures(of: target))
-        for level in has.indices {
+        for level in has.indices.dropLast(countsAllTasks ? 0 : 1) {
             // Nodes of one branch share its figure.
             if level < subjects.count, values(load, level + 1) == values(target, level + 1) { continue }
             let isLast = level == has.count - 1

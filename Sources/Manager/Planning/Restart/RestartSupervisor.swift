@@ -20,6 +20,7 @@ enum RestartSupervisor {
                     task.isFinal = true
                     draft.put(task)
                 }
+                NeedLearner.noteKill(of: task, &draft)
                 draft.desire(.shutdown, of: task)
             }
         }

@@ -117,18 +117,14 @@ package enum DisplacementPass {
     package static func loadOfStaying(
         on node: Node, _ context: PlacementContext, _ snapshot: Snapshot, before successor: ClusterTask? = nil
     ) -> NodeLoad {
-        var load = NodeLoad(node)
         let tasks = snapshot.tasks(onNode: node.id)
-        let former = successor.map { next in
-            Set(tasks.filter { $0.serviceID == next.serviceID && $0.slot == next.slot }.map(\.id))
+        let former = Set(tasks.filter { $0.serviceID == successor?.serviceID && $0.slot == successor?.slot }.map(\.id))
+        let stays = { (task: ClusterTask) in
+            task.desiredState <= .running && !former.contains(task.id) && !former.contains(task.mainTask?.id ?? "")
         }
-        for task in tasks where task.desiredState <= .running {
-            if let former, former.contains(task.id) || former.contains(task.mainTask?.id ?? "") { continue }
-            if task.status.state >= .assigned {
-                load.add(task)
-            } else if task.displaces != nil {
-                load.add(context.pending(task))
-            }
+        var load = NodeLoad(node, tasks: tasks, where: stays)
+        for task in tasks where task.status.state < .assigned && task.displaces != nil && stays(task) {
+            load.add(context.pending(task))
         }
         return load
     }

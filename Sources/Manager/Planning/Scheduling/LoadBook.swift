@@ -30,6 +30,9 @@ struct LoadBook {
     /// The tasks whose place others are leaving, by node.
     private var claimantsByNode: [String: [ClusterTask]] = [:]
     private var queues: [String: Queue] = [:]
+    /// The table of `LearnedUsage` that the loads were counted with.
+    private var learned: [String: ComputeSize] = [:]
+    private var learnedStamp: UInt64?
 
     /// The tasks whose place others are leaving, in the order of the nodes.
     var claimants: [ClusterTask] { claimantsByNode.sorted { $0.key < $1.key }.flatMap(\.value) }
@@ -39,6 +42,7 @@ struct LoadBook {
         let edition = nodes.edition
         nodes.follow(snapshot)
         if nodes.edition != edition { arrange() }
+        readLearned(snapshot)
         var index = 0
         // Sorted by the nodes' ids as well.
         for (nodeID, tasks) in snapshot.taskSetsByNode {
@@ -53,6 +57,20 @@ struct LoadBook {
         }
         for index in index..<pages.count { count(nil, at: index) }
         queues = queues.filter { snapshot.has(Service.self, $0.key) }
+    }
+
+    /// Has the nodes counted again for which something new was learned.
+    private mutating func readLearned(_ snapshot: Snapshot) {
+        guard learnedStamp != snapshot.stamp(of: LearnedUsage.self) else { return }
+        learnedStamp = snapshot.stamp(of: LearnedUsage.self)
+        let previous = learned
+        learned = Dictionary(snapshot.all(LearnedUsage.self).map { ($0.id, $0.size) }) { first, _ in first }
+        for id in Set(learned.keys).union(previous.keys) where learned[id] != previous[id] {
+            if let index = indices[id] { pages[index].stamp = .max }
+            snapshot.taskSet(ofService: id).each { task in
+                if let index = task.nodeID.flatMap({ indices[$0] }) { pages[index].stamp = .max }
+            }
+        }
     }
 
     /// Makes room for nodes that came, and forgets those that went.
@@ -72,10 +90,11 @@ struct LoadBook {
         guard pages[index].edition != edition || pages[index].stamp != stamp else { return }
         (pages[index].edition, pages[index].stamp) = (edition, stamp)
         var load = nodes.entries[index].value
+        load.others = learned[pages[index].id] ?? .zero
         var claimants: [ClusterTask] = []
         tasks?.each { task in
             if task.status.state >= .assigned {
-                load.add(task)
+                load.add(task, peak: learned[task.serviceID])
             } else if task.displaces != nil, task.desiredState <= .running {
                 claimants.append(task)
             }

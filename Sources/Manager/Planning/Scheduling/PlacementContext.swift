@@ -72,6 +72,8 @@ package struct PlacementContext {
     package func pending(_ task: ClusterTask) -> PendingTask {
         var pending = PendingTask(task, companions: companions[task.serviceID] ?? .none)
         pending.require(snapshot.read(Service.self, task.serviceID) { $0.platforms(for: task.spec) } ?? nil)
+        pending.need = Need(task.spec.resources, peak: snapshot.learnedUsage(of: task.serviceID))
+        pending.keepsData = hasLocalVolume(task)
         groups.add(to: &pending, snapshot)
         pending.isBoundToData = task.mainTask != nil && snapshot.isBound(task)
         pending.isEncrypted = isOn(encryptedNetworks, task)

@@ -8,6 +8,8 @@ package struct PlacementLabels: Equatable {
     static let with = "martlet.placement.with"
     static let apart = "martlet.placement.apart"
     package static let lostNode = "martlet.placement.lost-node"
+    /// With the value `false`, neither `rebalance` nor automatic moves touch the service.
+    package static let rebalance = "martlet.placement.rebalance"
     private static let all = [priority, with, apart, lostNode]
 
     package static let defaultPriority = 50
@@ -56,6 +58,9 @@ package struct PlacementLabels: Equatable {
             throw Mistake(description: "the label \(Self.with) must name other services than '\(spec.name ?? "")'")
         }
         apart = try Self.companions(labels[Self.apart], Self.apart)
+        if let text = labels[Self.rebalance], text != "true", text != "false" {
+            throw Mistake(description: "the label \(Self.rebalance) must be true or false, not '\(text.prefix(60))'")
+        }
         switch labels[Self.lostNode] {
         case nil, "replace": break
         case "wait": waitsForLostNode = true

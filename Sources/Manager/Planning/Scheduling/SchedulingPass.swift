@@ -18,6 +18,8 @@ struct SchedulingPass {
     private let indices: [String: Int]
     /// Tasks whose place others are leaving.
     private let claimants: [ClusterTask]
+    /// See `SlotHistory.failedNodeIDs`.
+    private var failedNodeIDs: [String: [String]] = [:]
 
     private init(_ snapshot: Snapshot, _ context: PlacementContext, _ book: inout LoadBook) {
         self.snapshot = snapshot
@@ -60,7 +62,7 @@ struct SchedulingPass {
             waiting.removeAll { $0.nodeID == nil }
         }
         guard !waiting.isEmpty else { return }
-        pass.discountPredecessors(of: waiting)
+        pass.read(SlotHistory(of: waiting, in: snapshot))
         var unplaced = pass.placeMembers(waiting, &draft)
         unplaced += pass.place(pass.groups(of: waiting.filter { $0.mainTask == nil }, &draft), &draft)
         if hold == nil { DisplacementPass.plan(unplaced, context, &draft) }
@@ -84,6 +86,8 @@ struct SchedulingPass {
         var retry: Timestamp?
 
         var priority = PlacementLabels.defaultPriority
+        /// Whether a node keeps room for it that it has had before.
+        var isOwedRoom = false
 
         /// Keeps the tasks from all nodes.
         mutating func hold(_ note: TaskNote) {
@@ -100,24 +104,27 @@ struct SchedulingPass {
         let revision: UInt64?
         let serviceID: String
         let ports: [PortConfig]?
+        let failedNodeIDs: [String]
 
-        init?(_ task: ClusterTask, _ context: PlacementContext) {
+        init?(_ task: ClusterTask, _ context: PlacementContext, failedNodeIDs: [String] = []) {
             guard task.nodeID == nil, !context.hasLocalVolume(task) else { return nil }
             serviceID = task.serviceID
             revision = task.specVersion?.index
             ports = task.ports
+            self.failedNodeIDs = failedNodeIDs
         }
     }
 
     /// The groups in the order in which they are placed: by priority, then who needs no other's company, then who has data on a node, so
-    /// that nobody takes the room that the task before left there, then the oldest first, so that who has waited longest gets what
-    /// becomes free.
+    /// that nobody takes the room that the task before left there. Then come those that have waited, the oldest first, and then the new
+    /// ones, the largest first.
     private func groups(of waiting: [ClusterTask], _ draft: inout Draft) -> [Group] {
         var groups: [Group] = []
         var known: [Version: Int] = [:]
         var volumes = VolumePlacement(snapshot, context, folders: draft.folders, at: draft.now)
         for task in waiting {
-            let version = Version(task, context)
+            let failed = failedNodeIDs[task.id] ?? []
+            let version = Version(task, context, failedNodeIDs: failed)
             if let index = version.flatMap({ known[$0] }) {
                 groups[index].tasks.append(task)
                 continue
@@ -125,6 +132,9 @@ struct SchedulingPass {
             if let version { known[version] = groups.count }
             var group = Group(tasks: [task], pending: context.pending(task))
             group.priority = context.priority(of: task.serviceID)
+            group.pending.failedNodeIDs = failed
+            group.isOwedRoom =
+                group.pending.reservation.memoryBytes > 0 && loads.contains { $0.owesRoom(to: group.pending) }
             let load = { (id: String) in indices[id].map { loads[$0] } }
             if version == nil { volumes.direct(&group, load: load) }
             volumes.prefer(&group, load: load)
@@ -162,7 +172,7 @@ struct SchedulingPass {
             guard let placed = draft.snapshot.get(ClusterTask.self, task.id), placed.status.state == .assigned,
                 let index = placed.nodeID.flatMap({ indices[$0] })
             else { continue }
-            loads[index].add(placed)
+            loads[index].add(placed, peak: snapshot.learnedUsage(of: placed.serviceID))
         }
         for room in context.keptRoom(in: draft.snapshot) {
             guard let index = indices[room.nodeID] else { continue }
@@ -231,13 +241,12 @@ struct SchedulingPass {
         if task.mainTask == nil, let index = indices[nodeID] { loads[index].add(group.pending) }
     }
 
-    /// Spreads the new tasks of updates and moves as if the tasks that they replace were gone.
-    private mutating func discountPredecessors(of waiting: [ClusterTask]) {
-        let replaced = waiting.map {
-            Succession.predecessor(of: $0, in: snapshot) ?? Succession.origin(of: $0, in: snapshot)
-        }
-        for old in replaced.flatMap({ Succession.leaving(with: $0, in: snapshot) }) {
-            if let index = old.nodeID.flatMap({ indices[$0] }) { loads[index].discount(old) }
+    /// Has the waiting tasks placed as if the tasks that are being replaced were gone, and away from nodes on which they keep failing.
+    private mutating func read(_ history: SlotHistory) {
+        failedNodeIDs = history.failedNodeIDs
+        for (old, givesWay) in history.replaced {
+            guard let index = old.nodeID.flatMap({ indices[$0] }) else { continue }
+            loads[index].discount(old, peak: snapshot.learnedUsage(of: old.serviceID), givesWay: givesWay)
         }
     }
 
@@ -304,9 +313,12 @@ struct SchedulingPass {
 
 extension SchedulingPass.Group {
     /// What counts before the age, the least first.
-    fileprivate var rank: (Int, Int, Int) {
+    fileprivate var rank: (Int, Int, Int, Int64) {
         let hasHome = tasks[0].nodeID == nil && pending.nodeID != nil
-        return (-priority, pending.companions.with.count, hasHome ? 0 : 1)
+        // Reservations of new services are served in the order of their creation.
+        let need = tasks[0].movesFrom == nil ? pending.need.learned : pending.need.expected
+        let size = tasks[0].status.error == nil ? need.memoryBytes : .max
+        return (-priority, pending.companions.with.count, hasHome || isOwedRoom ? 0 : 1, -size)
     }
 
     fileprivate var isSorted: Bool {

@@ -39,22 +39,15 @@ struct RoomForBoth {
     /// The new tasks that nodes have room for once all tasks that are to stop have done so, and `others` too.
     private static func placeable(_ waits: [Wait], without others: Set<String>, _ snapshot: Snapshot) -> Set<String> {
         guard !waits.isEmpty else { return [] }
-        let nodes = snapshot.all(Node.self)
-        let staying = nodes.flatMap { node in
-            snapshot.tasks(onNode: node.id).filter { task in
+        let loads = snapshot.all(Node.self).map { node in
+            NodeLoad(node, tasks: snapshot.tasks(onNode: node.id)) { task in
                 // What runs beside a task goes with it.
-                if others.contains(task.id) || others.contains(task.mainTask?.id ?? "") { return false }
-                return task.status.state >= .assigned && task.desiredState <= .running
+                task.desiredState <= .running && !others.contains(task.id) && !others.contains(task.mainTask?.id ?? "")
             }
         }
         let context = PlacementContext(snapshot)
         let tasks = waits.map { pending($0.new, context, snapshot) }
-        let placements = Scheduler.place(
-            tasks, on: NodeLoad.loads(of: nodes, with: staying))
-        return Set(
-            placements.compactMap { placement in
-                if case .placed = placement.outcome { placement.taskID } else { nil }
-            })
+        return Set(Scheduler.place(tasks, on: loads).filter { $0.nodeID != nil }.map(\.taskID))
     }
 
     /// Whether the scheduler will give a held task the room of its predecessor.

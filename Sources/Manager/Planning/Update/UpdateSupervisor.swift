@@ -29,7 +29,7 @@ struct UpdateSupervisor {
         {
             return
         }
-        let mayOverlap = draft.mayOverlap(service)
+        let mayOverlap = draft.groups.mayOverlap(service, draft.snapshot)
         let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
         if mayOverlap || service.serving != nil, supervisor.isSideBySide(draft) {
             supervisor.advanceSideBySide(&draft)

@@ -14,7 +14,7 @@ public struct Rebalance: ClusterObject {
     public var isAutomatic: Bool
     /// True once a user has set `isAutomatic`, so that `status` no longer offers it. An extra field, as is the next.
     public var isChosen: Bool?
-    /// The automatic moves of earlier runs in the last day. They keep tasks from moving back and forth.
+    /// The moves of earlier runs in the last day. They keep tasks from moving back and forth.
     public var history: [TaskMove]?
     /// In the order in which they are carried out, one at a time.
     public var moves: [TaskMove]

@@ -48,13 +48,31 @@ enum Status: Command {
         session.console.write(
             text(
                 info.value, nodes.map(\.value), services.map(\.value), alerts?.map(\.value), routes: routes,
-                backups: backups))
+                backups: backups, placement: nodes.count > 1 ? await placementRows(session) : []))
+    }
+
+    /// What `capacity` warns of, and the offer of automatic moves. Empty for a token that may not read them, and for earlier managers.
+    private static func placementRows(_ session: Session) async -> [[String]] {
+        guard
+            let report = try? await session.engine.fetch(CapacityReport.self, Capacity.path, query: [("brief", "true")])
+        else { return [] }
+        var rows = report.warnings.map { ["capacity", Terminal.harmless($0)] }
+        if let rebalance = try? await session.engine.fetch(Rebalance.self, ["cluster", "rebalance"]),
+            !rebalance.isAutomatic,
+            rebalance.isChosen != true
+        {
+            rows.append([
+                "rebalance",
+                "tasks can leave overloaded nodes by themselves. Choose with 'clusterctl rebalance --auto on' or '--auto off'",
+            ])
+        }
+        return rows
     }
 
     /// - Parameter alerts: nil if the managers keep none.
     private static func text(
         _ info: SystemInfo, _ nodes: [Node], _ services: [Service], _ alerts: [Alert]?, routes: RouteListing?,
-        backups: BackupListing?
+        backups: BackupListing?, placement: [[String]]
     ) -> String {
         let managers = nodes.filter { $0.managerStatus != nil }
         let reachable = managers.count { $0.managerStatus?.reachability == .reachable }
@@ -92,6 +110,7 @@ enum Status: Command {
                 rows.append(["drills", BackupSettings.drillQuestion])
             }
         }
+        rows += placement
         if !info.swarm.error.isEmpty { rows.append(["error", info.swarm.error]) }
         var text = FieldList.text(rows)
         let nodeRows = nodes.sorted { $0.displayName < $1.displayName }.map { node in

@@ -1,6 +1,7 @@
 import APIClient
 import HTTP
 import Model
+import Platform
 
 /// Moves tasks away from nodes.
 enum NodeDrain: Command {
@@ -13,7 +14,7 @@ enum NodeDrain: Command {
                 "stop-all",
                 "Also stop the tasks that have no other place. Those with volumes start again after 'node activate'"),
             .flag("move-volumes", "Move the volumes that keep tasks on the node to other nodes, with these tasks"),
-            VolumeMove.bandwidthOption, .flag("plan", "With --move-volumes: show what would move, and change nothing"),
+            VolumeMove.bandwidthOption, .flag("plan", "Show what would move, and change nothing"),
             .flag("detach", short: "d", "Do not wait"),
             .value("timeout", "DURATION", "How long to wait (default 5m)"),
         ],
@@ -28,11 +29,10 @@ enum NodeDrain: Command {
             throw arguments.usage("--wait and --detach cannot be used together")
         }
         let movesVolumes = arguments.flag("move-volumes")
-        guard
-            movesVolumes ? !arguments.flag("stop-all") : !arguments.flag("plan") && arguments.value("bandwidth") == nil
-        else {
-            throw arguments.usage("--plan and --bandwidth need --move-volumes, which cannot be used with --stop-all")
+        guard movesVolumes ? !arguments.flag("stop-all") : arguments.value("bandwidth") == nil else {
+            throw arguments.usage("--bandwidth needs --move-volumes, which cannot be used with --stop-all")
         }
+        if arguments.flag("plan"), !movesVolumes { return try await showPlan(arguments, in: session) }
         if movesVolumes {
             // Nothing is drained unless all volumes can go.
             let plans = try await moveVolumes(of: arguments.positionals, isPlan: true, arguments, in: session)
@@ -63,6 +63,18 @@ enum NodeDrain: Command {
         } else if !arguments.flag("stop-all") {
             await DrainWait.warnOfStayingTasks(on: drained, in: session)
         }
+    }
+
+    private static func showPlan(_ arguments: Arguments, in session: Session) async throws {
+        var query: [(String, String?)] = [("stop-all", "\(arguments.flag("stop-all"))")]
+        for name in arguments.positionals { query.append(("node", try await NodeInspect.load(name, session).value.id)) }
+        let outcome = try await Capacity.upgraded {
+            try await session.engine.fetch(
+                Fetched<CapacityReport.Outcome>.self, Capacity.path + ["drain"], query: query)
+        }
+        guard case .table = session.format else { return try session.show([outcome.raw]) }
+        session.console.write(
+            Terminal.harmlessLines("Drain of \(outcome.value.name):\n" + Capacity.text(of: outcome.value)))
     }
 
     private static func moveVolumes(

@@ -10,7 +10,8 @@ enum Explain: Command {
         positionals: [.init("SERVICE|TASK", "Name or ID of a service, or of a task such as web.1")],
         notes: [
             "For a service, the list of nodes says where one more task would go. For a task, it says where that task would go if "
-                + "it was placed now. CHOICE 1 is the first choice. A node without a choice does not take the task."
+                + "it was placed now. CHOICE 1 is the first choice. A node without a choice does not take the task.",
+            "'memory A + B of C' gives the need of the node's tasks, that of the new task, and what the node has for tasks.",
         ],
         examples: [.init("clusterctl explain web", "Show why tasks of web wait, node by node")])
 

@@ -3,24 +3,26 @@ import HTTP
 import Model
 import Platform
 
-/// Moves tasks so that nodes have alike much to do.
+/// Moves tasks off overloaded nodes, and evens out the load.
 enum RebalanceCommand: Command {
     static let syntax = Syntax(
         path: ["rebalance"], summary: "Show and carry out moves that even out the load of nodes",
         options: [
             .flag("yes", short: "y", "Do not ask before tasks are moved"),
             .value(
-                "auto", "on|off", "Whether tasks move by themselves after a node has joined or come back (default off)"),
+                "auto", "on|off", "Whether tasks move by themselves (on in new clusters)"),
             .flag("stop", "Begin no more moves"),
             .flag("detach", short: "d", "Do not wait until all tasks are moved"),
         ],
         notes: [
             "Tasks are moved one at a time: a new task starts on the other node, and the old one stops when the new one is healthy. "
-                + "Tasks that keep data in a volume of their node stay."
+                + "Tasks that keep data in a volume of their node stay, and so do services with the label martlet.placement.rebalance=false.",
+            "With --auto on, tasks leave a node that is overloaded or has a condition, and replicas that share a node are spread. "
+                + "These moves follow the update order of their service.",
         ],
         examples: [
             .init("clusterctl rebalance", "Show what would move, and ask"),
-            .init("clusterctl rebalance --auto on", "Let tasks move by themselves when a node joins"),
+            .init("clusterctl rebalance --auto on", "Let the cluster move tasks by itself"),
         ])
 
     private static let path = ["cluster", "rebalance"]

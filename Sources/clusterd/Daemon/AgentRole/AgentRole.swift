@@ -67,8 +67,7 @@ actor AgentRole {
         let network = try NodeNetwork(networks)
         let resolver = engine.resolver
         try await resolver.ensureRunning(try resolverLaunch(below: engine.configuration.cgroupParent))
-        var facts = HostFacts.current.nodeDescription(
-            name: configuration.name, resources: configuration.genericResources)
+        var facts = HostFacts.current.nodeDescription(configuration)
         facts.registryPort = configuration.registryAddress?.port
         facts.isolation = engine.containers.isolation
         let description = facts
@@ -193,6 +192,7 @@ actor AgentRole {
             Task { await resolver.supervise() }, Task { [watch] in await watch.run() }, Task { await proxy.run() },
             Task { [agent, worker] in await agent.usage.run(worker, proxy) },
             Task { [agent, worker] in await agent.logs.run(worker, proxy) },
+            // And for these.
             Task { [agent, worker] in await worker.reportMemoryKills(in: agent.engine.containers) },
             Task { [agent] in await agent.engine.containers.freeLayersWhenDiskFills() },
             Task { [network, time] in

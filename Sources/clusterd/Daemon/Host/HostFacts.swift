@@ -1,3 +1,4 @@
+import Engine
 import FoundationEssentials
 import Glibc
 import Model
@@ -34,12 +35,11 @@ struct HostFacts: Sendable {
             version: EngineAPI.product, gitCommit: "", architecture: Architecture.current, kernelVersion: kernelVersion)
     }
 
-    /// The present description of the node for its managers. A given `name` replaces the host's name.
-    ///
-    /// - Parameter resources: what it has besides processors and memory, as its configuration says.
-    func nodeDescription(name: String?, resources: [GenericResource] = []) -> NodeDescription {
-        NodeDescription(
-            hostname: name ?? hostname,
+    /// The current description of the node for its managers.
+    func nodeDescription(_ configuration: DaemonConfiguration) -> NodeDescription {
+        let resources = configuration.genericResources
+        var description = NodeDescription(
+            hostname: configuration.name ?? hostname,
             platform: .init(architecture: machine, os: "linux"),
             resources: Resources(
                 nanoCPUs: Int64(processors) * 1_000_000_000, memoryBytes: memoryBytes,
@@ -52,6 +52,9 @@ struct HostFacts: Sendable {
                     .init(type: "Volume", name: "local"),
                 ]),
             commandLevel: CommandLevel.current, hostNetwork: .current())
+        description.containerMemory =
+            SystemReserve(ofMemory: memoryBytes, reserving: configuration.systemMemory).containerMemory
+        return description
     }
 
     private static func text(_ bytes: UnsafeRawBufferPointer) -> String {

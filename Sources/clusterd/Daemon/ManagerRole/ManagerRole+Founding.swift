@@ -27,7 +27,7 @@ extension ManagerRole {
     func asJoiner(_ availability: NodeAvailability) throws -> Joiner {
         Joiner(
             nodeID: identity.nodeID, role: .manager,
-            description: HostFacts.current.nodeDescription(name: environment.configuration.name),
+            description: HostFacts.current.nodeDescription(environment.configuration),
             availability: availability, address: identity.advertiseAddress,
             dataPathAddress: identity.dataPathAddress,
             certificate: NodeCertificate(try identity.openCredentials().value))

@@ -39,7 +39,7 @@ struct Joining: Sendable {
         site = await JoiningSite(at: addresses, configuration)
         var request = JoinRequest(
             token: client.token.description, certificateRequest: Data(CertificateRequest(signedBy: key).der),
-            description: HostFacts.current.nodeDescription(name: configuration.name),
+            description: HostFacts.current.nodeDescription(configuration),
             advertiseAddress: "\(addresses.advertise)", dataPathAddress: "\(addresses.dataPath)",
             availability: swarmRequest.availability ?? .active)
         request.hostAddresses = HostAddresses.current.interfaces.prefix(HostNetwork.addressLimit).map(\.address)

@@ -30,12 +30,19 @@ import Testing
                     "n1": ["node.id is 'n1', not 'n2'", short], "n2": [short],
                     "n3": ["down", "node.id is 'n3', not 'n2'", short],
                 ])
-            #expect(report.sections == [.init("Last update", ["completed: update completed"])])
+            #expect(
+                report.sections == [
+                    .init("Need of one task", ["not measured yet, so 9216 MB of memory are assumed"]),
+                    .init("Last update", ["completed: update completed"]),
+                ])
             // The task itself is no reason against its node.
             for name in ["web.1", "t1"] {
                 let task = try await api.get("/cluster/explain/\(name)").decode(PlacementReport.self)
                 #expect(task.taskName == "web.1")
-                #expect(task.nodes.first { $0.rank == 1 }?.reasons == ["0 other tasks of the service, 0 in all"])
+                #expect(
+                    task.nodes.first { $0.rank == 1 }?.reasons == [
+                        "0 tasks of the service", "memory 0 MB + 256 MB of 8192 MB", "0 tasks in all",
+                    ])
             }
             let unknown = try await api.get("/cluster/explain/nobody")
             #expect(unknown.status == 404 && unknown.text.contains("no service or task nobody"), "\(unknown.text)")
@@ -50,8 +57,11 @@ import Testing
             try await api.cluster.addTask("t1", node: "n1")
             let explanation = try PlacementExplanation(try AccessView(api.cluster.snapshot, tokenID: nil), "web")
             let report = try explanation.report(scalingNotes: ["web": "no figures of q", "db": "as scheduled"])
-            #expect(report.sections == [.init("Automatic scaling", ["no figures of q"])])
-            #expect(report.nodes.first { $0.node == "n1" }?.reasons == ["1 task of the service, 1 in all"])
+            #expect(report.sections.dropFirst() == [.init("Automatic scaling", ["no figures of q"])])
+            #expect(
+                report.nodes.first { $0.node == "n1" }?.reasons == [
+                    "1 task of the service", "memory 256 MB + 256 MB of 8192 MB", "1 task in all",
+                ])
         }
     }
 

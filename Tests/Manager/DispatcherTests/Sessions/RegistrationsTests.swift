@@ -29,6 +29,22 @@ import Testing
         }
     }
 
+    @Test func aNodeThatBecomesSmallerKeepsItsPreviousSizeAsFarAsItsHostHasIt() async throws {
+        let cluster = try await TestCluster()
+        try await cluster.addNode("n1")
+        let registrations = Registrations(store: cluster.store, proposer: cluster.proposer, clock: cluster.time)
+        var previous: [Int64?] = []
+        for (host, containers) in [(8, 7), (8, 7), (4, 3), (16, 15)] as [(Int64, Int64)] {
+            var description = TestCluster.description("n1")
+            description.resources.memoryBytes = host << 30
+            description.containerMemory = containers << 30
+            try await registrations.write(
+                Registration(description: description, dataPathAddress: "192.0.2.1", statuses: []), of: "n1")
+            previous.append(cluster.snapshot.get(Node.self, "n1")?.previousMemory.map { $0 >> 30 })
+        }
+        #expect(previous == [8, 8, 4, nil])
+    }
+
     /// Otherwise one node could keep all others away.
     @Test func nodeThatSaysTooMuchFailsAlone() async throws {
         let cluster = try await TestCluster()

@@ -32,6 +32,11 @@ import Testing
             }
             try world.stepAgents()
         }
+        try recover(&world, services)
+    }
+
+    /// Ends all faults, and expects that every service runs as it should and that the planners rest.
+    private func recover(_ world: inout World, _ services: [String: Int]) throws {
         world.failures = 0
         for node in world.snapshot.all(Node.self) {
             world.machines[node.id]?.isUp = true
@@ -51,7 +56,47 @@ import Testing
         check(world, services)
         let revision = world.snapshot.revision
         try world.reconcile()
-        #expect(world.snapshot.revision == revision, "seed \(seed): the planners do not come to rest")
+        #expect(world.snapshot.revision == revision, "the planners do not come to rest")
+    }
+
+    /// The same while tasks use much memory and CPU, nodes have conditions, and the leader learns and moves tasks by itself.
+    @Test(arguments: seeds) func convergesWhileTheClusterCorrectsItself(seed: UInt64) async throws {
+        var cluster = try MeasuredWorld(seed: seed, nodes: 4)
+        var services: [String: Int] = [:]
+        for step in 0..<200 {
+            await Task.yield()
+            if step < 20 || cluster.world.random.chance(15) { try disturb(&cluster.world, &services, step) }
+            try strain(&cluster, services)
+            let isMoving = cluster.moves.contains { !$0.isOver }
+            if !isMoving { cluster.world.elapsed += .seconds(45) }
+            try cluster.survey(after: .zero)
+            for _ in 0..<3 {
+                try cluster.world.reconcile()
+                try cluster.world.stepAgents()
+            }
+            if cluster.world.random.chance(3) { try cluster.world.changeLeader() }
+        }
+        var world = cluster.world
+        try recover(&world, services)
+        #expect(world.snapshot.get(Rebalance.self, Rebalance.onlyID)?.isUnderWay == false)
+        let done = cluster.moves.filter { $0.state == .done }
+        for (index, move) in done.enumerated() {
+            let returns = done[index...].contains { $0.taskName == move.taskName && $0.to == move.from }
+            #expect(!returns, "seed \(seed): \(move.taskName) went back to \(move.from)")
+        }
+    }
+
+    /// Changes what a service uses, or whether a node has a condition.
+    private func strain(_ cluster: inout MeasuredWorld, _ services: [String: Int]) throws {
+        if cluster.world.random.chance(15), let id = cluster.world.random.pick(services.keys.sorted()) {
+            cluster.uses[id] = ComputeSize(
+                memoryBytes: Int64(cluster.world.random.below(3_000)) << 20,
+                milliCPUs: Int64(cluster.world.random.below(1_500)))
+        }
+        guard cluster.world.random.chance(8), let id = cluster.world.random.pick(cluster.world.machines.keys.sorted())
+        else { return }
+        let conditions = cluster.world.random.chance(40) ? [NodeCondition(.diskFull, message: "it is full")] : nil
+        try cluster.world.change(Node.self, id) { $0.conditions = conditions }
     }
 
     /// From whatever state: planning comes to an end by itself when nothing else happens, since no planner undoes or repeats what

@@ -103,31 +103,6 @@ import Testing
         }
     }
 
-    @Test func automaticRebalancingFillsANewNode() throws {
-        var world = try unevenWorld()
-        let now = world.now
-        try world.commit { try $0.put(Rebalance(createdAt: now, isAutomatic: true)) }
-        try world.settle()
-        #expect(world.spread("web") == ["node1": 2, "node2": 2, "node3": 2])
-        try world.addNode("node4")
-        try world.settle()
-        #expect(world.spread("web")["node4"] == 1)
-    }
-
-    @Test func automaticMovesThatCouldNotBeWrittenArePlannedAgain() throws {
-        var world = try unevenWorld()
-        let now = world.now
-        try world.commit { try $0.put(Rebalance(createdAt: now, isAutomatic: true)) }
-        // Longer than a node has to be there.
-        for _ in 0..<40 {
-            try world.reconcile(batches: 0)
-            try world.stepAgents()
-        }
-        #expect(moves(world).isEmpty)
-        try world.settle()
-        #expect(world.spread("web") == ["node1": 2, "node2": 2, "node3": 2])
-    }
-
     /// moby #38322: only node1 may run the queue, and others that could be elsewhere have its memory.
     @Test func movableTasksMakeRoomForBoundOnes() throws {
         var world = try World(seed: 3, nodes: 2)

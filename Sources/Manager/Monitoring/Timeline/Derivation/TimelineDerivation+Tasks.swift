@@ -90,7 +90,7 @@ extension TimelineDerivation {
                 .move, key: "rebalance/\(move.successorID ?? move.taskID)", at: new.updatedAt, about: service.name,
                 for: .init(.task, labels: service.labels),
                 move.state == .done
-                    ? "Task \(move.taskName) moved \(way) to balance the nodes"
+                    ? "Task \(move.taskName) moved \(way) \(move.isAutomatic == true ? "because \(move.reason)" : "to balance the nodes")"
                     : "Task \(move.taskName) could not move \(way)\(Self.because(move.message))")
             record.entry.severity = move.state == .done ? nil : .warning
             record.entry.stack = service.labels[StackLabel.name]

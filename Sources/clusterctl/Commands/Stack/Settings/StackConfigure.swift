@@ -274,8 +274,11 @@ enum StackConfigure: Command {
 
     /// The keys of a `known_hosts` file, as git hosts publish them.
     private static func fingerprints(of knownHosts: String) -> String {
-        knownHosts.lines.map(\.words).compactMap { $0.count > 2 ? Data(base64Encoded: String($0[2])) : nil }.map {
-            "SHA256:" + Data(Digest.sha256(Array($0))).base64EncodedString().replacing("=", with: "")
+        let keys: [Data] = knownHosts.lines.map(\.words).compactMap {
+            $0.count > 2 ? Data(base64Encoded: String($0[2])) : nil
+        }
+        return keys.map { key -> String in
+            "SHA256:\(Data(Digest.sha256(Array(key))).base64EncodedString().replacing("=", with: ""))"
         }.joined(separator: ", ")
     }
 }
