@@ -26,7 +26,7 @@ TEST_FLAGS += $(foreach flag,-disable-llvm-verify -sil-verify-none -disable-incr
 DEMO_BUILD := MARTLET_WARNINGS= $(PROGRAMS) --scratch-path .build-demo $(QUICK) --disable-index-store -Xswiftc -suppress-warnings 2>&1 | \
 	sed -u '/remark: .*Incremental compilation has been disabled/d'
 
-.PHONY: help build release install package dist repository image run stop test check test-long test-long-status simulate simulate-state simulate-cluster lint format docs bench bench-events bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-sizes demo demo-down clean deps
+.PHONY: help build release install package dist repository image run stop test check test-long test-long-status simulate simulate-state simulate-cluster lint format docs bench bench-events bench-hosts bench-sites bench-idle bench-sleep bench-logs bench-images bench-kv bench-names bench-proxy bench-volumes bench-deploy bench-dashboard bench-provision bench-isolation bench-catalog bench-scale bench-placement bench-sizes demo demo-down clean deps
 
 help:
 	@echo 'make build      clusterd and clusterctl, for development (.build/debug)'
@@ -62,6 +62,7 @@ help:
 	@echo 'make bench-sites   throughput within a site, and between sites beside plain WireGuard'
 	@echo 'make bench-sizes   large inputs: keys, variables, logs, networks, services, tasks'
 	@echo 'make bench-scale   10,000 simulated agents and 100,000 tasks; AGENTS=500 TASKS=5000 for fewer'
+	@echo 'make bench-placement TRACES=DIRECTORY   days of real workloads through the planners; CLUSTERS=100 for fewer'
 	@echo 'make bench-images  pulls and builds, beside Docker'
 	@echo 'make run        as root: a cluster of one node on this machine, with its dashboard; make stop takes it away'
 	@echo 'make demo       five hosts on this machine and a story told on them; make demo-down takes it away'
@@ -235,6 +236,12 @@ bench-scale: release
 	@$(DEPS) bench
 	$(COMPILE) $(RELEASE) --product simulate-agents
 	deploy/bench/scale
+
+CLUSTERS ?= 1000
+bench-placement: deps
+	@[ -d '$(TRACES)' ] || { echo 'make bench-placement: set TRACES to the directory with the traces. See docs/figures.md'; exit 2; }
+	$(COMPILE) $(RELEASE) --product replay-placement
+	.build/release/replay-placement '$(TRACES)' $(CLUSTERS)
 
 demo:
 	@echo 'make demo: four to eight minutes on two cores the first time, half a minute later'

@@ -272,6 +272,8 @@ let testTargets: [[Target]] = [
                 "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
                 "Compose", "APIClient", "Store", "Model", "DockerAPI", "HTTP", "Platform", "TestSupport",
             ]),
+        // Days of real workloads, for `make bench-placement`.
+        tool("replay-placement", on: ["Planning", "Raft", "Store", "Model", "Platform"]),
         // Nodes without hosts, for `make bench-scale`.
         tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
     testFolder(
