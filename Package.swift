@@ -73,15 +73,17 @@ let sources: [[Target]] = [
         module(
             "ControlAPI",
             on: [
-                "Dispatcher", "Planning", "Stacks", "Compose", "Proxy", "Scheduler", "APIClient", "Access", "Store",
+                "Dispatcher", "Balancing", "Planning", "Stacks", "Compose", "Proxy", "Scheduler", "APIClient", "Access",
+                "Store",
                 "RouteLabels", "NetworkPolicy", "Model", "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
         module(
             "Dispatcher",
             on: [
-                "Planning", "Proxy", "Overlay", "Store", "RouteLabels", "NetworkPolicy", "Model",
+                "Balancing", "Planning", "Proxy", "Overlay", "Store", "RouteLabels", "NetworkPolicy", "Model",
                 "DockerAPI", "HTTP", "Channels", "Platform",
             ]),
+        module("Balancing", on: ["Planning", "Scheduler", "Store", "Model", "Platform"]),
         module(
             "Planning",
             on: [
@@ -263,17 +265,19 @@ let testTargets: [[Target]] = [
         tests(
             "PlanningTests",
             of: [
-                "Monitoring", "ControlAPI", "Dispatcher", "Planning", "Volumes", "Engine", "Store", "Model",
+                "Monitoring", "ControlAPI", "Dispatcher", "Balancing", "Planning", "Volumes", "Engine", "Store",
+                "Model",
                 "DockerAPI", "HTTP", "Platform", "ManagerTestSupport",
             ]),
         helper(
             "ManagerTestSupport",
             on: [
-                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Planning", "Stacks",
+                "Manager", "Monitoring", "Releases", "Backups", "ControlAPI", "Dispatcher", "Balancing", "Planning",
+                "Stacks",
                 "Compose", "APIClient", "Store", "Model", "DockerAPI", "HTTP", "Platform", "TestSupport",
             ]),
         // Days of real workloads, for `make bench-placement`.
-        tool("replay-placement", on: ["Planning", "Raft", "Store", "Model", "Platform"]),
+        tool("replay-placement", on: ["Balancing", "Planning", "Raft", "Store", "Model", "Platform"]),
         // Nodes without hosts, for `make bench-scale`.
         tool("simulate-agents", on: ["Daemon", "Model", "HTTP", "Channels", "Platform"])),
     testFolder(

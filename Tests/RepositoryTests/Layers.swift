@@ -24,6 +24,7 @@ enum Layers {
         ["Raft", "Scheduler", "Discovery", "Engine", "Compose", "APIClient"],
         ["Builder", "Registry", "Proxy", "Volumes", "Stacks", "SSH", "Doctor", "Logins"],
         ["Planning", "Agent", "Dashboard", "Provisioning", "Importers"],
+        ["Balancing"],
         ["Dispatcher"],
         ["ControlAPI"],
         ["Users", "Backups"],

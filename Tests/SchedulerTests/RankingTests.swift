@@ -95,9 +95,9 @@ struct RankingTests {
     @Test func aTaskThatKeepsFailingTriesTheNodesInTurn() {
         let nodes = [node("a", memory: 64), node("b"), node("c", memory: 1)]
         var task = tasks()[0]
-        task.failedNodeIDs = ["a", "a"]
-        for _ in 0..<4 { task.failedNodeIDs += Scheduler.place([task], on: nodes).compactMap(\.nodeID) }
-        #expect(task.failedNodeIDs == ["a", "a", "b", "c", "a", "b"])
+        task.failures.nodeIDs = ["a", "a"]
+        for _ in 0..<4 { task.failures.nodeIDs += Scheduler.place([task], on: nodes).compactMap(\.nodeID) }
+        #expect(task.failures.nodeIDs == ["a", "a", "b", "c", "a", "b"])
         var faulty = node("faulty")
         faulty.traits.conditions = ["the disk is full"]
         #expect(tally([task], nodes + [faulty]) == ["faulty": 1])

@@ -12,7 +12,7 @@ public struct NodeLoad: Sendable, Equatable {
     public var others: ComputeSize = .zero
     /// Tasks on the node that are to run.
     public private(set) var taskCount = 0
-    /// The same for each service.
+    /// The number of tasks that are to run, by service.
     public private(set) var tasksByService: [String: Int] = [:]
     /// Those among them that stop once their successor is ready.
     private var replacedByService: [String: Int] = [:]

@@ -28,8 +28,8 @@ public struct PendingTask: Sendable, Equatable {
     public var need = Need(nil, peak: nil)
     /// Whether it will keep data on the node that it gets.
     public var keepsData = false
-    /// If its slot keeps failing, the nodes on which it has failed, the latest last.
-    public var failedNodeIDs: [String] = []
+    /// Where the earlier tasks of its slot have failed.
+    public var failures = SlotFailures()
 
     public init(
         id: String, serviceID: String, reservation: Reservation = .none, placement: Placement? = nil,
@@ -85,6 +85,6 @@ public struct PendingTask: Sendable, Equatable {
             && isBeyondFirstRelease == other.isBeyondFirstRelease && companions == other.companions
             && features == other.features && isEncrypted == other.isEncrypted && isolations == other.isolations
             && dispatchLevel == other.dispatchLevel && need == other.need && keepsData == other.keepsData
-            && failedNodeIDs == other.failedNodeIDs
+            && failures == other.failures
     }
 }

@@ -9,7 +9,7 @@ struct Ranking: Sendable {
 
     // All soft rules, the most important first. The service's placement preferences come after the drawbacks, and the spread over sites
     // comes before the balance (`SpreadTree`).
-    static let drawbacks: [Ranking] = [rejectedImage, failures, conditions, memoryOverload, cpuOverload]
+    static let drawbacks: [Ranking] = [rejectedImage, failures, conditions, origin, memoryOverload, cpuOverload]
     static let spread: [Ranking] = [company, replicas]
     static let balance: [Ranking] = [memory, cpu, tasks]
 
@@ -29,8 +29,14 @@ struct Ranking: Sendable {
 
     /// The node of the latest failure comes last, so that a task tries all nodes in turn.
     private static let failures = Ranking(
-        score: { task, node in task.failedNodeIDs.lastIndex(of: node.traits.id).map { $0 + 1 } ?? 0 },
+        score: { task, node in task.failures.nodeIDs.lastIndex(of: node.traits.id).map { $0 + 1 } ?? 0 },
         note: { score, _, _ in score == 0 ? nil : "the task keeps failing, and has failed there" })
+
+    /// A task that runs on an overloaded node is better than one that tries all other nodes in vain.
+    private static let origin = Ranking(
+        score: { task, node in task.failures.originID.map { $0 == node.traits.id ? 0 : 1 } ?? 0 },
+        note: { score, _, _ in score == 0 ? nil : "the task has failed after a move, and returns to its previous node" }
+    )
 
     private static let rejectedImage = Ranking(
         score: { task, node in !node.rejectedImages.isEmpty && node.rejectedImages.contains(task.image ?? "") ? 1 : 0 },

@@ -59,9 +59,13 @@ struct HostReadingTests {
     }
 
     @Test func shortPeaksAndShortRecoveriesChangeNoCondition() {
-        let (good, bad) = (reading(), reading { $0.isDiskHanging = true })
+        let (good, bad) = (reading(), reading { $0.hostMemory = Supply(free: 0, total: 1 << 30) })
         #expect(counts([bad, bad, good, bad, bad, bad]) == [0, 0, 0, 0, 0, 1])
         #expect(counts([bad, bad, bad, good, good, bad, good, good, good, bad]) == [0, 0, 1, 1, 1, 1, 1, 1, 0, 0])
+    }
+
+    @Test func hangingDiskIsAConditionAtOnce() {
+        #expect(counts([reading(), reading { $0.isDiskHanging = true }]) == [0, 1])
     }
 
     @Test func fullDiskBeginsAtOnceAndEndsOnlyWellAboveItsThreshold() {

@@ -2,6 +2,7 @@ import Model
 import Platform
 import Store
 
+@testable import Balancing
 @testable import Planning
 
 /// A `World` whose nodes report their use, with the leader's learning and automatic moves.

@@ -12,7 +12,7 @@ package struct ConditionTracker: Sendable {
     }
 
     /// These faults are no peaks, so one reading is enough.
-    private static let immediate: Set<NodeCondition.Kind> = [.diskFull, .noInodes, .diskReadOnly]
+    private static let immediate: Set<NodeCondition.Kind> = [.diskFull, .noInodes, .diskReadOnly, .diskHanging]
 
     /// In the order in which they began.
     package private(set) var conditions: [NodeCondition] = []

@@ -4,9 +4,9 @@ package import Platform
 package actor HostProbe {
     private enum Limits {
         /// The time between two writes to a healthy disk. The checks in between only read.
-        static let writeInterval: Duration = .seconds(60)
+        static let writeInterval: Duration = .seconds(10)
         /// A check of the disk that has run for this long hangs.
-        static let hanging: Duration = .seconds(5)
+        static let hanging: Duration = .seconds(10)
     }
 
     private let directory: String

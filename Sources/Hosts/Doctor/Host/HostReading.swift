@@ -21,7 +21,7 @@ package struct HostReading: Sendable, Equatable {
     private static let diskErrors = [EROFS, EIO, EUCLEAN, ESTALE]
 
     let directory: String
-    /// From the last check that has finished.
+    /// The result of the last check of the disk that has finished.
     package var disk = DiskReading()
     var isDiskHanging = false
     var hostMemory: Supply?

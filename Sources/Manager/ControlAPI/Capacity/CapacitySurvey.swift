@@ -1,3 +1,4 @@
+import Balancing
 import Model
 import Planning
 import Platform
@@ -128,10 +129,9 @@ struct CapacitySurvey {
                 return nil
             }
         } else {
-            tasks.removeAll { $0.jobIteration == nil && $0.boundVolumes == nil }
+            tasks.removeAll { !stays($0) }
         }
-        guard let task = tasks.max(by: { (amount($0), $1.id) < (amount($1), $0.id) }),
-            task.jobIteration != nil || task.boundVolumes != nil,
+        guard let task = tasks.max(by: { (amount($0), $1.id) < (amount($1), $0.id) }), stays(task),
             let target = RebalancePlan.target(for: task, strain, snapshot, usage).map(snapshot.hostname)
         else { return nil }
         let start = "\(strain.text(snapshot, usage)), and \(task.placeName(in: snapshot)) does not move by itself"
@@ -140,11 +140,22 @@ struct CapacitySurvey {
             return
                 "\(start), because its data is there. Run 'clusterctl volume move --node \(source) \(volume) \(target)'"
         }
+        guard task.jobIteration != nil else {
+            return "\(start), because it writes to a mount. If \(target) has the same storage, "
+                + "run 'clusterctl service update --force \(task.serviceName)'"
+        }
         let command =
             task.runsBeside == true
             ? "job stop \(task.serviceName) \(task.jobIteration?.index ?? 0)"
             : "service update --force \(task.serviceName)"
         return "\(start), because it is a job. Let it finish, or end this run with 'clusterctl \(command)'"
+    }
+
+    /// Whether the task is a job, or has data that a command can take to another node.
+    private func stays(_ task: ClusterTask) -> Bool {
+        task.jobIteration != nil || task.boundVolumes != nil
+            || groups.keepsData(task, snapshot)
+                && snapshot.read(Service.self, task.serviceID, \.spec.leavesDataBehind) == false
     }
 }
 

@@ -1,4 +1,5 @@
 import Access
+import Balancing
 import Dispatcher
 import HTTP
 import Model

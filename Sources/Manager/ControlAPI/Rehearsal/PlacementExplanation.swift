@@ -1,3 +1,4 @@
+import Balancing
 import Model
 import Planning
 import Platform
@@ -102,7 +103,7 @@ struct PlacementExplanation {
         let restart =
             task ?? snapshot.tasks(ofService: service.id).last { $0.slot == slot && $0.desiredState <= .running }
         if let restart {
-            pending.failedNodeIDs = SlotHistory(of: [restart], in: snapshot).failedNodeIDs[restart.id] ?? []
+            pending.failures = SlotHistory(of: [restart], in: snapshot).failures[restart.id] ?? SlotFailures()
         }
         pending.isBoundToData = !data.isEmpty && volumes?.isBinding == true
         let found: [NodeVerdict]

@@ -1,3 +1,4 @@
+import Balancing
 public import Model
 import Planning
 import Synchronization

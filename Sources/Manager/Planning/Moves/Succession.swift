@@ -1,13 +1,13 @@
-import Model
+package import Model
 import Scheduler
-import Store
+package import Store
 
 /// The handover of a slot from a running task to its successor. Updates, moves and rebalancing all stop their old tasks here.
 ///
 /// A successor that starts first runs beside the old task, which stops when the successor is ready. Any other successor is *held*
 /// (`ClusterTask.replaces`): it is placed and gets its image, then the old task stops, and then it starts. These two never run at the same
 /// time, so a held task may be placed in the resources that the old one has.
-enum Succession {
+package enum Succession {
     /// Whether all managers have this `CommandLevel`. An earlier leader would start a held task at once, and would never finish a move.
     static func isSupported(_ level: Int, in snapshot: Snapshot) -> Bool {
         !snapshot.contains(Node.self) { node in
@@ -42,7 +42,7 @@ enum Succession {
     }
 
     /// Whether the successor of a move runs before the old task stops.
-    static func movesStartFirst(_ service: Service, _ groups: ServiceGroups, _ snapshot: Snapshot) -> Bool {
+    package static func movesStartFirst(_ service: Service, _ groups: ServiceGroups, _ snapshot: Snapshot) -> Bool {
         let plan = movePlan(of: service, groups, snapshot)
         return plan.startsFirst || plan.mayOverlap && service.spec.isBlueGreen
     }

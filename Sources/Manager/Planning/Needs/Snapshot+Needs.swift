@@ -11,18 +11,11 @@ extension Snapshot {
         load(of: node, with: taskSet(onNode: node.id).filter { $0.status.state >= .assigned && isCounted($0) })
     }
 
-    func load(of node: Node, with tasks: [ClusterTask]) -> NodeLoad {
+    /// The node with these tasks.
+    package func load(of node: Node, with tasks: [ClusterTask]) -> NodeLoad {
         var load = NodeLoad(node)
         load.others = learnedUsage(of: node.id) ?? .zero
         for task in tasks { load.add(task, peak: learnedUsage(of: task.serviceID)) }
         return load
-    }
-}
-
-extension Transaction {
-    mutating func learn(_ size: ComputeSize, of id: String) throws {
-        var row = get(LearnedUsage.self, id) ?? LearnedUsage(id: id, createdAt: now, size: size)
-        row.size = size
-        try put(row)
     }
 }

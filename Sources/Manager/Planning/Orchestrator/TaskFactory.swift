@@ -71,7 +71,7 @@ package enum TaskFactory {
 }
 
 extension ClusterTask {
-    var hostPorts: [PortConfig] { (ports ?? []).filter { $0.publishMode == .host } }
+    package var hostPorts: [PortConfig] { (ports ?? []).filter { $0.publishMode == .host } }
 }
 
 extension ClusterTask {

@@ -20,7 +20,7 @@ enum RestartSupervisor {
                     task.isFinal = true
                     draft.put(task)
                 }
-                NeedLearner.noteKill(of: task, &draft)
+                draft.raiseNeed(afterExitOf: task)
                 draft.desire(.shutdown, of: task)
             }
         }

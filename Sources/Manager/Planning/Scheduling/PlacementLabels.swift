@@ -8,7 +8,7 @@ package struct PlacementLabels: Equatable {
     static let with = "martlet.placement.with"
     static let apart = "martlet.placement.apart"
     package static let lostNode = "martlet.placement.lost-node"
-    /// With the value `false`, neither `rebalance` nor automatic moves touch the service.
+    /// The label whose value `false` excludes a service from `rebalance` and from automatic moves.
     package static let rebalance = "martlet.placement.rebalance"
     private static let all = [priority, with, apart, lostNode]
 

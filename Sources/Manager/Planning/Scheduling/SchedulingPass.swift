@@ -18,8 +18,8 @@ struct SchedulingPass {
     private let indices: [String: Int]
     /// Tasks whose place others are leaving.
     private let claimants: [ClusterTask]
-    /// See `SlotHistory.failedNodeIDs`.
-    private var failedNodeIDs: [String: [String]] = [:]
+    /// See `SlotHistory.failures`.
+    private var failures: [String: SlotFailures] = [:]
 
     private init(_ snapshot: Snapshot, _ context: PlacementContext, _ book: inout LoadBook) {
         self.snapshot = snapshot
@@ -104,14 +104,14 @@ struct SchedulingPass {
         let revision: UInt64?
         let serviceID: String
         let ports: [PortConfig]?
-        let failedNodeIDs: [String]
+        let failures: SlotFailures
 
-        init?(_ task: ClusterTask, _ context: PlacementContext, failedNodeIDs: [String] = []) {
+        init?(_ task: ClusterTask, _ context: PlacementContext, failures: SlotFailures = SlotFailures()) {
             guard task.nodeID == nil, !context.hasLocalVolume(task) else { return nil }
             serviceID = task.serviceID
             revision = task.specVersion?.index
             ports = task.ports
-            self.failedNodeIDs = failedNodeIDs
+            self.failures = failures
         }
     }
 
@@ -123,8 +123,8 @@ struct SchedulingPass {
         var known: [Version: Int] = [:]
         var volumes = VolumePlacement(snapshot, context, folders: draft.folders, at: draft.now)
         for task in waiting {
-            let failed = failedNodeIDs[task.id] ?? []
-            let version = Version(task, context, failedNodeIDs: failed)
+            let failed = failures[task.id] ?? SlotFailures()
+            let version = Version(task, context, failures: failed)
             if let index = version.flatMap({ known[$0] }) {
                 groups[index].tasks.append(task)
                 continue
@@ -132,7 +132,7 @@ struct SchedulingPass {
             if let version { known[version] = groups.count }
             var group = Group(tasks: [task], pending: context.pending(task))
             group.priority = context.priority(of: task.serviceID)
-            group.pending.failedNodeIDs = failed
+            group.pending.failures = failed
             group.isOwedRoom =
                 group.pending.reservation.memoryBytes > 0 && loads.contains { $0.owesRoom(to: group.pending) }
             let load = { (id: String) in indices[id].map { loads[$0] } }
@@ -243,7 +243,7 @@ struct SchedulingPass {
 
     /// Has the waiting tasks placed as if the tasks that are being replaced were gone, and away from nodes on which they keep failing.
     private mutating func read(_ history: SlotHistory) {
-        failedNodeIDs = history.failedNodeIDs
+        failures = history.failures
         for (old, givesWay) in history.replaced {
             guard let index = old.nodeID.flatMap({ indices[$0] }) else { continue }
             loads[index].discount(old, peak: snapshot.learnedUsage(of: old.serviceID), givesWay: givesWay)

@@ -1,5 +1,6 @@
 package import Model
 import Platform
+package import Scheduler
 package import Store
 
 /// What placement takes from the earlier tasks in the slots of waiting tasks.
@@ -12,8 +13,8 @@ package struct SlotHistory {
 
     /// The tasks that run until a successor takes over. Those that give way do not count for hard rules about replicas either.
     private(set) var replaced: [(task: ClusterTask, givesWay: Bool)] = []
-    /// `PendingTask.failedNodeIDs`, by the ID of the waiting task.
-    package private(set) var failedNodeIDs: [String: [String]] = [:]
+    /// The failures in the slot of each restart, by the ID of the waiting task.
+    package private(set) var failures: [String: SlotFailures] = [:]
 
     package init(of waiting: [ClusterTask], in snapshot: Snapshot) {
         let givingWay = waiting.compactMap {
@@ -28,7 +29,11 @@ package struct SlotHistory {
             let restarts = tasks.filter { $0.notBefore != nil }
             guard !restarts.isEmpty else { continue }
             let ended = Dictionary(grouping: all.filter(RestartPolicy.hasEnded), by: \.slot)
-            for task in restarts { failedNodeIDs[task.id] = Self.failedNodeIDs(of: task, ended[task.slot] ?? []) }
+            for task in restarts {
+                failures[task.id] = SlotFailures(
+                    nodeIDs: Self.failedNodeIDs(of: task, ended[task.slot] ?? []),
+                    originID: task.movesFrom.flatMap { snapshot.get(ClusterTask.self, $0)?.nodeID })
+            }
         }
     }
 
@@ -55,13 +60,13 @@ package struct SlotHistory {
         return older
     }
 
-    /// Nil unless the slot keeps failing.
-    private static func failedNodeIDs(of task: ClusterTask, _ ended: [ClusterTask]) -> [String]? {
+    /// Empty unless the slot keeps failing.
+    private static func failedNodeIDs(of task: ClusterTask, _ ended: [ClusterTask]) -> [String] {
         let failed = ended.filter {
             $0.specVersion == task.specVersion && $0.jobIteration == task.jobIteration
                 && task.createdAt - $0.updatedAt < Limits.window
         }
-        guard max(failed.count, task.quickEnds ?? 0) >= Limits.failures else { return nil }
+        guard max(failed.count, task.quickEnds ?? 0) >= Limits.failures else { return [] }
         return failed.sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }.compactMap(\.nodeID)
     }
 }

@@ -71,6 +71,8 @@ public struct TaskMove: Codable, Sendable, Equatable {
     public var message: String?
     /// True if the leader has started it by itself. It then follows the service's update order. An extra field.
     public var isAutomatic: Bool?
+    /// True if the new task failed or did not start in time, unlike a move that an update or a lost node interrupted. An extra field.
+    public var isTargetAtFault: Bool?
 
     public init(
         taskID: String, taskName: String, serviceID: String, from: String, to: String, reason: String,
@@ -100,6 +102,7 @@ public struct TaskMove: Codable, Sendable, Equatable {
         case startedAt = "StartedAt"
         case message = "Message"
         case isAutomatic = "Automatic"
+        case isTargetAtFault = "TargetAtFault"
     }
 }
 

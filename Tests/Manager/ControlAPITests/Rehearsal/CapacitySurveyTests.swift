@@ -4,6 +4,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import Balancing
 @testable import ControlAPI
 @testable import ManagerTestSupport
 @testable import Planning
@@ -124,6 +125,26 @@ import Testing
         let warning = try #require(survey(cluster).briefReport().warnings.last)
         #expect(warning.hasPrefix("node1 uses 92 % of its memory, and files."), "\(warning)")
         #expect(warning.hasSuffix("Run 'clusterctl volume move --node node1 data node2'"), "\(warning)")
+    }
+
+    @Test func anOverloadByATaskWithAShareGivesTheCommandThatReplacesIt() throws {
+        var cluster = try MeasuredWorld(nodes: 2)
+        try cluster.add("media", using: 7_600, on: "node1") {
+            $0.taskTemplate.containerSpec?.mounts = [Mount(type: .bind, source: "/mnt/share", target: "/d")]
+        }
+        try cluster.world.addNode("node3")
+        try cluster.world.change(Node.self, "node3") { $0.description.resources.memoryBytes = 32 << 30 }
+        try cluster.world.commit { transaction in
+            for var task in transaction.snapshot.tasks(ofService: "media") {
+                task.boundVolumes = nil
+                try transaction.put(task)
+            }
+        }
+        for _ in 0..<2 { try cluster.survey(after: .seconds(10)) }
+        let warning = try #require(survey(cluster).briefReport().warnings.last)
+        #expect(
+            warning.hasSuffix("If node3 has the same storage, run 'clusterctl service update --force media'"),
+            "\(warning)")
     }
 
     @Test func aCloseLimitAndAWastefulReservationGetComposeLines() throws {

@@ -5,6 +5,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import Balancing
 @testable import ManagerTestSupport
 @testable import Planning
 
@@ -59,7 +60,7 @@ import Testing
         #expect(world.snapshot.revision == revision, "the planners do not come to rest")
     }
 
-    /// The same while tasks use much memory and CPU, nodes have conditions, and the leader learns and moves tasks by itself.
+    /// The planners come to rest while tasks use much memory and CPU, nodes have conditions, and the leader learns and moves tasks by itself.
     @Test(arguments: seeds) func convergesWhileTheClusterCorrectsItself(seed: UInt64) async throws {
         var cluster = try MeasuredWorld(seed: seed, nodes: 4)
         var services: [String: Int] = [:]

@@ -4,6 +4,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import Balancing
 @testable import ManagerTestSupport
 @testable import Planning
 
@@ -164,6 +165,23 @@ import Testing
         try cluster.pass(minutes: 300, step: .seconds(120))
         #expect(cluster.moves.map(\.state) == [.failed])
         #expect(Set(cluster.world.running("web").map(\.id)) == before)
+    }
+
+    @Test func aSingleReplicaThatFailsAfterItsMoveReturnsAndAvoidsThatNode() throws {
+        var cluster = try cluster()
+        for node in ["node3", "node4"] { try cluster.world.addNode(node) }
+        cluster.uses["db"] = MeasuredWorld.megabytes(6_600)
+        for _ in 0..<20 where cluster.moves.isEmpty { try cluster.pass(minutes: 1, step: .seconds(60)) }
+        let moved = try #require(cluster.world.running("web").first)
+        try #require(moved.nodeID != "node1")
+        try cluster.world.change(ClusterTask.self, moved.id) { [now = cluster.world.now] in
+            $0.status.state = .failed
+            $0.status.timestamp = now
+        }
+        try cluster.world.settle()
+        #expect(cluster.world.nodes("web") == ["node1"])
+        try cluster.pass(minutes: 70, step: .seconds(120))
+        #expect(cluster.moves.count == 2 && cluster.moves.last?.to != moved.nodeID)
     }
 
     @Test func movesThatCouldNotBeWrittenArePlannedAgain() throws {

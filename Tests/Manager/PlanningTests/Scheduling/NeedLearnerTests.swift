@@ -4,6 +4,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable import Balancing
 @testable import ManagerTestSupport
 @testable import Planning
 

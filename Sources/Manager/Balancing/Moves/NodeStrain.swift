@@ -1,4 +1,5 @@
 package import Model
+import Planning
 package import Store
 
 /// A reason to take tasks off a node.

@@ -1,4 +1,5 @@
 import Model
+import Planning
 import Scheduler
 import Store
 

@@ -1,4 +1,5 @@
 import Model
+import Planning
 import Platform
 package import Store
 
@@ -11,7 +12,7 @@ package struct AutoRebalancer {
         static let strain: Duration = .seconds(120)
         /// The time between two plans, each of which reads all tasks.
         static let interval: Duration = .seconds(60)
-        /// The same while nothing is strained, and nothing has changed since the last plans.
+        /// The time between two plans while no node is strained and the cluster has not changed.
         static let steadyInterval: Duration = .seconds(1_800)
         /// The moves of one run. A more urgent move can only start with the next run.
         static let moves = 5

@@ -1,4 +1,5 @@
 import Model
+import Planning
 import Platform
 import Scheduler
 package import Store
@@ -114,21 +115,12 @@ package struct NeedLearner {
     private static func slack(_ size: ComputeSize) -> ComputeSize {
         ComputeSize(memoryBytes: size.memoryBytes / 20, milliCPUs: size.milliCPUs / 10)
     }
+}
 
-    /// Raises the need of a service whose task the kernel has killed for memory, before its successor is placed.
-    static func noteKill(of task: ClusterTask, _ draft: inout Draft) {
-        guard draft.learnsNeeds, task.ranOutOfMemory,
-            let node = draft.snapshot.read(Node.self, task.nodeID ?? "", \.description.size.memoryBytes)
-        else { return }
-        var row =
-            draft.snapshot.get(LearnedUsage.self, task.serviceID)
-            ?? LearnedUsage(id: task.serviceID, createdAt: draft.now, size: .zero)
-        let known = row.size.memoryBytes
-        let limit = ComputeSize(task.spec.resources?.limits).memoryBytes
-        // The task has not had more than its limit, or than its node.
-        let most = limit > 0 ? min(limit, node) : node
-        let raised = task.exceededMemoryLimit != nil ? most : max(known + known / 2, Need.guess.memoryBytes)
-        row.size.memoryBytes = max(known, min(raised, most))
-        draft.put(row)
+extension Transaction {
+    fileprivate mutating func learn(_ size: ComputeSize, of id: String) throws {
+        var row = get(LearnedUsage.self, id) ?? LearnedUsage(id: id, createdAt: now, size: size)
+        row.size = size
+        try put(row)
     }
 }

@@ -1,13 +1,32 @@
-import Model
+package import Model
 import Platform
-import Store
+package import Store
 
 /// Begins the moves of a `Rebalance` one at a time, and records how they end. `MovePlanner` stops the old tasks. Every step is in the state,
 /// so that the next leader goes on and moves nothing twice.
-enum Rebalancer {
+package enum Rebalancer {
     enum Limits {
         /// From its start until the new task runs.
         static let move: Duration = .seconds(600)
+    }
+
+    /// Whether tasks of the service may run twice for a moment, and are not being changed.
+    package static func mayMove(_ service: Service) -> Bool {
+        service.spec.replicas != nil && service.spec.group == nil && !service.spec.waitsForLostNode
+            && service.serving == nil && service.spec.labels?[PlacementLabels.rebalance] != "false"
+            && ["", UpdateState.completed, UpdateState.rollbackCompleted].contains(service.updateStatus?.state ?? "")
+    }
+
+    /// Whether the task may give its place to one on another node. Its data would not follow it.
+    package static func mayMove(_ task: ClusterTask, of service: Service, in snapshot: Snapshot) -> Bool {
+        task.status.state == .running && task.desiredState == .running && !task.spec.hasLocalVolume
+            && task.boundVolumes == nil
+            && snapshot.read(Node.self, task.nodeID ?? "") { $0.status.state != .down && !$0.isDrained } == true
+            && Succession.origin(of: task, in: snapshot) == nil
+            && !TaskFactory.isDirty(task, in: service, snapshot)
+            && !snapshot.tasks(onNode: task.nodeID ?? "").contains {
+                $0.mainTask?.id == task.id && $0.spec.hasLocalVolume
+            }
     }
 
     static func plan(_ draft: inout Draft) {
@@ -40,8 +59,8 @@ enum Rebalancer {
     /// Begins a move, where that is still right, with the task that it makes.
     private static func begin(_ move: inout TaskMove, _ draft: inout Draft) -> ClusterTask? {
         guard let task = draft.snapshot.get(ClusterTask.self, move.taskID), task.nodeID == move.from,
-            let service = draft.snapshot.get(Service.self, task.serviceID), RebalancePlan.mayMove(service),
-            RebalancePlan.mayMove(task, of: service, in: draft.snapshot), mayGo(service, to: move.to, draft)
+            let service = draft.snapshot.get(Service.self, task.serviceID), mayMove(service),
+            mayMove(task, of: service, in: draft.snapshot), mayGo(service, to: move.to, draft)
         else {
             fail(&move, "the task or its service has changed meanwhile")
             return nil
@@ -82,7 +101,7 @@ enum Rebalancer {
         guard let id = move.successorID, let new = draft.snapshot.get(ClusterTask.self, id) else {
             // Its leader was lost between two writes.
             if let old, isOldWanted, let id = move.successorID,
-                let service = draft.snapshot.get(Service.self, old.serviceID), RebalancePlan.mayMove(service),
+                let service = draft.snapshot.get(Service.self, old.serviceID), mayMove(service),
                 mayGo(service, to: move.to, draft)
             {
                 return successor(of: old, service, id: id, move, &draft)
@@ -92,8 +111,7 @@ enum Rebalancer {
         }
         if new.status.state.isTerminal || new.desiredState > .running {
             fail(&move, new.status.error ?? "the new task ended")
-            // An update or a lost node has interrupted it, which says nothing against the target (`MoveRestraint`).
-            if move.isAutomatic == true, !RestartPolicy.hasEnded(new) { move.successorID = nil }
+            if RestartPolicy.hasEnded(new) { move.isTargetAtFault = true }
             // Without the old task, the restart policy fills the slot.
             if isOldWanted { draft.desire(.remove, of: new) }
             return nil
@@ -114,6 +132,7 @@ enum Rebalancer {
         let end = (move.startedAt ?? draft.now) + Limits.move
         if end <= draft.now {
             fail(&move, new.status.error ?? "the new task did not run within 10 minutes")
+            move.isTargetAtFault = true
             if isOldWanted { draft.desire(.remove, of: new) }
         } else {
             draft.wake(new.serviceID, at: end)

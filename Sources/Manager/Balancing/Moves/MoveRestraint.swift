@@ -1,4 +1,5 @@
 package import Model
+import Planning
 package import Platform
 import Store
 
@@ -55,13 +56,17 @@ struct MoveRestraint {
         return cause == .memory || cause == .condition || !hasGap(service)
     }
 
-    /// Whether the task may go to the node.
-    func allows(_ task: ClusterTask, named name: String, on nodeID: String) -> Bool {
-        let isBarred = history[task.serviceID]?.contains { move in
-            move.state == .failed
-                ? move.to == nodeID && move.successorID != nil : move.from == nodeID && move.taskName == name
+    /// The nodes to which the task may go.
+    func targets(for task: ClusterTask) -> Set<String> {
+        let name = task.placeName(in: snapshot)
+        let barred = (history[task.serviceID] ?? []).compactMap { move -> String? in
+            // A task without a health check can fail a moment after its move is done.
+            let successor = move.successorID.flatMap { snapshot.get(ClusterTask.self, $0) }
+            let hasFailed = successor.map { RestartPolicy.hasEnded($0) && RestartPolicy.endedSoon($0) } ?? false
+            if move.isTargetAtFault == true || hasFailed { return move.to }
+            return move.state == .done && move.taskName == name ? move.from : nil
         }
-        return isBarred != true && settledNodeIDs.contains(nodeID)
+        return settledNodeIDs.subtracting(barred)
     }
 }
 

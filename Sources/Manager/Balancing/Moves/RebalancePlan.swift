@@ -1,4 +1,5 @@
 package import Model
+import Planning
 import Scheduler
 package import Store
 
@@ -84,44 +85,26 @@ package struct RebalancePlan {
 
     // MARK: Movable tasks
 
-    /// Whether tasks of the service may run twice for a moment, and are not being changed.
-    static func mayMove(_ service: Service) -> Bool {
-        service.spec.replicas != nil && service.spec.group == nil && !service.spec.waitsForLostNode
-            && service.serving == nil && service.spec.labels?[PlacementLabels.rebalance] != "false"
-            && ["", UpdateState.completed, UpdateState.rollbackCompleted].contains(service.updateStatus?.state ?? "")
-    }
-
-    /// Whether the task may give its place to one on another node. Its data would not follow it.
-    static func mayMove(_ task: ClusterTask, of service: Service, in snapshot: Snapshot) -> Bool {
-        task.status.state == .running && task.desiredState == .running && !task.spec.hasLocalVolume
-            && task.boundVolumes == nil
-            && snapshot.read(Node.self, task.nodeID ?? "") { $0.status.state != .down && !$0.isDrained } == true
-            && Succession.origin(of: task, in: snapshot) == nil
-            && !TaskFactory.isDirty(task, in: service, snapshot)
-            && !snapshot.tasks(onNode: task.nodeID ?? "").contains {
-                $0.mainTask?.id == task.id && $0.spec.hasLocalVolume
-            }
-    }
-
     /// - Parameter cause: nil for a move that spreads replicas or makes room.
     func mayMove(_ task: ClusterTask, for cause: NodeStrain.Cause? = nil) -> Bool {
-        guard let service = snapshot.get(Service.self, task.serviceID), Self.mayMove(service),
+        guard let service = snapshot.get(Service.self, task.serviceID), Rebalancer.mayMove(service),
             restraint?.allows(task, of: service, for: cause) ?? true, !moves.contains(where: { $0.taskID == task.id })
         else { return false }
-        return Self.mayMove(task, of: service, in: snapshot)
+        return Rebalancer.mayMove(task, of: service, in: snapshot)
     }
 
     /// Where the scheduler would place the task if it was new.
     func place(_ task: ClusterTask, from index: Int, avoidsIt: Bool, for cause: NodeStrain.Cause? = nil) -> Int? {
         var pending = context.pending(task)
         pending.nodeID = nil
-        let name = task.placeName(in: snapshot)
+        let allowed = restraint?.targets(for: task)
         let targets = nodes.indices.filter { target in
             guard target != index else { return false }
             guard restraint != nil || cause != nil else { return true }
-            return restraint?.allows(task, named: name, on: nodes[target].id) ?? true
+            return allowed?.contains(nodes[target].id) ?? true
                 && hasRoom(for: task, needing: pending.need, on: target, cause)
         }
+        if avoidsIt, targets.isEmpty { return nil }
         var loads = loads
         loads[index] = snapshot.load(of: nodes[index], with: tasks[index].filter { $0.id != task.id })
         // The others stay in the list, because their tasks count for the spread over labels and sites.
@@ -190,7 +173,7 @@ package struct RebalancePlan {
         for (index, tasks) in tasks.enumerated() {
             for task in tasks { places[task.serviceID, default: []].insert(index) }
         }
-        for service in snapshot.all(Service.self) where Self.mayMove(service) {
+        for service in snapshot.all(Service.self) where Rebalancer.mayMove(service) {
             if restraint != nil, service.spec.replicas == 1 { continue }
             var indices = places[service.id] ?? []
             while moves.count < limit, let target = improve(service, on: indices) { indices.insert(target) }

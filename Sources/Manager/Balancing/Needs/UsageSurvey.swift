@@ -20,7 +20,7 @@ package struct UsageSurvey {
         package var total: ComputeSize { tasks + others }
     }
 
-    /// By ID, for the nodes that have reported.
+    /// The use of each node that has reported, by ID.
     package private(set) var nodes: [String: NodeUse] = [:]
     /// The most that a task of each service uses, by ID.
     private(set) var services: [String: ComputeSize] = [:]
