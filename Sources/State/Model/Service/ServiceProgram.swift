@@ -2,54 +2,117 @@ import Platform
 
 /// What a service runs, as far as its settings tell.
 package struct ServiceProgram: Equatable {
+    private static let postgresHome = "/var/lib/postgresql"
     /// Where images of databases keep their files. No other program uses these paths.
-    private static let dataPaths = ["/var/lib/postgresql", "/var/lib/mysql", "/data/db"]
+    private static let dataPaths = [postgresHome, "/var/lib/mysql", "/data/db"]
     /// Paths that images of databases share with other programs.
     private static let commonDataPaths = ["/data", "/config", "/bitnami"]
+    /// Parts of the names of directories that no server runs on: for dumps, archived logs and initialization scripts.
+    private static let auxiliaryNames = ["dump", "backup", "archiv", "initdb"]
     private static let servers: Set = [
         "postgres", "pg_ctl", "pg_ctlcluster", "mysqld", "mysqld_safe", "mariadbd", "mariadbd-safe", "mongod",
         "redis-server", "valkey-server",
     ]
+    /// The options by which these servers are given their data directory.
+    private static let directoryOptions: Set = ["-D", "--pgdata", "--datadir", "--dbpath", "--dir"]
     /// Programs that take the name of a user, and run the words after it as a command.
     private static let userSwitches: Set = ["gosu", "su-exec", "setuidgid"]
 
     /// The image without its tag. That of an image which a stack builds and names is the service's name in the stack.
-    package let image: String
+    package private(set) var image: String
     private let words: [String]
     /// Whether the image is that of a well-known database.
     package let isDatabase: Bool
+    /// The database server that the command names.
+    private let server: String?
+    /// The data directory that an option or `PGDATA` names.
+    package private(set) var dataDirectory: String?
 
     package init(_ spec: ServiceSpec) {
         let container = spec.taskTemplate.containerSpec
-        let pinned = PinnedImage(container?.image ?? "")
-        let repository = PinnedImage(pinned.familiarName).repository
-        let isBuilt =
-            spec.labels?[PinnedImage.builtLabel] != nil && repository.cut(bytes: spec.stack ?? "").after != nil
-        image = isBuilt ? spec.nameInStack : repository
-        words = (container?.command ?? []) + (container?.args ?? [])
-        isDatabase = DatabaseVersion.isDatabase(pinned)
+        self.init(
+            image: container?.image ?? "", words: (container?.command ?? []) + (container?.args ?? []),
+            environment: container?.env ?? [])
+        if spec.labels?[PinnedImage.builtLabel] != nil, image.cut(bytes: spec.stack ?? "").after != nil {
+            image = spec.nameInStack
+        }
     }
+
+    /// - Parameter environment: `NAME=value`. The last value of a name counts.
+    package init(image name: String, words: [String], environment: [String]) {
+        let pinned = PinnedImage(name)
+        image = pinned.repository
+        self.words = words
+        isDatabase = DatabaseVersion.isDatabase(pinned)
+        server = Self.server(in: words)
+        guard isDatabase || server != nil else { return }
+        let parts = words.flatMap(\.words).flatMap { $0.cut(byte: ";").before.split(byte: "=", maxSplits: 1) }.map(
+            String.init)
+        let option = zip(parts, parts.dropFirst()).first {
+            Self.directoryOptions.contains($0.0) && !Self.hasAuxiliaryName($0.1)
+        }?.1
+        // Services often share one file of variables.
+        let variables =
+            isProduct("postg", "pg", "timescale") ? environment.compactMap { $0.after(bytes: "PGDATA=") } : []
+        let paths = [option, variables.last.map(String.init)].compactMap(\.self)
+        dataDirectory = paths.first { $0.hasPrefix(bytes: "/") }.map(FolderPath.normalized)
+    }
+
+    /// Whether its command names a database server.
+    package var namesServer: Bool { server != nil }
+
+    /// Whether it is Redis or Valkey, which mostly serve as caches.
+    package var isKeyValueStore: Bool { isProduct("redis", "valkey") }
 
     /// Whether a database keeps its files in a mount at this path.
     package func keepsDatabase(at target: String) -> Bool {
-        (Self.dataPaths + (isDatabase ? Self.commonDataPaths : [])).contains { Files.isWithin(target, $0) }
+        if let dataDirectory, Files.isWithin(dataDirectory, target) { return true }
+        if let name = target.after(bytes: Self.postgresHome + "/")?.split(byte: "/").first,
+            Int(name) == nil, !name.hasPrefix(bytes: "data"), name != "pgdata"
+        {
+            return false
+        }
+        let paths = Self.dataPaths + (isDatabase || isKeyValueStore && namesServer ? Self.commonDataPaths : [])
+        return paths.contains { Files.isWithin(target, $0) } && !Self.hasAuxiliaryName(target)
+    }
+
+    /// Whether a path is named like a directory for dumps, archived logs or initialization scripts.
+    package static func hasAuxiliaryName(_ target: String) -> Bool {
+        auxiliaryNames.contains { target.lowercased().cut(bytes: $0).after != nil }
     }
 
     /// Whether it starts a database server: by its command, or by its image or the path of its mount if the command is the image's own.
     package func isServer(writingTo target: String) -> Bool {
         guard let first = words.first, !first.hasPrefix(bytes: "-") else {
-            return isDatabase || keepsDatabase(at: target)
+            return (isDatabase || keepsDatabase(at: target)) && !Self.onlyPrints(words)
         }
-        // A script of a shell names the server in the place of a command, unlike `pg_dump -U postgres`.
-        return words.joined(separator: " ").lines.contains { line in
+        return namesServer
+    }
+
+    private func isProduct(_ prefixes: String...) -> Bool {
+        let name = server ?? String(image.split(byte: "/").last ?? "")
+        return prefixes.contains { name.hasPrefix(bytes: $0) }
+    }
+
+    private static func onlyPrints(_ words: [String]) -> Bool {
+        words.contains("--version") || words.contains("--help")
+    }
+
+    /// A script of a shell names the server in the place of a command, unlike `pg_dump -U postgres`.
+    private static func server(in words: [String]) -> String? {
+        guard !onlyPrints(words) else { return nil }
+        for line in words.joined(separator: " ").lines {
             let all = ["", ""] + line.words.map { String($0.split(byte: "/").last ?? "") }
-            return all.indices.dropFirst(2).contains { index in
+            for index in all.indices where servers.contains(all[index]) {
                 let before = all[index - 1]
-                return Self.servers.contains(all[index])
-                    && (["", "-c", "-ec", "exec", "&&"].contains(before) || before.hasSuffix(";")
-                        || before.hasSuffix(".sh") || Self.userSwitches.contains(all[index - 2]))
+                if ["", "-c", "-ec", "exec", "&&"].contains(before) || before.hasSuffix(";") || before.hasSuffix(".sh")
+                    || userSwitches.contains(all[index - 2])
+                {
+                    return all[index]
+                }
             }
         }
+        return nil
     }
 }
 

@@ -72,6 +72,30 @@ struct DataGuardTests {
         #expect((message?.contains("'clusterctl stack deploy shop'") == true) == (isRefused && isOtherStack))
     }
 
+    @Test(
+        arguments: [
+            ("/srv/shared:/dumps", false), ("wal:/var/lib/postgresql/archive", false),
+            ("wal:/var/lib/postgresql/data/archive", false), ("/srv/shared:/exchange", false),
+            ("wal:/var/lib/postgresql/data/pg_wal", true),
+        ], ["shop", "other"])
+    func serversWithDataOfTheirOwnMayShareOtherDirectories(shared: (mount: String, isRefused: Bool), stack: String)
+        throws
+    {
+        var test = try FolderWorld()
+        test.disks["node2"]?["/srv/shared"] = .init(rows: 1)
+        func add(_ name: String, to stack: String) throws {
+            try test.world.add(name, labels: [StackLabel.name: stack]) {
+                $0.taskTemplate.containerSpec = ContainerSpec(image: "postgres:17")
+                $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts([
+                    "\(name):/var/lib/postgresql/data", shared.mount,
+                ])
+            }
+        }
+        try add("first", to: "shop")
+        try test.settle()
+        #expect(((try? add("second", to: stack)) == nil) == shared.isRefused)
+    }
+
     @Test(arguments: [(FolderKind.directory, true), (.unchangedFile, false), (.system, false), (.shared, false)])
     func sameProgramOfAnotherStackIsRefusedOnDataOnly(kind: FolderKind, isRefused: Bool) throws {
         let app = Second(image: "wiki:2", mount: "/srv/db:/data")

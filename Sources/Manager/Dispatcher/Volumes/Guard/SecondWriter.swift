@@ -41,14 +41,22 @@ enum SecondWriter {
         (spec.taskTemplate.containerSpec?.mounts ?? []).filter { $0.readOnly != true }
     }
 
+    /// The writable mounts, without those in which a database server keeps only dumps, archived logs and the like.
+    private static func unshared(by spec: ServiceSpec) -> [Mount] {
+        let (program, mounts) = (ServiceProgram(spec), written(by: spec))
+        let data = mounts.filter { program.keepsDatabase(at: $0.target) }
+        if data.contains(where: { program.isServer(writingTo: $0.target) }) { return data }
+        return mounts.filter { !program.isDatabase || data.contains($0) || !ServiceProgram.hasAuxiliaryName($0.target) }
+    }
+
     /// A stopped service counts, because nothing would refuse its start.
     private static func collides(_ service: Service, with other: Service, on source: String, _ snapshot: Snapshot)
         -> Bool
     {
         let (own, theirs) = (service.spec, other.spec)
         let isOnSource = { (mount: Mount) in Self.source(of: mount) == source }
-        guard runsForGood(own), runsForGood(theirs), let mount = written(by: own).first(where: isOnSource),
-            let rival = written(by: theirs).first(where: {
+        guard runsForGood(own), runsForGood(theirs), let mount = unshared(by: own).first(where: isOnSource),
+            let rival = unshared(by: theirs).first(where: {
                 isOnSource($0) && $0.volumeOptions?.subpath ?? "" == mount.volumeOptions?.subpath ?? ""
             })
         else { return false }
