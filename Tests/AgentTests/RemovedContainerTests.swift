@@ -20,6 +20,7 @@ private struct VanishingContainers: TaskEngine {
     func create(_ specification: ContainerSpecification) async throws -> ContainerRecord {
         try await engine.create(specification)
     }
+    func otherServers(of id: String) async throws -> [OtherServer] { try await engine.otherServers(of: id) }
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32 {
         try await engine.start(id, contents: contents)
     }

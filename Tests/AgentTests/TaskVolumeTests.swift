@@ -36,14 +36,17 @@ struct TaskVolumeTests {
         #expect(made.mounts[0].volume?.team == nil && made.imageVolumeUse?.team == nil)
     }
 
-    @Test func databaseClaimsItsFolderUnlessTheServiceSharesIt() throws {
-        let mounts = [
-            Mount(type: .bind, source: "/srv/db", target: "/var/lib/mysql"),
-            Mount(type: .bind, source: "/srv/dumps", target: "/dumps"),
-        ]
-        #expect(try container(labels: [:], mounts: mounts, sources: nil).databaseFolders?.paths == ["/srv/db"])
-        let sharing = try container(labels: [VolumeLabel.allowsOverlap: "true"], mounts: mounts, sources: nil)
-        #expect(sharing.databaseFolders == nil)
+    @Test func eachLabelTurnsOffOnlyItsOwnDatabaseCheck() throws {
+        let rules = { (labels: [String: String], source: String) in
+            let mounts = [Mount(type: .volume, source: source, target: "/var/lib/mysql")]
+            let rules = try #require(try container(labels: labels, mounts: mounts, sources: nil).database)
+            return [rules.allowsSharing, rules.keepsData]
+        }
+        #expect(try rules([:], "db") == [false, true])
+        #expect(try rules([VolumeLabel.allowsOverlap: "true"], "db") == [true, true])
+        #expect(try rules(["martlet.placement.lost-node": "replace"], "db") == [false, false])
+        #expect(try rules([LifetimeLabel.command: "started"], "db") == [false, false])
+        #expect(try rules([:], "db-{{.Task.ID}}") == [false, false])
     }
 
     @Test func limitCoversTheTeamsMountsAndAllAnonymousVolumes() throws {

@@ -25,6 +25,7 @@ extension Story {
         Story("daemon-crash", seconds: 60),
         Story("dashboard-site", seconds: 40, needs: "haproxy", "python3"),
         Story("data-guard", seconds: 35, needs: "docker", "btrfs", "restic"),
+        Story("database-files", seconds: 30),
         Story("demo", seconds: 55, script: "deploy/demo/run", cleanup: "deploy/demo/down"),
         Story("devices", seconds: 10, needs: "docker"),
         Story("docker-cli", seconds: 35, needs: "docker"),

@@ -41,13 +41,7 @@ extension ContainerSpecification {
             }
             return mount
         }
-        if mounts.contains(where: { $0.type == "bind" }), task.jobIteration == nil, task.mainTask == nil,
-            task.labels?[LifetimeLabel.command] == nil, task.labels?[VolumeLabel.allowsOverlap] != "true"
-        {
-            var service = ServiceSpec(name: task.serviceName, taskTemplate: task.spec)
-            service.labels = task.labels
-            databaseFolders = DatabaseFolders(of: ServiceProgram(service), in: mounts)
-        }
+        database = DatabaseRules(task)
         imageVolumeUse = VolumeUse(nil, of: task)
         volumeOwner = task.passesAnonymousVolumes ? task.slotName : nil
         // Any team can use the name of a stack.

@@ -17,8 +17,9 @@ struct TaskContainers: Sendable {
     /// The exit of an attachment, which has no process of its own.
     var attachmentEnd: ContainerExit { ContainerExit(code: 0, wasOutOfMemory: false, at: time.wall) }
 
+    /// - Parameter sharing: see `DatabaseRules.sharingContainers`.
     nonisolated(nonsending) func make(
-        _ task: ClusterTask, as spec: ContainerSpec
+        _ task: ClusterTask, as spec: ContainerSpec, sharing: [String] = []
     ) async throws -> TaskStateMachine.Event {
         // The managers have checked the placeholders; a service that is older than they are keeps its text.
         var expanded = (try? spec.expanded(for: TaskPlaceholders(task, nodeID: nodeID, node: description))) ?? spec
@@ -35,7 +36,9 @@ struct TaskContainers: Sendable {
         // What a daemon that ended in the midst of it had made.
         if (try? await engine.record(id)) != nil { try await engine.remove(id, force: true, withVolumes: true) }
         do {
-            _ = try await engine.create(ContainerSpecification(task, expanded, nodeID: nodeID, network: network))
+            var container = ContainerSpecification(task, expanded, nodeID: nodeID, network: network)
+            container.database?.sharingContainers = sharing
+            _ = try await engine.create(container)
         } catch let error as ImageError where error.code == .notFound {
             throw ImageError(.notFound, error.message + " on this node. Run 'clusterctl image load' there to load it")
         }

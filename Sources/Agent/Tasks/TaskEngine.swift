@@ -9,6 +9,8 @@ public protocol TaskEngine: Sendable {
     func record(_ id: String) async throws -> ContainerRecord
     /// Makes a container that does not run yet.
     func create(_ specification: ContainerSpecification) async throws -> ContainerRecord
+    /// The containers, running or not, that have a database server on the same files as this one.
+    func otherServers(of id: String) async throws -> [OtherServer]
     /// - Parameter contents: of its secrets and configs, by their IDs.
     /// - Returns: its first process.
     func start(_ id: String, contents: [String: [UInt8]]) async throws -> Int32

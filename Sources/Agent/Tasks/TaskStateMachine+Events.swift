@@ -18,6 +18,8 @@ extension TaskStateMachine {
         case closedPorts([UInt16])
         /// The ports that a task which is being prepared for waking has to open, because its predecessor listens on them.
         case formerPorts([UInt16])
+        /// The task with this ID runs a database server on its files, and has to exit before it starts.
+        case awaitsTask(String)
         /// The highest status of its answers to the checks of its routes.
         case answered(Int)
         /// It has passed these checks for the first time, or for the second.

@@ -140,6 +140,7 @@ struct TaskStateMachine: Sendable, Equatable {
             status.containerStatus?.closedPorts = ports.isEmpty ? nil : ports
             actions.append(.report)
         case .formerPorts(let ports): note(formerPorts: ports)
+        case .awaitsTask(let id): actions += note(awaitedTask: id)
         case .answered(let code):
             guard code != status.containerStatus?.answer else { break }
             status.containerStatus?.answer = code
@@ -209,6 +210,13 @@ struct TaskStateMachine: Sendable, Equatable {
         guard status.state == .preparing, !ports.isEmpty else { return }
         status.containerStatus = TaskStatus.ContainerStatus(containerID: containerID)
         status.containerStatus?.closedPorts = ports
+    }
+
+    private mutating func note(awaitedTask id: String) -> [Action] {
+        guard status.containerStatus?.awaitedTask != id else { return [] }
+        status.containerStatus = status.containerStatus ?? TaskStatus.ContainerStatus(containerID: containerID)
+        status.containerStatus?.awaitedTask = id
+        return [.report]
     }
 
     private var awaitsPorts: Bool { task.awaitsPorts || !status.formerPorts.isEmpty }

@@ -300,7 +300,9 @@ public actor Worker {
         // Hundreds may have waited for their turn, and been given up meanwhile.
         guard machines[task.id]?.isWanted == true else { return .failed("it is not wanted any more") }
         await noteFormerPorts(of: task)
-        return try await containers.make(task, as: spec)
+        let event = try await containers.make(task, as: spec, sharing: sharingContainers)
+        try await checkOtherServers(of: task)
+        return event
     }
 
     private func release(_ task: ClusterTask) async throws -> TaskStateMachine.Event {
@@ -326,6 +328,7 @@ public actor Worker {
 
     private func start(_ task: ClusterTask) async throws -> TaskStateMachine.Event {
         try await awaitPredecessors(of: task)
+        try await awaitOtherServers(of: task)
         let event = try await containers.start(task, files: files.files(of: task))
         if task.spec.attachment == nil { watch(task.id) }
         return event

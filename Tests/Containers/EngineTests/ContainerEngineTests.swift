@@ -113,39 +113,6 @@ struct ContainerEngineTests {
         await node.close()
     }
 
-    @Test func secondDatabaseServerIsRefusedBehindASymbolicLink() async throws {
-        let node = try await TestNode.open(try TestFolder())
-        for name in ["real", "other"] { try Files.createDirectories("\(node.folder.path)/\(name)") }
-        try #require(symlink("real", node.folder.path + "/link") == 0)
-        let service = ServiceSpec(name: "db", taskTemplate: TaskSpec(containerSpec: ContainerSpec(image: "redis:7")))
-        func server(_ owner: String, on name: String) throws -> ContainerSpecification {
-            var result = node.specification("sleep 1000")
-            result.mounts = [try MountText.parse("\(node.folder.path)/\(name):/data")]
-            result.labels["com.docker.swarm.service.name"] = owner
-            result.databaseFolders = DatabaseFolders(of: ServiceProgram(service), in: result.mounts)
-            return result
-        }
-        let first = try await node.run(server("a", on: "real"))
-        let third = try await node.run(server("c", on: "other"))
-        let second = try server("b", on: "link")
-        let error = await #expect(throws: EngineError.self) { _ = try await node.run(second) }
-        #expect(error?.message.contains("A second server") == true)
-        try await node.engine.stop(first, grace: .zero)
-        await #expect(throws: EngineError.self) { _ = try await node.engine.start(second.id) }
-        let successor = try await node.run(server("a", on: "link"))
-        try await node.engine.remove(first, force: true, withVolumes: true)
-        // The managers decide about servers with the same path.
-        try await node.engine.start(second.id)
-        try await node.engine.remove(second.id, force: true, withVolumes: true)
-        // Two services that swap their folders do not wait for each other.
-        for id in [successor, third] { try await node.engine.stop(id, grace: .zero) }
-        try #require(symlink("other", node.folder.path + "/other-link") == 0)
-        let swapped = try server("a", on: "other-link")
-        await #expect(throws: EngineError.self) { _ = try await node.run(swapped) }
-        _ = try await node.run(server("c", on: "real"))
-        await node.close()
-    }
-
     /// A container whose first run has exited with code 7 while its monitor was stopped. A second run goes on for ever.
     private func containerWithStoppedMonitor() async throws -> (TestNode, HandClock, String, ProcessIdentity) {
         let clock = HandClock()

@@ -31,7 +31,7 @@ struct HandoverRule {
         return task.desiredState == .remove && service.spec.replicas.map { filled > $0 } == true
     }
 
-    /// Another task of its slot serves, or is held and has its image.
+    /// Another task of its slot serves, or has its image and is held or needs its files.
     private func hasSuccessor(_ task: ClusterTask, _ service: Service) -> Bool {
         let isDown = !before.isUp(task.nodeID ?? "")
         return before.tasks(ofService: service.id).contains { other in
@@ -40,6 +40,7 @@ struct HandoverRule {
                 before.isUp(other.nodeID ?? "") || isDown
             else { return false }
             return other.isServing || other.replaces != nil && other.status.state == .ready
+                || other.isPrepared && other.awaitedTask == task.id
         }
     }
 

@@ -13,8 +13,10 @@ extension ContainerEngine {
     func create(_ specification: ContainerSpecification, within limit: ReachLimit) async throws -> ContainerRecord {
         try await checkDevices(of: specification)
         let (record, image) = try await enroll(try await findingMountedImages(of: specification), within: limit)
-        let (id, specification) = (record.id, record.specification)
+        let id = record.id
         do {
+            try await checkPreviousData(of: record, image: image)
+            let specification = try self.record(id).specification
             try await checkBindSources(of: specification, createsMissing: false)
             try await containerVolumes.create(for: specification)
             let bundle = try await bundle(specification, image)
@@ -27,7 +29,7 @@ extension ContainerEngine {
             }
             try await containerVolumes.fill(for: specification, areMounted: false)
         } catch {
-            await undoCreation(of: specification)
+            await undoCreation(of: record.specification)
             throw error
         }
         tell("create", id)

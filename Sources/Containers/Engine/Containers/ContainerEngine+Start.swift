@@ -24,6 +24,7 @@ extension ContainerEngine {
     @discardableResult
     func launch(_ record: ContainerRecord, _ contents: [String: [UInt8]] = [:]) async throws -> Int32 {
         let (id, isFirst) = (record.id, record.life.phase == .starting(.requested(after: nil)))
+        defer { admittedServers.remove(id) }
         do {
             // A network file system may take long, and other containers need not wait for it.
             try await mountVolumes(of: record)
@@ -40,7 +41,9 @@ extension ContainerEngine {
                 try await handOverSeededVolumes(of: try self.record(id))
             }
             try await noteEmptyVolumes(of: try self.record(id))
-            return try await spawn(id, contents)
+            let pid = try await spawn(id, contents)
+            if admittedServers.contains(id) { await rememberServer(id) }
+            return pid
         } catch {
             await undoStart(of: record)
             send(.startFailed("\(error)"), to: id)
@@ -51,13 +54,13 @@ extension ContainerEngine {
     private func mountVolumes(of record: ContainerRecord) async throws {
         try folders.refuseHeld(by: record.specification)
         try await checkBindSources(of: record.specification, createsMissing: true)
-        try await claimDatabaseFolders(of: record)
         // The daemon may have ended before it created them.
         if record.startedAt == nil { try await containerVolumes.create(for: record.specification) }
         let mounts = try await containerVolumes.mountForRun(
             of: record.specification, cgroup: cgroupPath(record.id, record.specification.hostOptions))
-        if record.startedAt == nil { try await copyFormerData(into: mounts) }
         if mounts != record.specification.mounts { try update(record.id) { $0.mounts = mounts } }
+        try await admitServer(record.id)
+        if record.startedAt == nil { try await copyFormerData(into: mounts) }
     }
 
     /// Connects a standalone container to its networks, and writes the bundle again.

@@ -69,11 +69,18 @@ public actor ContainerEngine {
     var healthChecks: HealthChecks
     var awaitedStreams = AwaitedStreams()
     var stage = ContainerLife.Stage.adopting
+    var databaseHistory: DatabaseHistory
+    nonisolated let directoryInspector: DirectoryInspector
+    /// The starting containers whose database servers have been given their files.
+    var admittedServers: Set<String> = []
 
     // Limits and locks for work that spans suspensions.
     nonisolated let starts: Gate
     nonisolated let releases: Gate
     nonisolated let execStarts = Gate(width: 16)
+    /// Held while a starting database server is compared with the others, so that one of two gets the files.
+    nonisolated let serverStarts = Gate(width: 1)
+    nonisolated let historyWrites = Gate(width: 1)
     /// Held by container ID while a container joins or leaves a network.
     nonisolated let networkChanges = NameLocks()
     /// Held by the ID of an image while a new container takes it, or while it is removed.
@@ -91,6 +98,7 @@ public actor ContainerEngine {
     ) async throws -> ContainerEngine {
         let engine = try await ContainerEngine(configuration, images: images, networking: networking, loop: loop)
         try await engine.adoptContainers()
+        await engine.rememberEarlierServers()
         Metrics.shared.add { [weak engine] in await engine?.metrics() }
         return engine
     }
@@ -121,6 +129,8 @@ public actor ContainerEngine {
             drivers: configuration.volumeDrivers, time: loop.time)
         containerVolumes = ContainerVolumes(volumes, directories: directories, events: events)
         folders = try FolderStore(file: configuration.dataDirectory + "/folders.json")
+        databaseHistory = try DatabaseHistory(file: configuration.databaseHistoryFile)
+        directoryInspector = DirectoryInspector(time: loop.time)
         exits = try ExitWatcher(directories, loop: loop)
         execSessions = ExecSessions(time: loop.time)
         logForwarders = LogForwarders(loop: loop)

@@ -41,8 +41,8 @@ public struct ContainerSpecification: Codable, Sendable {
     public var volumeOwner: String?
     /// How it uses the volumes that its image declares; nil takes all defaults.
     public var imageVolumeUse: VolumeUse?
-    /// Nil unless it is a task's database server that must have its folders to itself.
-    package var databaseFolders: DatabaseFolders?
+    /// Nil outside of tasks, and for containers of earlier versions.
+    package var database: DatabaseRules?
     public var files: [ContainerFile] = []
 
     public var limits = ContainerLimits()

@@ -7,7 +7,7 @@ package struct FolderContent: Sendable {
     /// Made by `mkfs` at the top of a file system.
     package static let lostAndFound = "lost+found"
 
-    private let directory: String
+    let directory: String
     private let loop: EventLoop
 
     package init(of directory: String, loop: EventLoop) {

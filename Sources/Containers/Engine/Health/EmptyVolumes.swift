@@ -30,8 +30,13 @@ enum EmptyVolumes {
             guard let next = open(Array(String(name).utf8CString), in: directory.rawValue) else { return false }
             directory = next
         }
+        return hasNoFiles(directory.rawValue)
+    }
+
+    /// Whether an open directory has yet to be initialized.
+    static func hasNoFiles(_ directory: Int32) -> Bool {
         var budget = directoryLimit
-        return hasNoFiles(directory.rawValue, &budget)
+        return hasNoFiles(directory, &budget)
     }
 
     /// Hidden entries such as `.gitkeep` do not count. Neither do empty directories, which a failed first start leaves behind,

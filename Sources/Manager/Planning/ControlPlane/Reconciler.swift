@@ -114,6 +114,7 @@ package struct Reconciler {
                 }
                 if !service.spec.isOneTimeCommand { SleepPlanner.plan(service, &draft) }
                 if !service.isHeldBySleep { UpdateSupervisor.plan(id, &draft) }
+                DatabaseSuccession.stopRenamed(for: service, &draft)
                 MetricLabels.plan(service, &draft)
             }
             if draft.labelsLogs { LogLabels.plan(service, &draft) }

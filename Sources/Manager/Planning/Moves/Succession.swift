@@ -47,15 +47,17 @@ package enum Succession {
         return plan.startsFirst || plan.mayOverlap && service.spec.isBlueGreen
     }
 
-    /// Tells the old task to stop if its successor is ready, or is held and has its image. Returns whether it was told.
+    /// Tells the old task to stop if its successor is ready, or has its image and cannot start beside it. Returns whether it was told.
     ///
     /// A held successor waits while the old task's node is `unknown`, because that node would not hear of the stop.
     @discardableResult static func handOver(from old: ClusterTask, to successor: ClusterTask, _ draft: inout Draft)
         -> Bool
     {
-        let isPrepared =
+        let isWaiting =
             successor.replaces != nil && successor.status.state == .ready
-            && draft.snapshot.read(Node.self, old.nodeID ?? "", \.status.state) != .unknown
+            || successor.isPrepared && DatabaseSuccession.awaits(old, successor, draft.snapshot)
+        let isPrepared =
+            isWaiting && draft.snapshot.read(Node.self, old.nodeID ?? "", \.status.state) != .unknown
         guard isPrepared && successor.nodeID.map(draft.snapshot.isUp) == true || isReady(successor, draft) else {
             return false
         }

@@ -271,6 +271,7 @@ struct SchedulingPass {
         var task = task
         task.nodeID = nodeID
         if draft.folders != .ignored { task.prepareData(on: nodeID, snapshot) }
+        DatabaseSuccession.prepare(&task, on: nodeID, snapshot)
         task.genericResources = GenericAssignment.choose(for: task, on: nodeID, in: draft.snapshot)
         task.status.state = .assigned
         task.status.timestamp = draft.now

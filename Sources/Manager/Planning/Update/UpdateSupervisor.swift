@@ -29,9 +29,18 @@ struct UpdateSupervisor {
         {
             return
         }
-        let mayOverlap = draft.groups.mayOverlap(service, draft.snapshot)
+        // A node has found that the old and the new task are database servers on the same files.
+        let sharesFiles = draft.snapshot.taskSet(ofService: serviceID).contains { task in
+            task.awaitedTask != nil && !service.spec.allowsSharedVolumes
+                && !TaskFactory.isDirty(task, in: service, draft.snapshot)
+        }
+        let mayOverlap = !sharesFiles && draft.groups.mayOverlap(service, draft.snapshot)
         let supervisor = UpdateSupervisor(service: service, plan: UpdatePlan(service, mayOverlap: mayOverlap))
-        if mayOverlap || service.serving != nil, supervisor.isSideBySide(draft) {
+        if sharesFiles, service.serving?.until != nil {
+            // The blue-green update goes on as a rolling one.
+            supervisor.write(&draft) { $0.serving = nil }
+            draft.wake(serviceID, at: draft.now)
+        } else if mayOverlap || service.serving != nil, supervisor.isSideBySide(draft) {
             supervisor.advanceSideBySide(&draft)
         } else {
             supervisor.advance(&draft)
@@ -236,8 +245,10 @@ struct UpdateSupervisor {
         let cause =
             first.status.error.flatMap { $0.lines.first.map(String.init) } ?? exit
             ?? "it is \(first.status.state.rawValue)"
+        // A node's refusal ends with the commands that resolve it.
+        let length = first.status.state == .rejected ? 1_500 : 300
         stop(
-            "due to failure or early termination of task \(first.id): \(cause.prefix(300))", taskID: first.id,
+            "due to failure or early termination of task \(first.id): \(cause.prefix(length))", taskID: first.id,
             rollsBack: plan.failureAction == .rollback,
             &draft)
         return true
@@ -268,6 +279,7 @@ struct UpdateSupervisor {
         reverted.promotedVersion = service.version
         reverted.updateStatus = UpdateStatus(
             state: UpdateState.rollbackStarted, startedAt: draft.now, message: "update rolled back \(reason)")
+        reverted.updateStatus?.isAutomaticRollback = true
         draft.put(reverted)
         draft.noteVersion(of: reverted, after: service, "rollback \(reason)", failure: .init(reason, taskID: taskID))
         draft.wake(service.id, at: draft.now)

@@ -116,7 +116,7 @@ package enum VolumeBinder {
             let others = (record.uses ?? []).filter { $0.slot != task.slotName && record.slots.contains($0.slot) }
             let uses = (others + own).sorted { ($0.slot, $0.target) < ($1.slot, $1.target) }
             record.uses = uses.isEmpty ? nil : uses
-            record.replacements?.removeAll { choice in !uses.contains { $0.source == choice.former } }
+            record.replacements?.removeAll { choice in !uses.contains { Files.isWithin(choice.former, $0.source) } }
             draft.put(volume: record)
         }
     }

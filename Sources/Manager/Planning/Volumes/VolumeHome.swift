@@ -26,6 +26,9 @@ package enum VolumeHome: Equatable {
             if !owned.isEmpty { needs.append(owned) }
             needs += volumes.copied.map { [$0] }
         }
+        if needs.isEmpty, volumes.isBinding, let record = DatabaseSuccession.renamedData(for: volumes, snapshot) {
+            needs = [[record]]
+        }
         // The volume that has replaced an anonymous one may be on another node, as when a mount was removed by mistake and is back.
         let wanted = needs.map { $0.filter { !volumes.isReplaced($0) } }.filter { !$0.isEmpty }
         if !wanted.isEmpty, case .undecided = Self(meeting: needs, isBinding: volumes.isBinding) { needs = wanted }

@@ -144,6 +144,7 @@ extension Transaction {
             .sorted()
         let built = services.filter { $0.spec.labels?[PinnedImage.builtLabel] != nil }
         release.builtImages = Set(built.compactMap { spec.images[$0.name]?.name }).sorted()
+        release.services = Set(services.map(\.name) + spec.spared).sorted()
         release.files = spec.stack.files.map(\.spec.name)
         release.digest = try spec.digest
         switch data {

@@ -199,6 +199,8 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
     public var hasCanaryStage: Bool?
     /// Set when the new tasks have answered too many requests with errors, in words. An extra field.
     public var errorRate: String?
+    /// Whether the managers have started this rollback after a failure. An extra field; nil for no.
+    public var isAutomaticRollback: Bool?
     /// An extra field, which earlier releases leave out.
     private var statedRoutine: Bool?
 
@@ -235,6 +237,7 @@ public struct UpdateStatus: Codable, Sendable, Equatable {
         case awaitsPromotion = "AwaitsPromotion"
         case hasCanaryStage = "HasCanaryStage"
         case errorRate = "ErrorRate"
+        case isAutomaticRollback = "AutomaticRollback"
         case statedRoutine = "Routine"
     }
 }

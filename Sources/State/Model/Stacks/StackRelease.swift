@@ -58,6 +58,8 @@ public struct StackRelease: ClusterObject {
     public var images: [String] = []
     /// Those of its images that the stack builds. The cluster also knows them by the tag `release-NUMBER`.
     public var builtImages: [String] = []
+    /// The names of its services, and of the others that it keeps. Nil if an earlier version has written it.
+    public var services: [String]?
     /// The names of its secrets and configs.
     public var files: [String] = []
     /// The same for two releases with the same settings and images.
@@ -116,6 +118,7 @@ public struct StackRelease: ClusterObject {
         case template = "Template"
         case images = "Images"
         case builtImages = "BuiltImages"
+        case services = "Services"
         case files = "Files"
         case digest = "Digest"
         case state = "State"

@@ -76,6 +76,8 @@ public struct TaskStatus: Codable, Sendable, Equatable {
         public var answer: Int?
         /// True between its first good answers and the second ones. It gets requests, but its update is not complete. An extra field.
         public var awaitsSecondAnswer: Bool?
+        /// The ID of the task whose database server has to exit before this one starts on its files. An extra field.
+        public var awaitedTask: String?
 
         public init(containerID: String?, pid: Int? = nil, exitCode: Int? = nil) {
             self.containerID = containerID
@@ -91,6 +93,7 @@ public struct TaskStatus: Codable, Sendable, Equatable {
             case closedPorts = "ClosedPorts"
             case answer = "Answer"
             case awaitsSecondAnswer = "AwaitsSecondAnswer"
+            case awaitedTask = "AwaitedTask"
         }
     }
 

@@ -6,6 +6,12 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var copies: [String: String]?
     /// True if the task's anonymous volumes pass to the next one, although its service belongs to no stack.
     public var keepsAnonymousVolumes: Bool?
+    /// Users' decisions about the data on its node. The node reads them before a database starts in another directory.
+    public var choices: [VolumeReplacement]?
+    /// True if a database may start empty or on older files, because its rollback is automatic or restores the data.
+    public var acceptsAnyData: Bool?
+    /// For a database of a stack: the services that belong to the stack. It may be one of the others under a new name.
+    public var stackServices: [String]?
 
     public init() {}
 
@@ -13,6 +19,9 @@ public struct TaskData: Codable, Sendable, Equatable {
         case createdMounts = "CreatedMounts"
         case copies = "Copies"
         case keepsAnonymousVolumes = "KeepsAnonymousVolumes"
+        case choices = "Choices"
+        case acceptsAnyData = "AcceptsAnyData"
+        case stackServices = "StackServices"
     }
 }
 

@@ -103,6 +103,9 @@ final class MachineContainers: TaskEngine, @unchecked Sendable {
 
     func record(_ id: String) async throws -> ContainerRecord { try find(id).record }
 
+    /// The simulation runs no database servers.
+    func otherServers(of id: String) async throws -> [OtherServer] { [] }
+
     func create(_ specification: ContainerSpecification) async throws -> ContainerRecord {
         try await work(300)
         guard containers[specification.id] == nil else { throw EngineError(.conflict, "the name is taken") }

@@ -1,0 +1,59 @@
+import Images
+import Model
+import Platform
+
+/// The last start of a slot's database server on this node. Part of `DatabaseHistory`, so a field that is added must be optional.
+struct DatabaseRun: Codable, Sendable, Equatable {
+    /// The directories that a run remembers besides its own.
+    private static let leftLimit = 20
+
+    /// Its stack and team, or the ID of a service outside of stacks.
+    var scope: String
+    var service: String
+    /// The name of its tasks without their IDs, such as `shop_db.1`.
+    var slot: String
+    /// The last part of the image's repository.
+    var product: String
+    var imageID: String
+    /// Its volumes and bind mounts, as `SOURCE:SUBPATH:TARGET`; sorted.
+    var mounts: [String]
+    var directories: [DatabaseDirectory]
+    var postgresVersion: String?
+    var startedAt: Timestamp
+    /// The directories that the database has used before. They lack its later writes.
+    var left: [DatabaseDirectory] = []
+    /// The slot of the renamed service that this one has succeeded.
+    var renamedSlot: String?
+
+    /// Whether it has another image or other mounts.
+    func differs(from other: DatabaseRun) -> Bool { imageID != other.imageID || mounts != other.mounts }
+
+    /// Takes over what an earlier run of the same database knows.
+    mutating func follow(_ earlier: DatabaseRun) {
+        let known = left + earlier.left + earlier.directories
+        left = []
+        for directory in known.reversed() where !(directories + left).contains(where: directory.isSame) {
+            left.insert(directory, at: 0)
+        }
+        left = left.suffix(Self.leftLimit)
+    }
+}
+
+extension DatabaseRun {
+    /// Nil unless the server belongs to a task that keeps data. Containers of earlier versions have no rules, and count.
+    init?(_ server: DatabaseServer, at time: Timestamp) {
+        let given = server.container.specification
+        guard let service = server.container.serviceName, given.database?.keepsData != false,
+            let end = given.name.lastIndex(byte: ".")
+        else { return nil }
+        let mounts = given.mounts.compactMap { mount in
+            mount.source.map { "\($0):\(mount.volume?.subpath ?? ""):\(mount.target)" }
+        }
+        self.init(
+            scope: given.usersOwner ?? service, service: service, slot: String(given.name[..<end]),
+            product: String(server.program.image.split(byte: "/").last ?? ""),
+            imageID: server.container.image.description,
+            mounts: mounts.sorted(), directories: server.directories, postgresVersion: server.postgresVersion,
+            startedAt: time, renamedSlot: given.database?.renamedSlot)
+    }
+}

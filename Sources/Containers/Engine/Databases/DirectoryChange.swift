@@ -1,0 +1,57 @@
+import Model
+import Platform
+
+/// A database that is about to start in another directory than the one that has its data. Pure.
+struct DirectoryChange {
+    /// What the new directory has.
+    enum Content {
+        case nothing
+        /// The files that this database has left there earlier.
+        case olderFiles
+    }
+
+    let previous: DatabaseRun
+    let run: DatabaseRun
+    let old: DatabaseDirectory
+    let new: DatabaseDirectory
+    let content: Content
+
+    /// Directories of one volume can only be told apart by their paths.
+    private var showsPaths: Bool { old.source == new.source }
+
+    /// Whether one directory contains the other, so that the files cannot be copied.
+    var isNested: Bool {
+        let paths = [old, new].map { ([$0.source] + $0.path).joined(separator: "/") }
+        return FolderPath.overlap(paths[0], paths[1])
+    }
+
+    /// The user's decision about this change.
+    func choice(among choices: [VolumeReplacement]) -> VolumeReplacement? {
+        choices.last { old.isNamed($0.former, withPath: showsPaths) && new.isNamed($0.next, withPath: showsPaths) }
+    }
+
+    /// The error that names both directories, and the command for each choice.
+    var refusal: EngineError {
+        let names = [old, new].map { $0.name(withPath: showsPaths) }
+        let words = names.map { $0.contains(byte: " ") ? "\"\($0)\"" : $0 }.joined(separator: " ")
+        var copying = "To take the data along, run 'clusterctl volume replace --copy \(words)'"
+        if let was = previous.postgresVersion, let next = run.postgresVersion, was != next {
+            copying = "PostgreSQL \(next) cannot read the files of \(was), so take the data along with a dump"
+        } else if isNested {
+            copying = "The data cannot be copied, because one directory contains the other"
+        }
+        let isEmpty = content == .nothing
+        return EngineError(
+            .conflict,
+            "\(run.service) would start \(isEmpty ? "empty" : "on older files") in \(describe(new)), while "
+                + "\(previous.service == run.service ? "its data" : "the data of \(previous.service)") is in \(describe(old)). "
+                + "\(copying). To start \(isEmpty ? "empty" : "on the older files"), run 'clusterctl volume replace --empty \(words)'. "
+                + "Then deploy again, or run 'clusterctl service restart \(run.service)'")
+    }
+
+    private func describe(_ directory: DatabaseDirectory) -> String {
+        let kind = directory.isBind ? "directory" : directory.isAnonymous ? "anonymous volume" : "volume"
+        let path = ([directory.target] + directory.rest).joined(separator: "/")
+        return "the \(kind) \(directory.name(withPath: showsPaths)) (\(path))"
+    }
+}

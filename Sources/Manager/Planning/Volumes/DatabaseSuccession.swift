@@ -1,0 +1,121 @@
+import Model
+import Platform
+import Store
+
+/// The managers' part in the checks that a node makes of a database server: they pass on what users have chosen, bring a renamed service
+/// to the node of its data, and stop the server that a task waits for.
+enum DatabaseSuccession {
+    /// The choices that a task carries.
+    private static let choiceLimit = 50
+
+    /// Adds what the node needs to a task that gets it.
+    static func prepare(_ task: inout ClusterTask, on nodeID: String, _ snapshot: Snapshot) {
+        guard let service = snapshot.get(Service.self, task.serviceID), !service.spec.isJob else { return }
+        let isDatabase = isDatabase(service.spec)
+        // An image may be a database that only its node recognizes.
+        let records =
+            isDatabase || task.slot == nil
+            ? snapshot.volumes(onNode: nodeID)
+            : snapshot.volumes(boundTo: task.slotName) + snapshot.volumes(ownedBy: task.slotName)
+        guard isDatabase || !records.isEmpty else { return }
+        let choices = records.filter { $0.nodeID == nodeID && task.volumeLimit?.team.mayMount($0.volume) ?? true }
+            .flatMap { $0.replacements ?? [] }
+        task.changeData { data in
+            data.choices = choices.isEmpty ? nil : choices.suffix(choiceLimit)
+            data.acceptsAnyData = isRollingBackByRule(service, snapshot) ? true : nil
+            data.stackServices = isDatabase ? stackServices(of: service, snapshot) : nil
+        }
+    }
+
+    /// The data of a database that has left the stack, for a new one that may be the same under another name. Only that node can tell.
+    static func renamedData(for volumes: SlotVolumes, _ snapshot: Snapshot) -> ClusterVolume? {
+        let service = volumes.service
+        guard service.spec.replicas == 1, isDatabase(service.spec), let names = stackServices(of: service, snapshot)
+        else {
+            return nil
+        }
+        let (program, present) = (ServiceProgram(service.spec), names.map { $0.lowercased() })
+        let targets = (service.spec.taskTemplate.containerSpec?.mounts ?? []).map(\.target).filter(
+            program.keepsDatabase)
+        let candidates = snapshot.all(ClusterVolume.self) { record in
+            guard record.volume.labels?[StackLabel.name] == service.spec.stack, let uses = record.uses else {
+                return false
+            }
+            let isOpen = record.replacements?.last.map {
+                $0.copies && snapshot.volume($0.next, on: record.nodeID)?.uses == nil
+            }
+            return record.state == .present && record.isReleased != true && isOpen != false
+                && uses.allSatisfy { !present.contains(String($0.slot.cut(byte: ".").before)) }
+                && uses.contains { targets.contains($0.target) || targets.isEmpty && record.volume.owner != nil }
+                && service.volumeLimit?.team.mayMount(record.volume) ?? true
+        }
+        return candidates.filter { record in
+            snapshot.read(Node.self, record.nodeID) { $0.isActive && $0.status.state != .down && service.fits(on: $0) }
+                == true
+        }.max { $0.createdAt < $1.createdAt }
+    }
+
+    /// Whether the node starts a task, or a member of its group, only after the old task or one of its members has exited.
+    static func awaits(_ old: ClusterTask, _ task: ClusterTask, _ snapshot: Snapshot) -> Bool {
+        guard let nodeID = task.nodeID, nodeID == old.nodeID else { return false }
+        let members =
+            task.neededMembers == nil ? [] : snapshot.taskSet(onNode: nodeID).filter { $0.mainTask?.id == task.id }
+        return (members + [task]).contains { waiting in
+            guard let id = waiting.awaitedTask else { return false }
+            return id == old.id || snapshot.get(ClusterTask.self, id)?.mainTask?.id == old.id
+        }
+    }
+
+    /// Stops a renamed service whose data its successor is about to copy. It stays stopped, because later writes would be lost.
+    static func stopRenamed(for service: Service, _ draft: inout Draft) {
+        guard service.spec.stack != nil else { return }
+        for task in draft.tasks(of: service.id, where: { $0.awaitedTask != nil }) where task.isPrepared {
+            guard let old = draft.snapshot.get(ClusterTask.self, task.awaitedTask ?? ""), old.nodeID == task.nodeID,
+                old.desiredState <= .running, task.data?.stackServices?.contains(old.serviceName) == false,
+                task.data?.choices?.contains(where: \.copies) == true,
+                var renamed = draft.snapshot.get(Service.self, old.serviceID), renamed.spec.stack == service.spec.stack,
+                !renamed.spec.isStopped
+            else { continue }
+            renamed.spec.isStopped = true
+            draft.put(renamed)
+            draft.wake(renamed.id, at: draft.now)
+        }
+    }
+
+    private static func isDatabase(_ spec: ServiceSpec) -> Bool {
+        let program = ServiceProgram(spec)
+        return program.isDatabase
+            || spec.taskTemplate.containerSpec?.mounts?.contains { program.keepsDatabase(at: $0.target) } == true
+    }
+
+    /// The services of the newest release, and those that were created since. Sorted; nil outside of stacks.
+    private static func stackServices(of service: Service, _ snapshot: Snapshot) -> [String]? {
+        guard let stack = service.spec.stack else { return nil }
+        let release = service.spec.hasStackNotes ? newestRelease(of: stack, snapshot) : nil
+        let since = release?.services == nil ? nil : release?.createdAt
+        let later = snapshot.all(Service.self) { $0.spec.stack == stack && $0.createdAt >= since ?? .zero }
+        return Set((release?.services ?? []) + (later + [service]).compactMap(\.name)).sorted()
+    }
+
+    /// Whether the service goes back because of a failure, or together with its data.
+    private static func isRollingBackByRule(_ service: Service, _ snapshot: Snapshot) -> Bool {
+        if service.updateStatus?.isAutomaticRollback == true { return true }
+        guard let stack = service.spec.stack, let release = newestRelease(of: stack, snapshot), release.isUnderWay,
+            release.origin != release.number
+        else { return false }
+        let previous = snapshot.get(StackRelease.self, StackRelease.id(of: stack, release.number - 1))
+        return release.dataRollback != nil || previous?.state == .failed && previous?.successor == release.number
+    }
+
+    private static func newestRelease(of stack: String, _ snapshot: Snapshot) -> StackRelease? {
+        snapshot.indexed(StackRelease.self, by: ReleaseIndex.stack, stack).max { $0.number < $1.number }
+    }
+}
+
+extension ClusterTask {
+    /// See `TaskStatus.ContainerStatus.awaitedTask`.
+    var awaitedTask: String? { status.containerStatus?.awaitedTask }
+
+    /// Whether its container exists, and it is still wanted.
+    var isPrepared: Bool { desiredState <= .running && status.state >= .ready && !status.state.isTerminal }
+}

@@ -1,0 +1,98 @@
+import ContainerTestSupport
+import Glibc
+import Model
+import Platform
+import TestSupport
+import Testing
+
+@testable import Engine
+
+/// The engine's checks of database servers, with real containers. The test image counts as one by its mount at the path of MySQL.
+@Suite(.enabled(if: canRunContainers), .timeLimit(.minutes(15)))
+struct DatabaseCheckTests {
+    private func server(
+        _ service: String, on source: String, _ node: TestNode, choosing choice: VolumeReplacement? = nil
+    )
+        throws -> ContainerSpecification
+    {
+        var result = node.specification("", name: "\(service).1.\(Identifier.random())")
+        // The word after a script names the server.
+        result.entrypoint = ["/bin/sh", "-c", "exec sleep 1000", "start.sh", "mysqld"]
+        result.mounts = [try MountText.parse("\(source):/var/lib/mysql")]
+        result.labels["com.docker.swarm.service.name"] = service
+        result.database = DatabaseRules()
+        result.database?.keepsData = true
+        result.database?.choices = [choice].compactMap(\.self)
+        return result
+    }
+
+    private func refusal(of container: ContainerSpecification, _ node: TestNode) async -> String {
+        await #expect(throws: EngineError.self) { _ = try await node.run(container) }?.message ?? ""
+    }
+
+    @Test func secondServerIsRefusedOnARenamedDirectoryAndBehindALink() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let top = node.folder.path
+        try Files.createDirectories(top + "/shop")
+        var earlier = try server("first", on: top + "/shop", node)
+        earlier.database = nil
+        let first = try await node.run(earlier)
+        try Files.rename(top + "/shop", to: top + "/renamed")
+        try #require(symlink("renamed", top + "/link") == 0)
+        for name in ["renamed", "link"] {
+            let message = await refusal(of: try server("second", on: "\(top)/\(name)", node), node)
+            #expect(
+                message.hasPrefix("first runs a database server on the files of \(top)/\(name), under another path"))
+        }
+        try Files.createDirectories(top + "/shop")
+        _ = try await node.run(server("third", on: top + "/shop", node))
+        try await node.engine.stop(first, grace: .zero)
+        _ = try await node.run(server("second", on: top + "/link", node))
+        await node.close()
+    }
+
+    @Test func oneOfTwoServersThatStartTogetherGetsTheFiles() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let (first, second) = (try server("first", on: "db", node), try server("second", on: "db", node))
+        for container in [first, second] { _ = try await node.engine.create(container) }
+        let engine = node.engine
+        async let one = try? engine.start(first.id)
+        async let other = try? engine.start(second.id)
+        let pids = await [one, other]
+        #expect(pids.compactMap(\.self).count == 1)
+        await node.close()
+    }
+
+    @Test func databaseChangesItsVolumeOnlyAfterAChoice() async throws {
+        let node = try await TestNode.open(try TestFolder())
+        let rows = { (volume: String) in node.engine.volumes.local.data(volume) + "/rows" }
+        let first = try await node.run(server("db", on: "old", node))
+        try Files.write(rows("old"), Array("1".utf8))
+        try await node.engine.remove(first, force: true)
+
+        let empty = await refusal(of: try server("db", on: "new", node), node)
+        #expect(empty.hasPrefix("db would start empty in the volume new") && empty.contains("replace --copy old new'"))
+        #expect(node.engine.volumes.volume("new") == nil)
+        let second = try await node.run(
+            server("db", on: "new", node, choosing: .init(of: "old", by: "new", copies: true)))
+        #expect(try Files.readText(rows("new")) == "1")
+        try Files.write(rows("new"), Array("2".utf8))
+        try await node.engine.remove(second, force: true)
+
+        #expect(await refusal(of: try server("db", on: "old", node), node).hasPrefix("db would start on older files"))
+        let third = try await node.run(
+            server("db", on: "old", node, choosing: .init(of: "new", by: "old", copies: true)))
+        #expect(try Files.readText(rows("old")) == "2")
+        let top = node.engine.volumes.local.data("old")
+        let aside = try #require(try Files.list(top).first { $0.hasPrefix(".martlet-old-") })
+        #expect(try Files.readText("\(top)/\(aside)/rows") == "1")
+        try await node.engine.remove(third, force: true)
+
+        var automatic = try server("db", on: "new", node)
+        automatic.database?.acceptsAnyData = true
+        _ = try await node.run(automatic)
+        let stored = try DatabaseHistory(file: node.engine.configuration.databaseHistoryFile)
+        #expect(stored.runs.map { $0.directories.map(\.source) + $0.left.map(\.source) } == [["new", "old"]])
+        await node.close()
+    }
+}

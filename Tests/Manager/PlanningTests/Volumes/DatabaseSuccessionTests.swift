@@ -1,0 +1,78 @@
+import Model
+import Platform
+import Store
+import Testing
+
+@testable import ManagerTestSupport
+@testable import Planning
+
+struct DatabaseSuccessionTests {
+    private func add(_ name: String, on node: String? = nil, to test: inout FolderWorld) throws {
+        let placement = node.map { Placement(constraints: ["node.hostname==\($0)"]) }
+        try test.world.add(name, labels: [StackLabel.name: "shop"], placement: placement) {
+            $0.taskTemplate.containerSpec = ContainerSpec(image: "postgres:17")
+            $0.taskTemplate.containerSpec?.mounts = FolderWorld.mounts(["\(name):/var/lib/postgresql/data"])
+        }
+        try test.settle()
+    }
+
+    private func choose(_ former: String, _ next: String, _ test: inout FolderWorld) throws {
+        try test.world.commit { transaction in
+            let rules = OperationRules(view: AccessView(whole: transaction.snapshot), now: transaction.now)
+            for record in try rules.records(noting: .init(of: former, by: next, copies: true)) {
+                try transaction.put(record)
+            }
+        }
+    }
+
+    @Test(arguments: ["node1", "node2", "node3"]) func renamedDatabaseGoesToTheNodeOfItsDataWithTheChoice(node: String)
+        throws
+    {
+        var test = try FolderWorld()
+        try add("db", on: node, to: &test)
+        try test.world.remove("db")
+        try choose("db", "database", &test)
+        try add("database", to: &test)
+        let task = try #require(test.world.running("database").first)
+        #expect(task.nodeID == node && task.data?.stackServices == ["database"])
+        #expect(task.data?.choices == [.init(of: "db", by: "database", copies: true)])
+    }
+
+    @Test func choiceWithinAVolumeIsKeptUntilTheOppositeOneIsMade() throws {
+        var test = try FolderWorld()
+        try add("db", on: "node2", to: &test)
+        for (former, next) in [("db/18", "db/19"), ("db/19", "db/18")] {
+            try choose(former, next, &test)
+            try test.settle()
+            #expect(
+                test.world.snapshot.volume("db", on: "node2")?.replacements == [
+                    .init(of: former, by: next, copies: true)
+                ])
+        }
+    }
+
+    @Test(arguments: [false, true]) func oldServerStopsFirstOnceItsNodeReportsTheSameFiles(isBlueGreen: Bool) throws {
+        var world = try World(seed: 3, nodes: 1)
+        try world.add("db", labels: isBlueGreen ? [UpdateLabel.strategy: "blue-green"] : [:]) {
+            $0.updateConfig = UpdateConfig()
+            $0.updateConfig?.order = "start-first"
+        }
+        try world.settle()
+        let old = try #require(world.running("db").first)
+        world.unhealthy = ["postgres:18"]
+        try world.updateService("db") { $0.taskTemplate.containerSpec?.image = "postgres:18" }
+        try world.settle()
+        #expect(world.running("db").map(\.id) == [old.id])
+        let new = try #require(world.snapshot.tasks(ofService: "db").first { $0.status.state == .starting })
+        try world.change(ClusterTask.self, new.id) {
+            $0.status.containerStatus = .init(containerID: "new")
+            $0.status.containerStatus?.awaitedTask = old.id
+        }
+        try world.settle()
+        #expect(world.running("db").isEmpty)
+        world.unhealthy = []
+        try world.settle()
+        #expect(world.running("db").map(\.id) == [new.id])
+        #expect(world.snapshot.get(Service.self, "db")?.updateStatus?.state == UpdateState.completed)
+    }
+}
