@@ -98,7 +98,7 @@ public actor NodeSandboxes: TaskNetworking {
     }
 
     static func hosts(_ task: ClusterTask, _ handle: SandboxHandle) -> String {
-        let name = task.spec.containerSpec?.hostname ?? Worker.shortContainerID(task.id)
+        let name = task.givenHostname ?? Worker.shortContainerID(task.id)
         // Under Compose, `hostname -i` prints no address of the ingress network or of the proxy's.
         let count = task.followsCompose ? max(1, task.spec.networks?.count ?? 0) : .max
         let attachments = (task.networksAttachments ?? []).prefix(count)

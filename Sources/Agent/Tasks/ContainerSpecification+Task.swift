@@ -26,6 +26,9 @@ extension ContainerSpecification {
         checksHealthEarly = true
         startLimit = task.startLimit
         hostname = spec.hostname ?? (task.followsCompose && network.namespacePath == nil ? HostName.current : nil)
+        if hostname == nil, spec.options.utsMode != "host" {
+            (hostname, alias) = (task.data?.hostname, task.containerAlias)
+        }
         hosts = spec.hosts ?? []
         isRootReadOnly = spec.readOnly ?? false
         // The task's limit names the sources before their placeholders are filled in.

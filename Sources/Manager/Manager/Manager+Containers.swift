@@ -14,9 +14,9 @@ extension Manager {
     /// - Parameter tokenID: the token of the caller; nil for one who may do everything.
     /// - Throws: an error that becomes Docker's answer, where there is none, or the caller lacks the right.
     public func container(
-        _ reference: String, for access: AccessPolicy.Access, tokenID: String?
+        _ reference: String, for access: AccessPolicy.Access, tokenID: String?, byAlias: Bool = true
     ) throws -> TaskContainer {
-        try AccessView(store.snapshot, tokenID: tokenID).container(reference, for: access)
+        try AccessView(store.snapshot, tokenID: tokenID).container(reference, for: access, byAlias: byAlias)
     }
 
     /// Waits until the node of a container can be asked about it. One that is not known to be lost may be on its way to this leader.

@@ -85,6 +85,7 @@ public struct Schema: Sendable {
             of: ServiceVersion.self, wakes: [], uniqueNames: false, level: CommandLevel.workloads,
             indexes: [VersionIndex.service: { [$0.serviceID] }]),
         TableSchema(of: Rebalance.self, wakes: .plannersOfRow, level: CommandLevel.workloads),
+        TableSchema(of: SlotHostname.self, wakes: [], uniqueNames: false, level: CommandLevel.hostnames),
         TableSchema(of: LearnedUsage.self, wakes: [], uniqueNames: false, level: CommandLevel.learnedUsage),
         TableSchema(of: SharedPolicy.self, wakes: [], level: CommandLevel.workloads),
         TableSchema(of: AccessRole.self, wakes: [], level: CommandLevel.workloads),

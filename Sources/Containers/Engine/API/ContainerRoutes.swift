@@ -28,7 +28,7 @@ public struct ContainerRoutes: Sendable {
     }
 
     func find(_ request: HTTPRequest) async throws -> ContainerRecord {
-        try await engine.find(request.capture("id"))
+        try await engine.find(request.capture("id"), byAlias: request.method != .delete)
     }
 
     /// Finds the container for a call that gives access to all that the container reaches.

@@ -155,8 +155,10 @@ public actor ContainerEngine {
         return record
     }
 
-    /// Finds a container by ID, name or unique prefix of its ID.
-    public func find(_ name: String) throws -> ContainerRecord { try table.find(name) }
+    /// Finds a container by ID, name, alias or unique prefix of its ID. See `ContainerTable.find` for `byAlias`.
+    public func find(_ name: String, byAlias: Bool = true) throws -> ContainerRecord {
+        try table.find(name, byAlias: byAlias)
+    }
 
     /// Changes a container's settings. Its life cycle changes only by `send`.
     func update(_ id: String, _ change: (inout ContainerSpecification) -> Void) throws {

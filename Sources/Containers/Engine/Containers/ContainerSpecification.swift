@@ -31,6 +31,8 @@ public struct ContainerSpecification: Codable, Sendable {
 
     /// Nil takes the first 12 digits of the ID.
     public var hostname: String?
+    /// A host name by which the Engine API finds the container while it runs. Only the managers choose one.
+    public var alias: String?
     /// `IP name [alias...]` lines for `/etc/hosts`, after those of the network.
     public var hosts: [String] = []
     public var isRootReadOnly = false

@@ -24,11 +24,15 @@ final class ContainerTable {
     /// All containers, in no order.
     var all: some Collection<ContainerRecord> { records.values }
 
-    /// Finds a container by ID, name or unique prefix of its ID.
-    func find(_ name: String) throws(EngineError) -> ContainerRecord {
+    /// Finds a container by ID, name, alias or unique prefix of its ID.
+    ///
+    /// - Parameter byAlias: false for a removal. An alias may be the short ID of an exited container that had the slot before.
+    func find(_ name: String, byAlias: Bool = true) throws(EngineError) -> ContainerRecord {
         if let record = records[name] { return record }
         let plain = name.hasPrefix("/") ? String(name.dropFirst()) : name
         if let record = all.first(where: { $0.name == plain }) { return record }
+        let aliased = all.filter { byAlias && $0.specification.alias == plain && ($0.isAlive || $0.state == .starting) }
+        if let record = aliased.max(by: { $0.createdAt < $1.createdAt }) { return record }
         let matches = plain.isEmpty ? [] : all.filter { $0.id.hasPrefix(plain) }
         guard matches.count <= 1 else {
             throw EngineError(.invalid, "the ID prefix \(plain) matches several containers")

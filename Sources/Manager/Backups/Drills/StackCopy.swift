@@ -58,6 +58,7 @@ struct StackCopy {
         drill.sites = sites(of: started)
         try checkVolumeNames(of: started)
         for service in started { try write(service, ServiceCopy(drill: drill, names: names)) }
+        for service in started { try writeHostname(of: service) }
         drill.awaitedServiceIDs = started.filter {
             $0.spec.group?.role != .before && (drill.keptName == nil || mounts[$0.id]?.hasData == true)
         }.map(copyID)
@@ -200,6 +201,18 @@ struct StackCopy {
         if let login = snapshot.get(ServiceLogin.self, service.id) {
             try transaction.put(ServiceLogin(serviceID: id, credentials: login.credentials.bytes, at: transaction.now))
         }
+    }
+
+    /// Some programs find their data only under the host name with which they wrote it.
+    private mutating func writeHostname(of service: Service) throws {
+        guard let name = data.hostname(of: service, in: snapshot),
+            let slot = transaction.get(Service.self, copyID(of: service))?.example(slot: 1).slotName
+        else { return }
+        var row =
+            transaction.get(SlotHostname.self, slot)
+            ?? SlotHostname(id: slot, slot: slot, hostname: name, at: transaction.now)
+        (row.hostname, row.volumes) = (name, volumeNames(of: service).sorted())
+        try transaction.put(row)
     }
 
     /// Each network gets an internal one of its own, so that only those services meet that meet in the stack.

@@ -19,8 +19,11 @@ extension AccessView {
     /// (`web.1`), its `container_name`, or the beginning of an ID or a whole name. The names of services and IDs of tasks are none, because `docker inspect`
     /// asks for a container first.
     ///
+    /// - Parameter byAlias: whether the `containerAlias` of a running task counts, before the short ID of an exited one. False for a removal.
     /// - Throws: `Refusal` where there is none, where there are several, or where the caller may only look.
-    package func container(_ reference: String, for access: AccessPolicy.Access) throws(Refusal) -> TaskContainer {
+    package func container(_ reference: String, for access: AccessPolicy.Access, byAlias: Bool = true) throws(Refusal)
+        -> TaskContainer
+    {
         let name = reference.hasPrefix("/") ? String(reference.dropFirst()) : reference
         let shown = snapshot.all(ClusterTask.self).filter { task in
             // Only its node knows a container that no service has.
@@ -28,6 +31,10 @@ extension AccessView {
         }
         let serves = { (task: ClusterTask) in snapshot.get(Service.self, task.serviceID)?.serves(task) ?? true }
         var found = try self.task(withContainerName: name, among: shown)
+        if found == nil, byAlias {
+            found = shown.filter { $0.containerAlias == name && [.starting, .running].contains($0.status.state) }
+                .max { $0.currency < $1.currency }
+        }
         if found == nil { found = try Self.task(name, among: shown, serves: serves) }
         guard let task = found else {
             throw Refusal(.notFound, "No such container: \(name.prefix(200))")

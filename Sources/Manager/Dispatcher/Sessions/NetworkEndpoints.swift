@@ -221,7 +221,7 @@ struct NetworkEndpoints: Sendable {
 
     /// A service's own aliases stand for all of its tasks.
     private static func names(of task: ClusterTask, _ attachment: NetworkAttachment) -> [String] {
-        let hostname = [task.spec.containerSpec?.hostname].compactMap(\.self)
+        let hostname = [task.givenHostname].compactMap(\.self)
         guard let container = task.spec.attachment?.containerID else {
             return hostname + [task.composeName].compactMap(\.self)
         }

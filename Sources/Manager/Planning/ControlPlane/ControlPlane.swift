@@ -167,7 +167,8 @@ package final class ControlPlane: Sendable {
                 folders: proposer.reaches(level: CommandLevel.folders) ? .asking : .ignored,
                 plansRoutes: proposer.reaches(level: CommandLevel.routes),
                 labelsLogs: proposer.reaches(level: CommandLevel.keptLogs),
-                learnsNeeds: proposer.reaches(level: CommandLevel.learnedUsage), now: now, monotonic: monotonic,
+                learnsNeeds: proposer.reaches(level: CommandLevel.learnedUsage),
+                keepsHostnames: proposer.reaches(level: CommandLevel.hostnames), now: now, monotonic: monotonic,
                 identifiers: identifiers)
         }
         inbox.withLock { inbox in

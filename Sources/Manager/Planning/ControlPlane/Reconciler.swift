@@ -11,6 +11,7 @@ package struct Reconciler {
     private var loads = LoadBook()
     private var stops = StopTimes()
     private var lastFolderMode: FolderSurvey.Mode?
+    private var keptHostnames = true
 
     package init() {}
 
@@ -24,10 +25,11 @@ package struct Reconciler {
     ///   - plansRoutes: whether all managers know `CommandLevel.routes`.
     ///   - labelsLogs: whether all managers know `CommandLevel.keptLogs`.
     ///   - learnsNeeds: whether all managers know `CommandLevel.learnedUsage`.
+    ///   - keepsHostnames: whether all managers know `CommandLevel.hostnames`.
     package mutating func plan(
         _ snapshot: Snapshot, _ scope: Scope, triesAll: Bool = true, storesVolumes: Bool = true,
         folders: FolderSurvey.Mode = .asking, plansRoutes: Bool = true, labelsLogs: Bool = true,
-        learnsNeeds: Bool = true,
+        learnsNeeds: Bool = true, keepsHostnames: Bool = true,
         now: Timestamp, monotonic: Duration,
         identifiers: any IdentifierSource
     ) -> Draft {
@@ -35,10 +37,12 @@ package struct Reconciler {
         draft.storesVolumes = storesVolumes
         draft.labelsLogs = labelsLogs
         draft.learnsNeeds = learnsNeeds
+        draft.keepsHostnames = keepsHostnames && storesVolumes
         draft.folders = storesVolumes ? folders : .ignored
-        // The upgrade of the last manager binds the folders of all tasks that run.
-        let scope = lastFolderMode == .ignored && draft.folders != .ignored ? .all : scope
-        lastFolderMode = draft.folders
+        // The upgrade of the last manager binds the folders of all tasks that run, and records their host names.
+        let isUpgraded = lastFolderMode == .ignored && draft.folders != .ignored || keepsHostnames && !keptHostnames
+        let scope = isUpgraded ? .all : scope
+        (lastFolderMode, keptHostnames) = (draft.folders, keepsHostnames)
         swap(&stops, &draft.stops)
         defer { swap(&stops, &draft.stops) }
         if scope.isWide || scope.hasVolumeChanges { RecoveryPlanner.plan(&draft) }
@@ -57,6 +61,7 @@ package struct Reconciler {
         for id in serviceIDs {
             ServiceGroups.rememberMain(of: id, &draft)
             VolumeBinder.plan(id, &draft)
+            HostnamePlanner.plan(id, &draft)
             allocator.plan(id, ports: &ports, &draft)
             planTasks(of: id, &draft)
         }
@@ -79,6 +84,9 @@ package struct Reconciler {
         }
         ClaimPlanner.release(&draft)
         FolderSurvey.prune(&draft)
+        if scope.isWide || scope.hasVolumeChanges || serviceIDs.contains(where: { !snapshot.has(Service.self, $0) }) {
+            HostnamePlanner.prune(&draft)
+        }
         draft.finish()
         return draft
     }

@@ -20,6 +20,8 @@ package struct Draft {
     var labelsLogs = true
     /// Whether all managers know `LearnedUsage`.
     var learnsNeeds = true
+    /// Whether all managers know `SlotHostname`.
+    var keepsHostnames = true
     var folders = FolderSurvey.Mode.asking
     private let identifiers: any IdentifierSource
     private var lastStartLimit: (serviceID: String, specVersion: ObjectVersion, value: Int64?)?

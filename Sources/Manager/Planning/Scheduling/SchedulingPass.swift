@@ -272,6 +272,7 @@ struct SchedulingPass {
         task.nodeID = nodeID
         if draft.folders != .ignored { task.prepareData(on: nodeID, snapshot) }
         DatabaseSuccession.prepare(&task, on: nodeID, snapshot)
+        HostnamePlanner.name(&task, on: nodeID, &draft)
         task.genericResources = GenericAssignment.choose(for: task, on: nodeID, in: draft.snapshot)
         task.status.state = .assigned
         task.status.timestamp = draft.now

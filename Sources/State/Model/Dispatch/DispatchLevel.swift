@@ -40,6 +40,8 @@ public enum DispatchLevel {
     public static let stackSources = 2
     /// Both ends take heartbeats, assignments and statuses in binary form.
     public static let records = 2
+    /// An agent gives a container the name in `TaskData.hostname`.
+    public static let hostnames = 3
     /// An agent answers `probe`.
     public static let nodeProbes = 3
     /// A manager takes `nodesLosingLargePackets`.

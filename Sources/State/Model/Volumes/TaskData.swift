@@ -12,6 +12,8 @@ public struct TaskData: Codable, Sendable, Equatable {
     public var acceptsAnyData: Bool?
     /// For a database of a stack: the services that belong to the stack. It may be one of the others under a new name.
     public var stackServices: [String]?
+    /// The name in its slot's `SlotHostname`. Only nodes with `DispatchLevel.hostnames` get one.
+    public var hostname: String?
 
     public init() {}
 
@@ -22,6 +24,7 @@ public struct TaskData: Codable, Sendable, Equatable {
         case choices = "Choices"
         case acceptsAnyData = "AcceptsAnyData"
         case stackServices = "StackServices"
+        case hostname = "Hostname"
     }
 }
 

@@ -101,6 +101,8 @@ public enum CommandLevel {
     public static let unreadUnlockKeys = 15
     /// Tasks that leave their node only when their successor is ready (`ClusterTask.movesFrom`).
     public static let moves = 16
+    /// `SlotHostname`.
+    public static let hostnames = 16
     /// `RejoinGrant`.
     public static let rejoinGrants = 16
     /// `LearnedUsage`, and automatic moves that follow the update order.

@@ -39,7 +39,7 @@ struct ContainerForwarding: Sendable {
         if request.peer.nodeID != nil { return try await cluster.respond(to: request) }
         if !isBoundToLabels(request, rights) {
             do {
-                _ = try await node.agent.engine.containers.find(call.reference)
+                _ = try await node.agent.engine.containers.find(call.reference, byAlias: request.method != .delete)
                 return nil
             } catch let error as EngineError where error.code == .notFound {
                 guard await node.isManager else { return nil }

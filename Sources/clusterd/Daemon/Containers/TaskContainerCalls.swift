@@ -30,7 +30,8 @@ struct TaskContainerCalls: Sendable {
         if tokenID != nil, route.pattern == "/containers/{id}/exec", try await Self.isPrivileged(&request) {
             access = .admin
         }
-        let container = try manager.container(call.reference, for: access, tokenID: tokenID)
+        let container = try manager.container(
+            call.reference, for: access, tokenID: tokenID, byAlias: request.method != .delete)
         var onward = HTTPRequest(
             request.method, call.target(naming: container.id), headers: request.headers,
             body: request.body)

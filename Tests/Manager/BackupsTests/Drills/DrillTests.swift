@@ -34,6 +34,18 @@ import Testing
         #expect(cluster.snapshot.lastDrill(of: "shop") == drill && cluster.leftovers == [] && cluster.alerts == [])
     }
 
+    @Test func copyHasTheHostNameOfTheOriginalButIsNotFoundByIt() throws {
+        var cluster = try shop()
+        let name = try #require(cluster.world.running("shop_db").first?.data?.hostname)
+        let id = try cluster.drill(until: .checking).id
+        let copy = try #require(cluster.copy(of: "shop_db"))
+        let task = try #require(cluster.world.running(copy.id).first)
+        #expect(task.givenHostname == name && task.containerAlias == nil)
+        try cluster.run(id)
+        try cluster.world.reconcile()
+        #expect(cluster.snapshot.all(SlotHostname.self).map(\.id) == ["shop_db.1"])
+    }
+
     @Test func drainDuringDrillMovesOnlyTheVolumesOfUsers() throws {
         var cluster = try shop()
         try cluster.drill(until: .checking)

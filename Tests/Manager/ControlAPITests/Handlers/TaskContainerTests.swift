@@ -47,6 +47,14 @@ import Testing
         #expect(container.nodeName == container.nodeID)
     }
 
+    @Test func hostNameOfASlotMeansItsRunningContainerExceptInARemoval() async throws {
+        let cluster = try await cluster()
+        try await cluster.change(ClusterTask.self, "aaa2") { $0.changeData { $0.hostname = "c0ffee01" } }
+        let view = try AccessView(cluster.snapshot, tokenID: nil)
+        #expect(try view.container("c0ffee01", for: .read).taskID == "aaa2")
+        #expect(try view.container("c0ffee01", for: .write, byAlias: false).taskID == "aaa1")
+    }
+
     @Test(arguments: [
         // docker inspect goes on to the service and the task of that name.
         ("web", "No such container: web"), ("webshop", "No such container"), ("aaa1", "No such container"),

@@ -48,7 +48,7 @@ struct DataChangeTests {
         let task = try change(&test, to: "data")
         #expect(task.nodeID == "node2" && task.data?.copies == ["/data": "/srv/db"])
         try test.world.fail("db")
-        #expect(test.world.running("db").map(\.data) == [nil])
+        #expect(test.world.running("db").map { $0.data?.copies == nil && $0.data?.createdMounts == nil } == [true])
     }
 
     @Test(arguments: [("old", "new"), ("/srv/old", "/srv/new"), ("old", "/srv/new")], [true, false])

@@ -58,7 +58,7 @@ struct FolderTests {
         try test.world.set("node2", .drain)
         try test.settle()
         let task = try #require(test.world.running("db").first)
-        #expect(task.nodeID != "node2" && task.data == nil)
+        #expect(task.nodeID != "node2" && task.data?.createdMounts == nil && task.data?.copies == nil)
     }
 
     @Test(arguments: ["/var/run/docker.sock", "/", "/etc", "/tmp/", "/usr/share", "/var/log/app", "/srv/../proc"])
@@ -110,7 +110,7 @@ struct FolderTests {
             try test.world.stepAgents()
         }
         let snapshot = test.world.snapshot
-        #expect(snapshot.tasks(ofService: "db").map { $0.nodeID != nil && $0.data == nil } == [true])
+        #expect(snapshot.tasks(ofService: "db").map { $0.nodeID != nil && $0.data?.createdMounts == nil } == [true])
         #expect(snapshot.count(FolderProbe.self) + snapshot.count(ClusterVolume.self) == 0)
         // The round after the upgrade has no change of the service in its scope.
         let (now, elapsed, ids) = (test.world.now, test.world.elapsed, test.world.ids)
