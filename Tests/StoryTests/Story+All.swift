@@ -43,6 +43,7 @@ extension Story {
         Story("git-faults", seconds: 40, needs: "git"),
         Story("git-push", seconds: 105, needs: "git", "haproxy", "python3"),
         Story("health", seconds: 40, needs: "docker"),
+        Story("host-names", seconds: 25, needs: "docker"),
         Story("host-network", seconds: 35, needs: "busybox"),
         Story("host-shutdown", seconds: 35, needs: "docker"),
         Story("hostile", seconds: 85, needs: "python3", "openssl"),

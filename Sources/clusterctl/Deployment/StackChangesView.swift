@@ -62,10 +62,7 @@ enum StackChangesView {
     ) async throws -> Bool {
         let (changes, console) = (namingImages(check.changes, of: release), session.console)
         let tasks = try await check.plans()
-        let notices = tasks.sorted { $0.key < $1.key }.flatMap { name, plan in
-            plan.warnings.map { Notice($0, subject: name, at: nil) }
-        }
-        console.warn(of: Notice.summary(of: notices))
+        console.warn(of: warnings(in: tasks))
         for build in builds.missing {
             console.line(Terminal.harmless("+ image \(build.image)  built from \(build.context)"))
         }
@@ -80,6 +77,14 @@ enum StackChangesView {
             changes.isEmpty && builds.missing.isEmpty && paused.isEmpty && (!release.prunes || changes.leftOver.isEmpty)
         if isSame { console.line("\(release.stack.name) is up to date") }
         return !isSame
+    }
+
+    /// The managers' warnings in the plans of services, which are given by the names of the services.
+    static func warnings(in plans: [String: ServicePlan]) -> [String] {
+        let notices = plans.sorted { $0.key < $1.key }.flatMap { name, plan in
+            plan.warnings.map { Notice($0, subject: name, at: nil) }
+        }
+        return Notice.summary(of: notices)
     }
 
     /// The changes with the digests of the images, where the release has chosen these.

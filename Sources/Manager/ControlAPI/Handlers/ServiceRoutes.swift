@@ -6,7 +6,6 @@ import HTTP
 package import Model
 import Planning
 import Platform
-import RouteLabels
 package import Store
 
 /// Engine API `/services`.
@@ -26,7 +25,7 @@ package struct ServiceRoutes: Sendable {
         }
     }
 
-    private struct Updated: Encodable {
+    struct Updated: Encodable {
         private enum Key: String, CodingKey { case warnings = "Warnings" }
 
         var warnings: [String] = []
@@ -192,10 +191,7 @@ package struct ServiceRoutes: Sendable {
     private func warnings(of serviceID: String, _ request: HTTPRequest) -> [String]? {
         let snapshot = api.store.snapshot
         guard let service = snapshot.get(Service.self, serviceID) else { return nil }
-        var warnings =
-            ServiceWarnings.list(for: service, after: nil, snapshot) + Self.routerWarnings(of: service, snapshot)
-            + DataGuard(service: service, former: nil, snapshot: snapshot).warnings
-            + Self.hazards(of: service, after: nil, request)
+        var warnings = ServiceWarnings.all(for: service, after: nil, snapshot, namesHazards: !Self.isRollout(request))
         if let member = service.spec.group,
             member.mainNames(service.spec.labels).allSatisfy({ snapshot.named(Service.self, $0).isEmpty })
         {
@@ -206,22 +202,7 @@ package struct ServiceRoutes: Sendable {
         return warnings.isEmpty ? nil : warnings
     }
 
-    /// Routes that lose their protection, and ports that open beside one. A release has named these before its rollout.
-    private static func hazards(of service: Service, after former: Service?, _ request: HTTPRequest) -> [String] {
-        guard request.headers[rolloutField] == nil else { return [] }
-        return RouteProtections(of: [former?.spec].compactMap(\.self), readsTraefikLabels: false).hazards(
-            in: service.spec)
-    }
-
-    /// Why routers of Traefik's labels are not served, or served in another way.
-    private static func routerWarnings(of service: Service, _ snapshot: Snapshot) -> [String] {
-        guard snapshot.proxySettings.readsTraefikLabels == true, RouteSet.mayBeIn(service.spec) else { return [] }
-        var middlewares = SharedMiddlewares()
-        middlewares.follow(snapshot.all(Service.self) { RouteSet.mayBeIn($0.spec) })
-        let set = RouteSet(of: service, snapshot.proxySettings, sharing: middlewares)
-        return set.notes + Set(set.routes.compactMap(\.problem)).sorted()
-            + TraefikRedirect.warnings(about: service, snapshot.proxySettings)
-    }
+    private static func isRollout(_ request: HTTPRequest) -> Bool { request.headers[rolloutField] != nil }
 
     /// - Returns: what the user is warned of.
     private func update(_ request: HTTPRequest) async throws -> [String] {
@@ -250,18 +231,16 @@ package struct ServiceRoutes: Sendable {
             guard let given else {
                 let former = try rules.rollBack(service, at: transaction.now)
                 try writer.write(former, after: service, "rollback", rules, in: &transaction)
-                return DataGuard(service: former, former: service, snapshot: transaction.snapshot).warnings
+                return ServiceWarnings.all(for: former, after: service, transaction.snapshot)
             }
             let changed = try rules.change(service, to: given.pinning(image, unlessSameAs: service.spec))
             let kept = changed.keepingScale(of: service, setsReplicas: setsReplicas, at: transaction.now)
                 .noting(architectures, transaction.snapshot)
             try VolumeCheck(service: kept, former: service, snapshot: transaction.snapshot).checkNewMounts()
             try writer.write(kept, after: service, "updated", rules, in: &transaction)
-            let warnings =
-                ServiceWarnings.list(for: kept, after: service, transaction.snapshot)
-                + Self.routerWarnings(of: transaction.get(Service.self, kept.id) ?? kept, transaction.snapshot)
-                + DataGuard(service: kept, former: service, snapshot: transaction.snapshot).warnings
-                + Self.hazards(of: kept, after: service, request)
+            let warnings = ServiceWarnings.all(
+                for: transaction.get(Service.self, kept.id) ?? kept, after: service, transaction.snapshot,
+                namesHazards: !Self.isRollout(request))
             guard let replicas = kept.spec.replicas, replicas != changed.spec.replicas else { return warnings }
             return warnings + [
                 "the managers choose the number of replicas of \(kept.name ?? kept.id), which stays \(replicas). Use 'clusterctl "

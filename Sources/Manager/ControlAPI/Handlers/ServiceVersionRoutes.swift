@@ -17,10 +17,10 @@ struct ServiceVersionRoutes: Sendable {
             guard let text = request.query["to"], let number = UInt64(text) else {
                 throw HTTPError(.badRequest, "the query parameter 'to' must be the number of a version")
             }
-            try await Self(api: api).change(request, "rollback to \(number)") {
+            let warnings = try await Self(api: api).change(request, "rollback to \(number)") {
                 try $0.rollBack($1, to: number, at: $2)
             }
-            return HTTPResponse(.ok)
+            return try .json(ServiceRoutes.Updated(warnings: warnings))
         }
         leader.post("/cluster/services/{id}/promote", .write(.service, .byLabels, reach: .never)) { api, request in
             try await Self(api: api).change(request, "promoted") { try $0.promote($1, at: $2) }
@@ -41,17 +41,21 @@ struct ServiceVersionRoutes: Sendable {
         }
     }
 
+    /// - Returns: the warnings about the change.
+    @discardableResult
     private func change(
         _ request: HTTPRequest, _ reason: String,
         _ body: @Sendable (ServiceRules, Service, Timestamp) throws -> Service
-    ) async throws {
+    ) async throws -> [String] {
         let (reference, seen) = (try request.capture("id"), try api.seenVersion(request))
         let writer = await ServiceWriter(api, request)
-        try await api.update { transaction in
+        return try await api.update { transaction in
             let rules = api.rules(try AccessView(transaction.snapshot, for: request))
             let service = try rules.view.find(Service.self, reference, for: .write)
             try api.check(service, isAt: seen)
-            try writer.write(try body(rules, service, transaction.now), after: service, reason, rules, in: &transaction)
+            let changed = try body(rules, service, transaction.now)
+            try writer.write(changed, after: service, reason, rules, in: &transaction)
+            return ServiceWarnings.all(for: changed, after: service, transaction.snapshot)
         }
     }
 

@@ -64,13 +64,12 @@ struct UpdateRehearsal {
             let note =
                 "the tasks of \(service.name ?? "") are not shown: a plan places at most \(RehearsalBudget.tasks)"
             return ServicePlan(
-                steps: [], warnings: ServiceWarnings.list(for: service, after: former, before) + warnings + [note],
+                steps: [], warnings: ServiceWarnings.all(for: service, after: former, before) + [note],
                 image: service.spec.taskTemplate.containerSpec?.image)
         }
         return ServicePlan(
             steps: steps(to: stage.state, promotion: stage.promotion),
-            warnings: ServiceWarnings.list(for: service, after: former, before) + warnings
-                + VolumeCheck(service: service, former: former, snapshot: before).notes(after: stage.state)
+            warnings: ServiceWarnings.all(for: service, after: former, before, outcome: stage.state)
                 + overloads(in: stage.state),
             image: service.spec.taskTemplate.containerSpec?.image)
     }
@@ -251,29 +250,5 @@ struct UpdateRehearsal {
             guard load.need.learned - before.load(of: node).need.learned != .zero else { return nil }
             return load.overload().map { "\(service.name ?? "") does not fit: \($0)" }
         }.sorted()
-    }
-
-    /// Warns if the update stops watching a new task before its health check can fail.
-    private var warnings: [String] {
-        let container = service.spec.taskTemplate.containerSpec
-        guard let former, former.specVersion != service.specVersion, let check = container?.healthcheck,
-            check.test?.first != "NONE"
-        else { return [] }
-        let plan = UpdatePlan(service)
-        // A pause protects only the tasks that are still to be replaced.
-        guard plan.failureAction == .rollback || plan.failureAction != .carryOn && !service.spec.hasOneSlot else {
-            return []
-        }
-        let interval = Duration.nanoseconds(check.interval.flatMap { $0 > 0 ? $0 : nil } ?? 30_000_000_000)
-        // More would overflow.
-        let noticed = interval * min(check.retries.flatMap { $0 > 0 ? Int($0) : nil } ?? 3, 1_000)
-        let watched = plan.monitor
-        guard watched < noticed else { return [] }
-        let setting = service.spec.stack == nil ? "--update-monitor" : "deploy.update_config.monitor"
-        return [
-            "new tasks are watched for \(watched.components.seconds) s after they were healthy once, but a failing health check is "
-                + "noticed after \(noticed.components.seconds) s. Set \(setting) to \(noticed.components.seconds)s or more to have "
-                + "the update notice it"
-        ]
     }
 }

@@ -1,4 +1,3 @@
-import Dispatcher
 import Model
 import Planning
 import Store
@@ -93,14 +92,13 @@ struct VolumeCheck {
         )
     }
 
-    /// What a plan says about the service's volumes.
+    /// Warnings about where the service's volumes are.
     ///
-    /// - Parameter after: the state once the change is complete.
+    /// - Parameter after: the state once the change is complete, as far as it is known.
     func notes(after: Snapshot) -> [String] {
         let names = Set(mounts.compactMap { $0.uses("{{") ? nil : $0.localVolumeName }).sorted()
         return names.compactMap { note(on: $0, after: after) }
             + [anonymousNote(after: after), overlapNote].compactMap(\.self)
-            + DataGuard(service: service, former: former, snapshot: snapshot).warnings
     }
 
     private var overlapNote: String? {

@@ -70,6 +70,9 @@ package struct StackCheck {
         for (name, plan) in single where !built.contains(PinnedImage(plan.image ?? "").familiarName) {
             if let warning = plan.imageWarning { plans[name]?.warnings.append(warning) }
         }
+        // Every plan of a release begins with these.
+        let hazards = Set(release.hazards(over: state.services(of: stack.name), readsTraefikLabels: false))
+        for name in plans.keys { plans[name]?.warnings.removeAll(where: hazards.contains) }
         return plans
     }
 

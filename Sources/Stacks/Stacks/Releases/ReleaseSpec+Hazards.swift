@@ -6,7 +6,7 @@ import RouteLabels
 
 extension ReleaseSpec {
     /// The effects that stand first in every plan, and need a user's agreement: a route loses its protection, a port opens beside one,
-    /// or a service with data gets an older version.
+    /// a service with data gets an older version, or a database gets a second server.
     ///
     /// - Parameters:
     ///   - present: the services that the stack has now.
@@ -23,8 +23,18 @@ extension ReleaseSpec {
                 : byName[service.name].flatMap {
                     olderImage(of: service, than: $0.spec, isRollback: returnsData != nil)
                 }
-            return (protections.hazards(in: spec) + [older].compactMap(\.self)).map(Terminal.harmless)
+            let servers = secondServer(of: spec, after: byName[service.name]?.spec)
+            return (protections.hazards(in: spec) + [older, servers].compactMap(\.self)).map(Terminal.harmless)
         }
+    }
+
+    /// A service keeps its number of replicas while that in the files stays the same.
+    private func secondServer(of spec: ServiceSpec, after running: ServiceSpec?) -> String? {
+        var spec = spec
+        if let written = running?.labels?[StackLabel.replicas], written == spec.labels?[StackLabel.replicas] {
+            spec.mode = running?.mode
+        }
+        return SeparateDatabases.hazard(of: spec, after: running)
     }
 
     private func olderImage(of service: StackService, than running: ServiceSpec, isRollback: Bool) -> String? {

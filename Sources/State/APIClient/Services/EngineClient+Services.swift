@@ -14,6 +14,16 @@ extension EngineClient {
         ).warnings ?? []
     }
 
+    /// Returns a service to one of its versions.
+    ///
+    /// - Returns: the warnings of the managers. Those before version 0.6.0 send an empty response.
+    package func rollBack(_ service: Service, to number: Int) async throws -> [String] {
+        let response = try await call(
+            .post, ["cluster", "services", service.id, "rollback"],
+            query: [("version", "\(service.version.index)"), ("to", "\(number)")])
+        return (try? HTTPJSON.decode(Updated.self, from: response))?.warnings ?? []
+    }
+
     /// Has the managers try a change on a copy of their state.
     ///
     /// - Parameter existing: nil for a service that would be created.

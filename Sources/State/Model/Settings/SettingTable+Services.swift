@@ -10,7 +10,7 @@ extension SettingTable {
         martlet.update.share-volumes martlet.init.order martlet.init.once martlet.placement.lost-node
         martlet.backup martlet.backup.exclude martlet.backup.pause martlet.stopped martlet.allow.mode
         martlet.job.timeout martlet.update.check martlet.traefik.redirect martlet.placement.rebalance
-        martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep
+        martlet.image.window martlet.image.timezone martlet.alert.* martlet.sleep martlet.data.replicated
         """: .harmless,
         "martlet.backup.command martlet.backup.check": .init(.runsCommand),
         // It names the variables that a run may be given.

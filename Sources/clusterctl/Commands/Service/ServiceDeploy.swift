@@ -10,7 +10,9 @@ enum ServiceDeploy: Command {
         positionals: [.init("NAME", "Service name, also its DNS name on its networks")],
         options: [
             .required("image", "IMAGE", "Container image"),
-            .flag("yes", short: "y", "Do not ask before routes, published ports or networks are removed"),
+            .flag(
+                "yes", short: "y",
+                "Do not ask before routes, published ports or networks are removed, or a database gets a second server"),
         ] + ServiceSpec.options + [ServiceSpec.defaultNetworkOption, PlannedChange.option] + ConvergenceWait.options,
         trailing: "COMMAND ARG...",
         notes: [
@@ -54,6 +56,7 @@ enum ServiceDeploy: Command {
                     if let reach { session.console.warn(reach) }
                     return nil
                 }
+                try await Hazards.confirm(spec, after: nil, arguments, session)
                 let made = try await session.engine.fetch(
                     Created.self, ["services", "create"], method: .post, json: spec,
                     headers: await spec.imageLogin(session))
@@ -69,7 +72,10 @@ enum ServiceDeploy: Command {
                 try await PlannedChange.show(spec.keepingScale(of: existing.spec), of: existing, in: session)
                 return nil
             }
-            if !isConfirmed { try await LostConnections.confirm(existing, spec, session) }
+            if !isConfirmed {
+                try await LostConnections.confirm(existing, spec, session)
+                try await Hazards.confirm(spec, after: existing.spec, arguments, session)
+            }
             isConfirmed = true
             try await existing.update(to: spec, session, headers: await spec.imageLogin(session))
             session.console.line("\(name) updated (\(existing.id))")

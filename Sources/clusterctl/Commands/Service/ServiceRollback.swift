@@ -10,6 +10,7 @@ enum ServiceRollback: Command {
         options: [
             .value("to", "N", "Return to version N (default: the last one that worked)"),
             .value("from", "N", "Only if version N is the present one, so that nobody else's change is undone"),
+            Hazards.serviceOption,
         ] + ConvergenceWait.options,
         examples: [.init("clusterctl service rollback web --to 3", "Return to version 3 of 'service versions web'")])
 
@@ -22,13 +23,15 @@ enum ServiceRollback: Command {
                 Service.self, ["services", name], query: [("insertDefaults", "false")])
             if let present { try await check(service, isAt: UInt64(present), in: session) }
             if let target {
-                try await session.engine.call(
-                    .post, ["cluster", "services", service.id, "rollback"],
-                    query: [("version", "\(service.version.index)"), ("to", "\(target)")])
+                session.console.warn(of: try await session.engine.rollBack(service, to: target))
                 return service
             }
-            guard service.previousSpec != nil else {
+            guard let previous = service.previousSpec else {
                 throw Failure("\(name) has no previous settings to roll back to")
+            }
+            // Only a rollback within a version changes the number of replicas.
+            if try changeWithinVersion(service) != nil {
+                try await Hazards.confirm(previous, after: service.spec, arguments, session)
             }
             try await service.update(to: service.spec, session, query: [("rollback", "previous")])
             return service

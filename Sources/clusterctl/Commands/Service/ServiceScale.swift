@@ -9,7 +9,7 @@ enum ServiceScale: Command {
     static let syntax = Syntax(
         path: ["service", "scale"], summary: "Change the number of replicas of services",
         positionals: [.init("SERVICE=N", "Service and its new number of replicas", .many)],
-        options: ConvergenceWait.options,
+        options: [Hazards.serviceOption] + ConvergenceWait.options,
         examples: [.init("clusterctl service scale web=5 api=2", "Scale two services")])
 
     static func run(_ arguments: Arguments, in session: Session) async throws {
@@ -29,6 +29,7 @@ enum ServiceScale: Command {
                     Service.self, ["services", name], query: [("insertDefaults", "false")])
                 var spec = service.spec
                 try spec.scale(to: replicas)
+                try await Hazards.confirm(spec, after: service.spec, arguments, session)
                 // An update that changes nothing would resume a paused one.
                 if spec.mode != service.spec.mode || service.updateStatus == nil {
                     // Meant as a change also where the managers choose the number.

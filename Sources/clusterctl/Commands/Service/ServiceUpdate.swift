@@ -19,7 +19,7 @@ enum ServiceUpdate: Command {
             + ServiceSpec.options.filter {
                 policies.union(HealthArguments.names).union(UpdateArguments.names).contains($0.name)
             }
-            + [PlannedChange.option] + ConvergenceWait.options,
+            + [PlannedChange.option, Hazards.serviceOption] + ConvergenceWait.options,
         trailing: "COMMAND ARG...",
         examples: [
             .init(
@@ -83,6 +83,7 @@ enum ServiceUpdate: Command {
                 try await PlannedChange.show(spec, of: service, in: session)
                 return Service?.none
             }
+            try await Hazards.confirm(spec, after: service.spec, arguments, session)
             let isLookedUp = arguments.flag("image") || arguments.flag("force")
             try await service.update(
                 to: spec, session, query: arguments.flag("replicas") ? [("scale", "1")] : [],

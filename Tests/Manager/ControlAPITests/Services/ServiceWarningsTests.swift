@@ -50,6 +50,24 @@ import Testing
             ])
     }
 
+    @Test func plansAndRollbacksHaveTheWarningsOfAnUpdate() async throws {
+        try await TestAPI.run { api in
+            let mistaken = TestAPI.service("web", more: #","Labels":{"martlet.priorty":"90"}"#)
+            let expected = #""Warnings":["the label martlet.priorty is unknown"#
+            #expect(try await api.call(.post, "/cluster/services/plan", mistaken).text.contains(expected))
+            let id = try #require(try await api.call(.post, "/services/create", mistaken).member("ID"))
+            for (path, query) in [
+                ("/services/web/update", ("rollback", "previous")), ("/cluster/services/web/rollback", ("to", "1")),
+            ] {
+                let corrected = try await api.call(
+                    .post, "/services/web/update", query: api.version(ofService: id), TestAPI.service("web"))
+                #expect(corrected.text == #"{"Warnings":null}"#)
+                let back = try await api.call(.post, path, query: api.version(ofService: id) + [query], mistaken)
+                #expect(back.status == 200 && back.text.contains(expected), "\(back.text)")
+            }
+        }
+    }
+
     @Test func creatingAndUpdatingSucceedWithTheWarning() async throws {
         try await TestAPI.run { api in
             let body = TestAPI.service("web", more: #","Labels":{"martlet.priorty":"90"}"#)

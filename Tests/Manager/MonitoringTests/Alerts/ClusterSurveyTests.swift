@@ -10,6 +10,16 @@ import Testing
 @testable import Planning
 
 struct ClusterSurveyTests {
+    @Test func secondDatabaseServerIsAnAlertUntilALabelSaysThatTheyReplicate() throws {
+        var cluster = try WatchedWorld()
+        try cluster.world.add("db", replicas: 2) { $0.taskTemplate.containerSpec?.image = "postgres:17" }
+        try cluster.run(seconds: 20)
+        #expect(cluster.list() == ["warning volume-problem db"])
+        try cluster.world.change(Service.self, "db") { $0.spec.labels = [SeparateDatabases.label: "true"] }
+        try cluster.run(seconds: 120)
+        #expect(cluster.list() == [])
+    }
+
     @Test(arguments: 1...4 as ClosedRange<UInt64>) func startUpdateScalingAndANewLeaderRaiseNothing(seed: UInt64) throws
     {
         var cluster = try WatchedWorld(seed: seed)

@@ -6,7 +6,7 @@ import Platform
 import Releases
 import Store
 
-/// Finds what is wrong with one service: its tasks, its update, its last run, its ports and its automatic updates.
+/// Finds what is wrong with one service: its tasks, its update, its last run, its ports, its automatic updates and its data.
 struct ServiceFindings {
     /// The key of the alert about tasks. It stays the same alert when a stuck service begins to restart.
     private static let tasksKey = "tasks"
@@ -29,7 +29,7 @@ struct ServiceFindings {
             Self.cover(&tasks, by: &update)
         }
         if service.isPaused { Self.cover(&memory, by: &update) }
-        return [tasks, memory, update, run ?? skippedRuns, ports, image].compactMap(\.self)
+        return [tasks, memory, update, run ?? skippedRuns, ports, image, separateDatabases].compactMap(\.self)
     }
 
     private static func cover(_ effect: inout Finding?, by cause: inout Finding?) {
@@ -135,6 +135,20 @@ struct ServiceFindings {
             .imageUnchecked, .warning,
             "\(name) may miss automatic updates of \(service.spec.pinnedImage.name): \(problem)",
             advice: ("Correct it, and look again", "clusterctl stack outdated \(service.spec.stack ?? "")"))
+    }
+
+    /// Counts slots, because an update may run two tasks in one.
+    private var separateDatabases: Finding? {
+        guard !service.spec.hasOneSlot, SeparateDatabases.areIn(service.spec) else { return nil }
+        let running = snapshot.taskSet(ofService: service.id).filter {
+            $0.status.state == .running && $0.desiredState == .running
+        }
+        let count = Set(running.map { $0.placeName(in: snapshot) }).count
+        guard count > 1 else { return nil }
+        return finding(
+            .volumeProblem, .warning,
+            "\(name) runs \(count) database servers under one name. They do not share data, and clients reach any of them. "
+                + "Keep one replica, or set the label \(SeparateDatabases.label)=true if the servers replicate")
     }
 
     private var ports: Finding? {

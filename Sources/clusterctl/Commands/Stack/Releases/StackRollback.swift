@@ -71,7 +71,7 @@ enum StackRollback: Command {
                 + StackChangesView.lines(StackChangesView.namingImages(check.changes, of: release), prunes: true)
                 + remarks
             for line in lines { session.console.line(Terminal.harmless(line)) }
-            return
+            return session.console.warn(of: StackChangesView.warnings(in: try await check.plans()))
         }
         session.console.warn(of: hazards)
         if !arguments.flag("quiet") {

@@ -41,7 +41,9 @@ enum StackUpgradeCommand: Command {
         if let reason = upgrade.unsaved {
             session.console.line(Hazards.mark + Terminal.harmless("the data cannot be saved first: \(reason)"))
         }
-        guard !arguments.flag("plan") else { return }
+        guard !arguments.flag("plan") else {
+            return session.console.warn(of: StackChangesView.warnings(in: try await check.plans()))
+        }
         if upgrade.unsaved != nil {
             try await arguments.confirm("A newer build may change the data for good. Go on?", in: session)
         }
